@@ -1,5 +1,5 @@
-//! The part of an examination that is the same for every store. It takes a lock on a key of its
-//! own, and compares the measured times and the servers' clocks with the TTL.
+//! The checks that `leasehold doctor` runs on every store. They take a test lock, and compare the
+//! measured latency and the servers' clocks with the TTL.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,14 +20,16 @@ use crate::clock;
 use crate::stores::redlock::Votes;
 
 impl Client {
-    /// Examines the store for this client. It reads the configuration of the servers, measures
-    /// their answers and their clocks, and takes a lock on a key of its own. The result says which
-    /// guarantees hold for the client's TTL and which do not. `leasehold doctor` prints it. It also
-    /// names the locks that have too short a TTL, by their [experience](Client::experience).
+    /// Checks which guarantees the store provides for this client's TTL, as `leasehold doctor`
+    /// does.
     ///
-    /// The examination changes nothing, but some stores keep the data of its lock for a while. The
-    /// key of the lock is `prefix` and random digits. If the server allows this user only some
-    /// keys, give a prefix for them; otherwise `""`.
+    /// This reads the servers' configuration, measures their latency and clocks, and takes a test
+    /// lock. It also reports locks whose TTL is too short, based on their
+    /// [statistics](Client::experience).
+    ///
+    /// It changes nothing, although some stores keep the test lock's data for a while. That lock
+    /// has a random key that starts with `prefix`. Pass `""` unless the server restricts this user
+    /// to certain keys.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -47,13 +49,13 @@ impl Client {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the lock is released in the background.
+    /// If the future is dropped, the test lock is released in the background.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or used at all, and [`ErrorKind::Invalid`] if `prefix` is too
-    /// long or not the beginning of a valid [`Key`]. If a lock cannot be taken, this is a finding
-    /// and not an error.
+    /// Fails if the store is unreachable or unusable. Returns [`ErrorKind::Invalid`] if `prefix` is
+    /// too long or cannot start a valid [`Key`]. A failure to take the test lock is a finding, not
+    /// an error.
     pub async fn examine(&self, prefix: &str) -> Result<Examination> {
         let (store, timing) = (self.store(), self.timing());
         let name = format!("{prefix}leasehold-doctor-{}", random::token()?);
@@ -63,8 +65,7 @@ impl Client {
         })?;
         let mut found = store.examine(timing.ttl()).await?;
         let terms = Terms { detached: found.detaches_probe, ..self.settings().terms.clone() };
-        // The probe is a task of its own, so that it releases its claim even if the caller gives
-        // up.
+        // Spawned so that the probe releases its claim even if the caller is cancelled.
         let probing = tokio::spawn(probe(Arc::clone(store), terms, key));
         match probing.await {
             Ok(Ok(probe)) => {
@@ -83,7 +84,7 @@ impl Client {
         }
         judge_time(timing, &mut found);
         judge_clocks(timing, &mut found);
-        // A user who may not read these records may still use the store.
+        // A user without permission for these records may still use the store.
         if let Ok(locks) = self.experiences(prefix).await {
             judge_ttls(&locks, store.guarantees().min_ttl, &mut found);
         }
@@ -93,11 +94,10 @@ impl Client {
     }
 }
 
-/// The failure of the test lock.
 #[derive(Debug, Clone)]
 struct ProbeFailure {
     finding: Finding,
-    /// Whether the store refused the lock, as it refuses every new lock during a quarantine.
+    /// Whether the store rejected the lock, as it would during a quarantine.
     is_refusal: bool,
 }
 
@@ -116,8 +116,8 @@ impl From<Error> for ProbeFailure {
     }
 }
 
-/// Explains why the test lock failed. During a quarantine a store refuses every new lock, and this
-/// is not a danger. Other failures are, also during a quarantine.
+/// Turns a failed test lock into a finding. A rejection during a quarantine is expected, but other
+/// failures are still dangers.
 fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
     let in_quarantine = found.about("quarantine").next().is_some();
     if in_quarantine && failure.is_refusal {
@@ -125,14 +125,14 @@ fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
                     quarantine ends. Run it again then.";
         return Finding::note("probe", says);
     }
-    // The store has judged the rights for the only keys that this user can lock.
+    // The store has already checked the permissions for the only keys that this user can lock.
     if found.about("named-keys").next().is_some() && failure.finding.severity == Severity::Unknown {
         return Finding::note("probe", "The lock test was skipped, because it needs its own key.");
     }
     failure.finding
 }
 
-/// Takes a lock on a key of its own, twice, and releases everything.
+/// Acquires and releases the test lock twice.
 async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, ProbeFailure> {
     let mut times = Probe::default();
     let session = timed(&mut times.open, store.open(&terms)).await?;
@@ -154,7 +154,7 @@ async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, P
     Ok(times)
 }
 
-/// Takes, renews and releases a lock. Notes the longest times in `times`.
+/// Acquires, renews and releases a lock, recording the maximum latencies in `times`.
 async fn take_once(
     store: &dyn Store,
     session: &SessionId,
@@ -192,7 +192,7 @@ async fn hold(
     }
 }
 
-/// Waits for an answer of the store. Notes in `longest` how long it took.
+/// Awaits a request, recording the maximum latency in `longest`.
 async fn timed<T>(longest: &mut Duration, request: impl Future<Output = T>) -> T {
     let began = clock::now();
     let answer = request.await;
@@ -200,7 +200,7 @@ async fn timed<T>(longest: &mut Duration, request: impl Future<Output = T>) -> T
     answer
 }
 
-/// Whether a quorum has too few votes, and the others are missing only during a quarantine.
+/// Whether a quorum failed only because some servers are in quarantine.
 #[cfg(feature = "redlock")]
 fn waits_for_quarantine(error: &Error) -> bool {
     let source = std::error::Error::source(error);
@@ -213,14 +213,12 @@ fn waits_for_quarantine(_: &Error) -> bool {
     false
 }
 
-/// A store with a line did not grant the test lock.
 fn refused() -> ProbeFailure {
     let finding = broken("was rejected, even though no other client can know its key");
     ProbeFailure { finding, is_refusal: true }
 }
 
-/// The user has no permission for the key of the test lock. But the user could open a session, so
-/// the user may have permissions for other keys.
+/// The user could open a session but may not use the test key, so other keys may still work.
 fn out_of_reach(claim: &Claim, error: &Error) -> Finding {
     let says = format!(
         "Could not take a test lock, because this user has no permission for the key {:?}: \
@@ -235,10 +233,10 @@ fn broken(what: &str) -> Finding {
     Finding::danger("probe", says)
 }
 
-/// Whether renewals are answered in time.
+/// Checks whether renewals complete in time.
 fn judge_time(timing: Timing, found: &mut Examination) {
     let round_trips = found.servers.iter().filter_map(|server| server.round_trip);
-    // The first lock may take longer than later ones. Only the renewals must be in time.
+    // Only renewals have a deadline, and the first acquisition may be unusually slow.
     let renewal = found.probe.map(|probe| probe.renew);
     let usual = round_trips.clone().map(|trip| trip.median).chain(renewal).max();
     let slowest = round_trips.map(|trip| trip.max).chain(renewal).max();
@@ -282,12 +280,12 @@ fn judge_time(timing: Timing, found: &mut Examination) {
     });
 }
 
-/// A duration for a command line, rounded up to whole seconds.
+/// Formats a duration for a command line, rounded up to seconds.
 fn whole(span: Duration) -> String {
     format!("{}s", span.as_secs() + u64::from(span.subsec_nanos() > 0))
 }
 
-/// Whether a server's clock could be corrected by more than the drift margin.
+/// Checks whether a server's clock could be corrected by more than the drift margin.
 fn judge_clocks(timing: Timing, found: &mut Examination) {
     let drift = timing.drift();
     let mut judged = Vec::new();
@@ -326,7 +324,7 @@ fn judge_clocks(timing: Timing, found: &mut Examination) {
     found.findings.extend(judged);
 }
 
-/// Whether locks have a TTL that is too short for the delays that their holders saw.
+/// Reports locks whose TTL is too short for their observed renewal delays.
 fn judge_ttls(locks: &[(Key, Experience)], least: Duration, found: &mut Examination) {
     const NAMED: usize = 5;
     let short = locks.iter().filter_map(|(key, seen)| {
@@ -356,7 +354,7 @@ fn judge_ttls(locks: &[(Key, Experience)], least: Duration, found: &mut Examinat
     );
 }
 
-/// The missing abilities of the store.
+/// Reports features that the store lacks.
 fn note_limits(guarantees: Guarantees, found: &mut Examination) {
     if !guarantees.has(Property::Line) {
         found.add(Finding::note(
@@ -408,13 +406,13 @@ mod tests {
         assert_eq!(severity(given_up, timing).0, Severity::Danger);
         let just_before = given_up.saturating_sub(Duration::from_nanos(1));
         assert_eq!(severity(just_before, timing).0, Severity::Warning);
-        // A holder that renews more often waits no shorter for an answer.
+        // Renewing more often does not shorten the request timeout.
         let often = Timing::custom(30 * SECOND, Some(SECOND), None, None).unwrap();
         assert_eq!(severity(SECOND, often).0, Severity::Fine);
-        // The advised TTL must be good.
+        // The recommended TTL must pass the check.
         let advised = Timing::new(72 * SECOND).unwrap();
         assert_eq!(severity(2 * SECOND, advised).0, Severity::Fine);
-        // A long grace leaves less time than a renewal is allowed to take.
+        // A long grace period leaves less time than the renewal timeout.
         let tight = Timing::custom(30 * SECOND, None, None, Some(16 * SECOND)).unwrap();
         assert_eq!(severity(Duration::from_millis(1100), tight).0, Severity::Danger);
     }
@@ -468,7 +466,7 @@ mod tests {
         };
         assert_eq!(severity(Vote::Granted), Severity::Note);
         assert_eq!(severity(quarantined()), Severity::Note);
-        // The words of an error do not count.
+        // The error's wording must not matter.
         let refused = Vote::Failed("it does not vote for 9s".to_owned());
         assert_eq!(severity(refused), Severity::Danger);
         assert_eq!(severity(Vote::Silent(SECOND)), Severity::Danger);
@@ -483,7 +481,7 @@ mod tests {
         found.probe.insert(Probe::default()).renew = slow;
         judge_time(timing, &mut found);
         assert_eq!(found.worst(), Severity::Danger, "given up after 172 ms");
-        // A rare slow answer is not as bad as a slow server.
+        // An occasional slow response is less serious than a slow server.
         let mut rarely = super::tests::found(quick, 0);
         rarely.servers[0].round_trip.insert(RoundTrip::default()).max = slow;
         judge_time(timing, &mut rarely);

@@ -1,4 +1,4 @@
-//! How the renewals of a lock went and how long its holds lasted, for advice on its TTL.
+//! Reads and records a lock's renewal delays and hold times, which are used to recommend a TTL.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,17 +14,16 @@ use crate::records;
 use crate::session::Handle;
 
 impl Client {
-    /// The experience of the holders of `key`, for [advice on the TTL](Experience::advice). Clients
-    /// with a [history](crate::ClientBuilder::history), such as the program `leasehold`, collect it
-    /// from their holds of ten seconds or more. Empty if nobody did, and for a store that keeps no
-    /// records.
+    /// Returns the statistics for `key` that [TTL advice](Experience::advice) is based on.
     ///
-    /// Cancel safe: it only reads.
+    /// Clients with [history](crate::ClientBuilder::history) enabled, such as the CLI, collect them
+    /// from holds of at least ten seconds. The result is empty if there are none, or if the store
+    /// keeps no records. This only reads, so it is cancel safe.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) if `key` is not a valid key, and if the
-    /// store cannot be reached or refuses.
+    /// Returns [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for an invalid key, or the store's
+    /// error if the request fails.
     pub async fn experience(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -36,37 +35,39 @@ impl Client {
         Ok(kept.map(Experience::from).unwrap_or_default())
     }
 
-    /// The locks with a [`Client::experience`] whose keys begin with `prefix`, in order. The list
-    /// has room for some hundred keys. If it is full, the keys that came first leave it until their
-    /// next hold.
+    /// Returns the [statistics](Client::experience) of all locks whose keys start with `prefix`, in
+    /// order.
     ///
-    /// Cancel safe: it only reads.
+    /// The index fits a few hundred keys. When it is full, the oldest are dropped until their next
+    /// hold. This only reads, so it is cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if the store is unreachable or rejects the request.
     pub async fn experiences(&self, prefix: &str) -> Result<Vec<(Key, Experience)>> {
         let Some((handle, list)) = self.experienced() else { return Ok(Vec::new()) };
         let (listed, _) = records::read::<ExperiencedKeys>(handle, &list, LIST_KIND).await?;
         let keys = listed.unwrap_or_default().keys;
         let mut found = records::read_listed(keys, prefix, |key| self.experience(key)).await?;
-        // The record of a lock expires before the list does.
+        // A lock's record can expire before the index does.
         found.retain(|(_, seen)| seen.holds > 0);
         Ok(found)
     }
 
-    /// Adds a hold of `key` to its [`Client::experience`], and with it all renewals of this client
-    /// since the last call. `held` is how long the hold lasted. This costs two reads and a write,
-    /// so leave out short holds, whose leases were hardly renewed. A client with a
-    /// [history](crate::ClientBuilder::history) does this by itself.
+    /// Adds a hold that lasted for `held` to the [statistics](Client::experience) of `key`, along
+    /// with all of this client's renewals since the last call.
+    ///
+    /// This costs two reads and a write, so skip short holds, which have few renewals. A client
+    /// with [history](crate::ClientBuilder::history) enabled does this automatically.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future may lose the delays of these renewals.
+    /// Dropping the future may lose those renewal delays.
     ///
     /// # Errors
     ///
-    /// As for [`Client::experience`]. If others write at the same time, the hold may not be added.
+    /// Same as [`Client::experience`]. Concurrent writes by other clients may cause the hold to be
+    /// skipped.
     pub async fn remember(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -81,7 +82,7 @@ impl Client {
         statistics::add(|key| &**self.handle_of(key), &key, &new, true).await
     }
 
-    /// The key of the list, and its session. `None` for a store that keeps no records.
+    /// The index's handle and key, or `None` if the store keeps no records.
     fn experienced(&self) -> Option<(&Handle, Key)> {
         let list = Key::new(records::EXPERIENCES).ok()?;
         let handle: &Handle = self.handle_of(&list);
@@ -89,7 +90,7 @@ impl Client {
     }
 }
 
-/// The key of the record. `None` if there is no such record.
+/// The record's key, or `None` if it cannot be stored.
 fn name(handle: &Handle, key: &Key) -> Option<Key> {
     let keeps = handle.store().guarantees().has(Property::Records);
     statistics::name(key).filter(|_| keeps)
@@ -100,7 +101,7 @@ mod tests {
     use super::*;
     use crate::stores::Memory;
 
-    /// Older versions did not note losses and recoveries.
+    /// Older releases did not record losses or recoveries.
     #[test]
     fn the_experience_of_an_older_version_can_be_read() {
         let old = r#"{"holds":2,"held_ms":9,"lengths":[2],"delays":[1],"ttl_ms":null}"#;
@@ -112,7 +113,7 @@ mod tests {
     async fn a_full_list_drops_the_keys_that_came_first() {
         let client = Client::builder().store(Memory::new()).build().unwrap();
         let key = |number: usize| format!("{number:0400}");
-        // The list has room for 40 keys of this length.
+        // The index fits 40 keys of this length.
         for number in 0..50 {
             client.remember(key(number), Duration::from_mins(1)).await.unwrap();
         }

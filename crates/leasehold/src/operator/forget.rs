@@ -1,4 +1,4 @@
-//! Deletes the record of a key, so that an operator can start it anew.
+//! Deletes a key's records, so that an operator can reset it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,36 +16,37 @@ use crate::recorder::{budget, statistics, stored};
 use crate::records;
 use crate::session::Handle;
 
-/// The result of forgetting.
+/// The result of [`Client::forget`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Forgotten {
-    /// There was a record, and it is deleted.
+    /// The records were deleted.
     Done,
     /// There was no record.
     Nothing,
-    /// Somebody holds the key or waits for it and may need the record. Nothing was deleted.
+    /// A client holds or is waiting for the key and may need the record, so nothing was deleted.
     Held(Ahead),
 }
 
 impl Client {
-    /// Deletes the record of `key`: the runs of a job, which then runs again, the changes of an
-    /// office, the meter of a limiter, or the number of slots. Also deletes its
-    /// [history](Client::history), its [incidents](Client::incidents) and its
-    /// [experience](Client::experience).
+    /// Deletes the state stored for `key`.
+    ///
+    /// This is a job's runs (so the job runs again), an election's leader changes, a limiter's
+    /// meter, or a slot count. It also deletes the key's pause, [history](Client::history),
+    /// [incidents](Client::incidents) and [statistics](Client::experience).
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the record was deleted.
+    /// If the future is dropped, the record may or may not have been deleted.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key;
-    /// [`ErrorKind::Unsupported`] for a store that keeps no records;
-    /// [`ErrorKind::Disagrees`] while units of a semaphore are held; and if the
-    /// store cannot be reached or refuses.
+    /// - [`ErrorKind::Invalid`] for an invalid key.
+    /// - [`ErrorKind::Unsupported`] if the store keeps no records.
+    /// - [`ErrorKind::Disagrees`] while the key is held as a semaphore.
+    /// - The store's error if it is unreachable or rejects a request.
     pub async fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
-        // The hold of the operator is no part of the new history.
+        // Keep the operator's own hold out of the new history.
         let lock = self.mutex(key)?.recorded_by(None);
         let (handle, key) = (lock.handle(), lock.key());
         records::ensure_records(handle.store(), "delete the stored state of", key)?;
@@ -61,7 +62,8 @@ impl Client {
         {
             match exists(handle, &name).await {
                 Ok(exists) => past.extend(exists.then_some(name)),
-                // A user with the right to some keys may have none to these, and has written none.
+                // A restricted user may lack permission for these keys, and so cannot have written
+                // them.
                 Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {}
                 Err(error) => return Err(error),
             }
@@ -82,11 +84,11 @@ impl Client {
                 delete(handle, name).await?;
             }
             or_nothing(budget::refund(handle, &past).await)?;
-            // If the release fails, the TTL ends the hold. The work is done.
+            // If the release fails, the hold simply expires.
             guard.release().await.ok();
             forgotten = Forgotten::Done;
         }
-        // A key without room for a history may still have incidents.
+        // A key may have incidents even if its history did not fit the budget.
         or_nothing(incident_log::write(handle, &[LogChange::Forget(key.clone())]).await)?;
         job::unlist(handle, key).await?;
         or_nothing(KeyList::OFFICES.remove(handle, key).await)?;
@@ -94,13 +96,13 @@ impl Client {
     }
 }
 
-/// The version of a record of any kind; `None` if there is no record, or an empty one.
+/// Returns `None` if the record is missing or empty.
 async fn version_of(handle: &Handle, key: &Key) -> Result<Option<Version>> {
     let written = records::reading(handle, key).await?.written;
     Ok(written.filter(|written| !written.value.is_empty()).map(|written| written.version))
 }
 
-/// Whether there is a record, perhaps one that the store cannot read.
+/// Whether a record exists, even a corrupt one.
 async fn exists(handle: &Handle, key: &Key) -> Result<bool> {
     match version_of(handle, key).await {
         Err(error) if error.kind() == ErrorKind::Corrupt => Ok(true),
@@ -108,10 +110,10 @@ async fn exists(handle: &Handle, key: &Key) -> Result<bool> {
     }
 }
 
-/// Deletes a record that other clients write without a hold.
+/// Deletes a record that other clients write without locking.
 async fn delete(handle: &Arc<Handle>, key: &Key) -> Result<()> {
     if version_of(handle, key).await.is_err_and(|error| error.kind() == ErrorKind::Corrupt) {
-        // A damaged record has no version. But a holder of its key may write it.
+        // A corrupt record has no version, but the holder of its key can overwrite it.
         let lock = Lock::new(Arc::clone(handle), key.clone(), Share::MUTEX);
         let guard = lock.lock_within(handle.settings().timing.ttl()).await?;
         guard.write(&Record::empty()).await?;

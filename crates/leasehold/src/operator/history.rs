@@ -1,4 +1,4 @@
-//! The history of a key, for those who read it: its record beside its present line.
+//! Reads a key's history by combining its stored record with its current holders.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -20,39 +20,41 @@ use crate::session::Handle;
 
 const ATTEMPT: &str = "read the history of";
 
-/// The last holds of a key, and the last runs of a job. Times are durations since 1970, by the
-/// store's clock if it has one.
+/// A key's recent holds and job runs. Times are relative to the Unix epoch, by the store's clock if
+/// it has one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyHistory {
     /// The key.
     pub key: Key,
-    /// The use of the key.
+    /// What the key is used for.
     pub kind: KeyKind,
     /// When the history was read.
     pub now: Duration,
-    /// The last 50 holds and the present ones, the oldest first. In an office, they are leaders.
+    /// The last 50 holds and the current ones, oldest first. For an election, these are the
+    /// leaders.
     pub holds: Vec<PastHold>,
-    /// The last 50 runs of a job and the missed periods between them, the oldest first.
+    /// A job's last 50 runs and the missed periods between them, oldest first.
     pub runs: Vec<PastRun>,
-    /// How many holds are not in the history: older ones, and those of a hot key.
+    /// How many holds were omitted because they were too old or the key was too busy.
     pub left_out: u64,
-    /// If `false`, more holds may be left out: short processes could not count theirs on a hot key.
+    /// If `false`, `left_out` is a lower bound, because short-lived processes could not count their
+    /// holds on a busy key.
     pub left_out_is_exact: bool,
-    /// How far back the history reaches without a gap: that of the runs for a job, and otherwise
-    /// that of the holds. Missing runs are detected, but not holds that clients did not record.
+    /// How far back the runs (for a job) or holds go without a gap. Missing runs are detected, but
+    /// holds that clients did not record are not.
     pub complete_since: Duration,
-    /// Whether the history reaches over the whole time that was chosen by [`KeyHistory::during`],
-    /// [`at`](KeyHistory::at) or [`since`](KeyHistory::since). Before such a choice: whether it
-    /// reaches over all its entries, and no hold is left out.
+    /// Whether the history covers the whole range selected by [`KeyHistory::during`],
+    /// [`at`](KeyHistory::at) or [`since`](KeyHistory::since). Without a selection, whether it has
+    /// no gaps and no omitted holds.
     pub is_complete: bool,
 }
 
-/// The use of a key.
+/// What a key is used for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum KeyKind {
-    /// A lock of any shape.
+    /// Any kind of lock.
     Lock,
     /// A job.
     Job,
@@ -61,7 +63,7 @@ pub enum KeyKind {
 }
 
 impl KeyKind {
-    /// The name in lower case: `lock`, `job` or `office`.
+    /// Returns `lock`, `job` or `office`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -72,57 +74,57 @@ impl KeyKind {
     }
 }
 
-/// A hold in a history. Long texts are cut if the history needs the room, and then end with `…`.
+/// A hold in a key's history. Long strings may be truncated to save space, and then end with `…`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PastHold {
-    /// The name of the holder.
+    /// The holder's name.
     pub owner: String,
-    /// Its note.
+    /// The holder's note.
     pub note: String,
-    /// The fence, if the store keeps it.
+    /// The fencing token, if the store keeps it.
     pub fence: Option<Fence>,
-    /// The units of the hold; 1 for a mutex.
+    /// The units held, or 1 for a mutex.
     pub units: u32,
-    /// The limit of the key; 1 for a mutex.
+    /// The key's limit, or 1 for a mutex.
     pub limit: u32,
-    /// Whether the hold goes on, or how it ended.
+    /// Whether the hold is still active, or how it ended.
     pub state: HoldState,
-    /// When the hold began.
+    /// When the hold started.
     pub began: Duration,
     /// The hold lasted at least until this time.
     pub seen: Duration,
-    /// The hold lasted at most until this time; `None` while it goes on. This is later than `seen`
-    /// only if nobody saw the end.
+    /// The hold lasted at most until this time, or `None` if it is still active. This is only later
+    /// than `seen` if the end was not observed.
     pub ended: Option<Duration>,
-    /// How long the holder waited, if it said so.
+    /// How long the holder waited, if recorded.
     pub waited: Option<Duration>,
-    /// The operator that broke the hold.
+    /// The operator who broke the lock.
     pub broken_by: Option<String>,
-    /// The reason that the operator gave.
+    /// The operator's reason.
     pub reason: Option<String>,
 }
 
 impl KeyHistory {
-    /// Only the holds and runs that went on at `time`, or may have.
+    /// Keeps only the holds and runs that may have been active at `time`.
     #[must_use]
     pub fn at(self, time: Duration) -> Self {
         self.during(time, time)
     }
 
-    /// Only the holds and runs that went on at `time` or later, or may have.
+    /// Keeps only the holds and runs that may have been active at or after `time`.
     #[must_use]
     pub fn since(self, time: Duration) -> Self {
         self.during(time, Duration::MAX)
     }
 
-    /// Only the holds and runs that went on at some time from `first` to `last`, or may have.
+    /// Keeps only the holds and runs that may have been active between `first` and `last`.
     #[must_use]
     pub fn during(mut self, first: Duration, last: Duration) -> Self {
         let now = self.now;
         let next = self.runs.iter().skip(1).map(|run| run.started).chain([now]);
         let is_during = |(run, next): (&PastRun, Duration)| {
-            // A run without an end has ended with its hold, and before the next run.
+            // An unfinished run was over by the end of its hold, and before the next run.
             let hold = self.holds.iter().rfind(|hold| hold.fence == run.fence);
             let without_an_end = match hold.and_then(|hold| hold.ended) {
                 _ if run.state == RunState::Running => now,
@@ -138,7 +140,6 @@ impl KeyHistory {
     }
 }
 
-/// Fails for a store without a history.
 pub(crate) fn ensure_history(handle: &Handle, attempt: &'static str) -> Result<()> {
     if handle.store().guarantees().has(Property::Records) {
         return Ok(());
@@ -147,12 +148,12 @@ pub(crate) fn ensure_history(handle: &Handle, attempt: &'static str) -> Result<(
     Err(handle.error(ErrorKind::Unsupported, attempt, detail))
 }
 
-/// The history of keys: see [`ClientBuilder::history`](crate::ClientBuilder::history).
+/// Key history. See [`ClientBuilder::history`](crate::ClientBuilder::history).
 impl Client {
-    /// The history of `key`. It has the holds of the clients that record them, and all present
-    /// holders. A key without either has an empty history.
+    /// Returns the history of `key`: its recorded holds and all current holders.
     ///
-    /// On a hot key, this waits about a second for the next write of the history.
+    /// The history is empty if there are neither. On a busy key, this waits about a second for the
+    /// next history write.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -165,12 +166,12 @@ impl Client {
     /// # Ok(()) });
     /// ```
     ///
-    /// Cancel safe: it only reads.
+    /// This only reads, so it is cancel safe.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key; [`ErrorKind::Unsupported`] for a store
-    /// that keeps no records; and if the store cannot be reached or refuses.
+    /// Returns [`ErrorKind::Invalid`] for an invalid key, [`ErrorKind::Unsupported`] if the store
+    /// keeps no records, or the store's error if a request fails.
     pub async fn history(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<KeyHistory> {
         let key = self.key(key)?;
         let handle = self.handle_of(&key);
@@ -216,24 +217,26 @@ impl Client {
         })
     }
 
-    /// Ends the hold of another client by force, as [`Store::revoke`](crate::store::Store::revoke)
-    /// does. The history says `by` whom, and the `reason`. Returns `false` if the hold had ended,
-    /// and for a holder that is not a leasehold client. If the hold is [this client's](Client::owns),
-    /// its guard has the loss when the call returns.
+    /// Forcibly releases another client's hold, like
+    /// [`Store::revoke`](crate::store::Store::revoke), and records `by` and `reason` in the
+    /// history.
     ///
-    /// A break with a `reason` is written even if this client keeps no history. The call then waits
-    /// for the write, for at most two seconds.
+    /// Returns `false` if the hold was already gone or the holder is not a leasehold client. If it
+    /// is [this client's](Client::owns) hold, its guard reports the loss by the time this returns.
+    ///
+    /// With a `reason`, the break is recorded even if this client has history disabled. The call
+    /// then waits up to two seconds for that write.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the hold has ended.
+    /// If the future is dropped, the hold may or may not have been revoked.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if the store is unreachable or rejects the request.
     pub async fn revoke(&self, key: &Key, holder: &Party, by: &str, reason: &str) -> Result<bool> {
         let Some(claim) = &holder.claim else { return Ok(false) };
-        // This comes first, because a renewal removes the entry before it signals the loss.
+        // Look this up first, because a renewal removes the entry before it signals the loss.
         let own = self.handle_of(key).entry_of(claim);
         let has_ended = self.store().revoke(key, claim).await?;
         if let Some(entry) = own.filter(|_| has_ended) {
@@ -255,14 +258,15 @@ impl Client {
         Ok(has_ended)
     }
 
-    /// Whether this client renews the claim of a holder or a waiter. This does no IO.
+    /// Returns whether this client is renewing the given holder's or waiter's claim. This does no
+    /// I/O.
     #[must_use]
     pub fn owns(&self, key: &Key, party: &Party) -> bool {
         party.claim.is_some_and(|claim| self.handle_of(key).entry_of(&claim).is_some())
     }
 
-    /// Tells the history how a detached hold has ended, if [`Client::release`] did not end it. Of
-    /// several reports about a hold, the greatest `state` counts. This does no IO.
+    /// Records how a detached hold ended, if not through [`Client::release`]. If reports conflict,
+    /// the greatest `state` wins. This does no I/O.
     pub fn note_end(&self, key: &Key, claim: &ClaimId, state: HoldState) {
         if let Some(recorder) = self.recorder().filter(|_| state != HoldState::Held) {
             recorder.ended(key, claim, state);
@@ -270,19 +274,19 @@ impl Client {
     }
 }
 
-/// The record of a history, and the holders of its key.
+/// A snapshot of a key's history record and current holders.
 pub(crate) struct HistoryLook {
     stored: StoredHistory,
     holders: Vec<Party>,
-    /// The ids of their claims.
+    /// The holders' claim IDs.
     living: HashSet<u64>,
-    /// Whether the store may have forgotten holders that still act.
+    /// Whether the store may have forgotten holders that are still working.
     is_in_quarantine: bool,
     now: u64,
 }
 
 impl HistoryLook {
-    /// The line comes first. A holder that has left it has then sent its end to the record.
+    /// Reads the holders first, so that any that have left have already reported their end.
     pub(crate) async fn take(handle: &Handle, key: &Key) -> Result<Self> {
         let head = |most| handle.shared.answered(ATTEMPT, handle.store().head(key, most));
         let mut line = head(KEPT).await.map_err(|error| error.about(key))?;
@@ -295,7 +299,7 @@ impl HistoryLook {
         Ok(Self { stored, holders, living, is_in_quarantine, now })
     }
 
-    /// Whether the hold at this place has no end, and the store has it or may get it back.
+    /// Whether the hold at index `at` is unfinished, and the store has it or may get it back.
     fn goes_on(&self, at: usize) -> bool {
         let hold = &self.stored.holds[at];
         let is_passed_on = self.stored.holds[at + 1..].iter().any(|later| later.id == hold.id);
@@ -305,14 +309,14 @@ impl HistoryLook {
         hold.goes_on() && (self.living.contains(&hold.id) || may_return) && !is_passed_on
     }
 
-    /// For how long the end of the hold at this place may still be on its way.
+    /// How much longer the end of the hold at index `at` may take to be written.
     fn doubt(&self, at: usize) -> Option<Duration> {
         let hold = &self.stored.holds[at];
         let left = LAG.checked_sub(Duration::from_millis(self.now.saturating_sub(hold.until)));
         left.filter(|_| hold.goes_on() && !self.goes_on(at))
     }
 
-    /// How long to wait for a second look, because a holder that is gone may be writing its end.
+    /// How long to wait before rereading, because a departed holder may still be writing its end.
     pub(crate) fn pause(&self) -> Option<Duration> {
         let pause = |(at, hold): (usize, &StoredHold)| {
             let is_recent = self.now - self.stored.ended_by(at, self.now) < millis(LAG);
@@ -322,7 +326,7 @@ impl HistoryLook {
         self.stored.holds.iter().enumerate().filter_map(pause).max()
     }
 
-    /// The bad ends in the history, with its dead holders.
+    /// The history's incidents, including dead holders.
     pub(crate) fn incidents(&self, key: &Key) -> Vec<LogChange> {
         let others = self.others();
         let death = |(at, hold): (usize, &StoredHold)| {
@@ -334,7 +338,7 @@ impl HistoryLook {
         incident_log::all_of(key, &self.stored).into_iter().chain(deaths).collect()
     }
 
-    /// See [`KeyHistory::complete_since`]. The store was short of room until `short_until`.
+    /// See [`KeyHistory::complete_since`]. The budget was tight until `short_until`.
     fn complete_since(&self, runs: &[PastRun], short_until: u64) -> Duration {
         let (stored, now) = (&self.stored, self.now);
         let (first, since) = match runs.iter().find(|run| run.state != RunState::Missed) {
@@ -343,16 +347,16 @@ impl HistoryLook {
                 (stored.holds.first().and_then(|hold| hold.began), Some(stored.holds_since(now)))
             }
         };
-        // Without a record, the key may be misspelled, or its clients may keep no history.
+        // With no record, the key may be misspelled or its clients may have history disabled.
         let Some(first) = first else { return Duration::from_millis(now) };
-        // A shortage takes only the holds from before the record.
+        // A shortage only affects holds from before the record existed.
         Duration::from_millis(since.unwrap_or(first).max(short_until.min(first)))
     }
 
-    /// The present holds that the record lacks.
+    /// Current holds that are missing from the record.
     fn others(&self) -> Vec<StoredHold> {
         let known: HashSet<u64> = self.stored.holds.iter().map(|hold| hold.id).collect();
-        // A server in quarantine stands for holders, and has no limit.
+        // A quarantined server appears as a placeholder holder with no limit.
         let others = self.holders.iter().filter(|holder| holder.limit > 0);
         let others = others.map(|holder| of_party(holder, self.now));
         others.filter(|hold| !known.contains(&hold.id)).take(KEPT).collect()
@@ -367,7 +371,7 @@ impl HistoryLook {
         holds
     }
 
-    /// The hold at this place. `others` are the present holds that the record lacks.
+    /// The hold at index `at`. `others` are the current holds missing from the record.
     fn hold(&self, at: usize, others: &[StoredHold]) -> PastHold {
         let hold = &self.stored.holds[at];
         if self.goes_on(at) {
@@ -381,7 +385,7 @@ impl HistoryLook {
             HoldState::Held if self.doubt(at).is_some() => (HoldState::Ended, latest),
             HoldState::Held => (HoldState::Died, latest),
             HoldState::Released | HoldState::Broken => (hold.state, hold.until),
-            // Somebody noticed the end, perhaps much later.
+            // The end may have been noticed long after it happened.
             state => (state, hold.until.min(latest)),
         };
         past(hold, state, hold.seen.unwrap_or(hold.until).min(ended), Some(ended))

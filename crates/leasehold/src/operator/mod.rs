@@ -1,4 +1,5 @@
-//! The calls of operators, who examine a store, read its past, and let a key begin anew.
+//! Operator calls: checking a store, reading its history, resetting a key, and moving to another
+//! store.
 
 mod examine;
 mod experience;

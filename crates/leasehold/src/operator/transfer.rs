@@ -1,7 +1,8 @@
-//! Moves a fleet to another store: makes a plan, raises the fencing tokens, and copies the records.
+//! Moves a fleet to another store by making a plan, raising the fencing tokens and copying the
+//! records.
 //!
-//! Each step can be repeated, and the old store keeps all that it has. So a transfer that was
-//! killed is begun again.
+//! Every step is repeatable and the old store keeps its data, so an interrupted transfer can simply
+//! be rerun.
 
 mod checks;
 mod diff;
@@ -33,7 +34,7 @@ use crate::records::{self, AT_ONCE, DEPARTURE};
 
 const DEPARTURE_KIND: &str = "departure/1";
 
-/// A record with less time than this may have ended in only one of the stores.
+/// A record this close to expiry may have expired in only one of the stores.
 const ENDING: Duration = Duration::from_secs(2);
 
 /// The result of a transfer.
@@ -42,41 +43,41 @@ const ENDING: Duration = Duration::from_secs(2);
 pub struct Transferred {
     /// How many records were written.
     pub copied: usize,
-    /// How many records the new store had already.
+    /// How many records the new store already had.
     pub present: usize,
-    /// How many of the written records replaced another record.
+    /// How many of the written records replaced an existing one.
     pub overwritten: usize,
     /// How many records were deleted.
     pub deleted: usize,
-    /// The last fencing token of the old store. 0 after a restore.
+    /// The old store's last fencing token, or 0 after a restore.
     pub old_fence: Fence,
-    /// A fencing token of the new store. Later ones are greater. 0 after a restore.
+    /// A fencing token from the new store, which all later ones exceed. 0 after a restore.
     pub new_fence: Fence,
 }
 
-/// The numbers of the records of one kind and prefix in a [`TransferPlan`].
+/// Record counts for one kind and prefix in a [`TransferPlan`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TransferRow {
-    /// The prefix of another fleet, behind that of the URL. It is empty for the fleet of the URL.
+    /// Another fleet's prefix, relative to the URL's prefix. Empty for the URL's own fleet.
     pub prefix: String,
     /// The primitive that wrote the records, such as `job`. All lists have the kind `list`.
     pub kind: String,
-    /// The new store lacks these records, or a part of these lists.
+    /// Records that the new store lacks, and lists that it lacks part of.
     pub copy: usize,
-    /// These records replace others.
+    /// Records that replace different ones in the new store.
     pub overwrite: usize,
-    /// These records of the new store are deleted.
+    /// Records to delete from the new store.
     pub delete: usize,
-    /// Both stores have these records.
+    /// Records that both stores have.
     pub present: usize,
-    /// These records of the new store stay as they are.
+    /// Records in the new store that stay unchanged.
     pub keep: usize,
-    /// These records of the old store do not move.
+    /// Records in the old store that are not moved.
     pub skip: usize,
 }
 
-/// All writes of a transfer, before the first one is made.
+/// The writes that a transfer will make, none of which has happened yet.
 pub struct TransferPlan {
     request: Request,
     diff: Diff,
@@ -84,26 +85,29 @@ pub struct TransferPlan {
 }
 
 impl Client {
-    /// Copies all records to the store of `new`, and raises its fencing tokens above those of this
-    /// store. All clients of both stores must be stopped. See [the guide](crate::guide::moving).
+    /// Copies all records to the store of `new`, and raises its fencing tokens above this store's.
     ///
-    /// This saves no record that it overwrites or deletes. For that, use [`Client::plan_transfer`].
+    /// All clients of both stores must be stopped first. See [the guide](crate::guide::moving).
+    /// Overwritten and deleted records are not backed up, so use [`Client::plan_transfer`] if you
+    /// need that.
     ///
     /// # Errors
     ///
-    /// Those of [`Client::plan_transfer`] and [`TransferPlan::apply`]. After any error, the call may
-    /// be repeated.
+    /// Same as [`Client::plan_transfer`] and [`TransferPlan::apply`]. The call can be repeated
+    /// after any error.
     pub async fn transfer_to(&self, new: &Self, options: TransferOptions) -> Result<Transferred> {
         self.plan_transfer(new, options, &[]).await?.apply().await
     }
 
-    /// Plans a [transfer](Client::transfer_to) that leaves the keys with the `excluded` prefixes alone
-    /// in both stores. It changes no record, but locks the key `leasehold:transfer` in both stores.
+    /// Plans a [transfer](Client::transfer_to) that ignores keys with the `excluded` prefixes in
+    /// both stores.
+    ///
+    /// This changes no records, but locks the key `leasehold:transfer` in both stores.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if both clients have the same store, or if a key is too long for the
-    /// new prefix. [`ErrorKind::Unsupported`] if the new store cannot keep the records.
+    /// Returns [`ErrorKind::Invalid`] if both clients use the same store or a key is too long for
+    /// the new prefix, and [`ErrorKind::Unsupported`] if the new store cannot keep the records.
     pub async fn plan_transfer(
         &self,
         new: &Self,
@@ -117,7 +121,7 @@ impl Client {
         let written = diff.steps.iter().filter(|it| it.writes()).map(|it| &it.entry);
         let longest = written.max_by_key(|it| it.key.as_str().len());
         if let Some(entry) = longest {
-            // A store that cannot have this record says so before the first write.
+            // Fail before the first write if the store cannot accept this key.
             records::reading(&new.handles()[entry.shard], &entry.key).await?;
         }
         let objection = checks::objection(&request, &diff);
@@ -125,14 +129,16 @@ impl Client {
         Ok(TransferPlan { request, diff, objection })
     }
 
-    /// Plans to put the records of [`TransferPlan::undo`] back into this store. It deletes nothing.
-    /// A record that a client has written since the transfer needs a choice: `overwrite` replaces it,
-    /// and `merge` keeps it. `force` accepts the text of a store with another URL.
+    /// Plans to restore the records saved by [`TransferPlan::undo`] to this store, without deleting
+    /// anything.
+    ///
+    /// If a client has written a record since the transfer, set `overwrite` to replace it or
+    /// `merge` to keep it. Set `force` to accept a backup from a different URL.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Corrupt`] if the text is damaged or has a newer format. [`ErrorKind::Invalid`] if
-    /// it is about another store.
+    /// Returns [`ErrorKind::Corrupt`] if `text` is corrupt or has a newer format, and
+    /// [`ErrorKind::Invalid`] if it is for a different store.
     pub async fn plan_restore(&self, text: &str, options: TransferOptions) -> Result<TransferPlan> {
         let invalid =
             |detail: String| Error::new(ErrorKind::Invalid, undo::ATTEMPT, detail).at(self.store());
@@ -171,7 +177,7 @@ impl Client {
 }
 
 impl TransferPlan {
-    /// The numbers of records, in the order of their prefixes and kinds.
+    /// Returns record counts, sorted by prefix and kind.
     #[must_use]
     pub fn rows(&self) -> Vec<TransferRow> {
         let mut rows = BTreeMap::<_, TransferRow>::new();
@@ -198,31 +204,35 @@ impl TransferPlan {
         .collect()
     }
 
-    /// The records that the plan overwrites or deletes, as a text for [`Client::plan_restore`]; `None`
-    /// if there are none. Save it before [`TransferPlan::apply`]. It has no password, but it has the
-    /// results of idempotency keys.
+    /// Returns a backup of the records that the plan overwrites or deletes, or `None` if there are
+    /// none.
+    ///
+    /// Save it before calling [`TransferPlan::apply`], and restore it with
+    /// [`Client::plan_restore`]. It contains no passwords, but does contain the results of
+    /// idempotency keys.
     #[must_use]
     pub fn undo(&self) -> Option<String> {
         undo::text(&self.request.new.store().to_string(), &self.diff.steps)
     }
 
-    /// Says whether the plan would be refused. It only reads.
+    /// Checks whether the plan would be rejected, without writing anything.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::InProgress`] while either store is in use. [`ErrorKind::Invalid`] if the plan needs
-    /// a choice that the options lack.
+    /// Returns [`ErrorKind::InProgress`] while either store is in use, and [`ErrorKind::Invalid`]
+    /// if the plan needs an option that is not set.
     pub async fn check(&self) -> Result<()> {
         checks::ensure_unlocked(&self.request).await?;
         self.objection.clone().map_or(Ok(()), Err)
     }
 
-    /// Carries out the plan. If the future is dropped or fails, make a new plan.
+    /// Executes the plan. If this fails or is cancelled, make a new plan.
     ///
     /// # Errors
     ///
-    /// Those of [`TransferPlan::check`]. [`ErrorKind::InProgress`] if a record has changed since the
-    /// plan was made. [`ErrorKind::Unsupported`] if the new store cannot raise its fencing tokens.
+    /// Same as [`TransferPlan::check`], plus [`ErrorKind::InProgress`] if a record has changed
+    /// since planning, and [`ErrorKind::Unsupported`] if the new store cannot raise its fencing
+    /// tokens.
     pub async fn apply(self) -> Result<Transferred> {
         self.check().await?;
         let Request { old, new, options, .. } = &self.request;
@@ -232,7 +242,7 @@ impl TransferPlan {
             old_fence = fences.iter().copied().max().unwrap_or(old_fence);
             new_fence =
                 Box::pin(probe::raise_above(new, old_fence, options.allow_lower_fences)).await?;
-            // An old store that is full must not keep the fleet from leaving it.
+            // A full old store must not block the move.
             if let Err(error) = note_departure(old, &fences).await {
                 tracing::warn!(
                     %error,
@@ -240,7 +250,7 @@ impl TransferPlan {
                 );
             }
         }
-        // A job is deleted only after it has left its list, so that no repetition finds it lost.
+        // Delete a job only after unlisting it, so that a rerun does not report it as lost.
         for deletes in [false, true] {
             let is_due = |it: &&Step| it.writes() && (it.action == Action::Delete) == deletes;
             let writes: Vec<_> =
@@ -249,7 +259,7 @@ impl TransferPlan {
         }
         if let Some(old) = old {
             self.verify(old).await?;
-            // An empty store may be a mistyped one, from which no fleet has come back.
+            // An empty source may be a mistyped URL, and does not show that the fleet has returned.
             if self.diff.moving(&self.diff.source).next().is_some() {
                 note_departure(new, &[]).await?;
             }
@@ -262,7 +272,7 @@ impl TransferPlan {
         Ok(Transferred { copied, present, overwritten, deleted, old_fence, new_fence })
     }
 
-    /// A client that was forgotten may have worked meanwhile.
+    /// Detects writes by a client that was left running during the copy.
     async fn verify(&self, old: &Client) -> Result<()> {
         checks::ensure_unlocked(&self.request).await?;
         let source = Inventory::read(old).await?;
@@ -282,12 +292,12 @@ impl TransferPlan {
 
 impl fmt::Debug for TransferPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The bytes of the records may be secret.
+        // Record contents may be secret.
         f.debug_list().entries(self.rows()).finish()
     }
 }
 
-/// Replaces only the record that the plan has seen, because the undo file has no other.
+/// Only replaces the version that the plan saw, because the undo file has no other.
 async fn write(new: &Client, step: &Step) -> Result<()> {
     let (handle, key) = (&new.handles()[step.entry.shard], &step.entry.key);
     let record = match step.value() {
@@ -296,7 +306,7 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
             .map_err(|error| refusal(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
     };
     let mut version = step.before.as_ref().and_then(|it| it.version);
-    // The record may have ended, and a deleted record keeps a version for a while.
+    // The record may have expired, and a deleted record keeps a version for a while.
     for _ in 0..3 {
         if records::write(handle, key, Provided::Unchanged(version), &record).await? {
             return Ok(());
@@ -311,8 +321,8 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
     Err(refusal(new, ErrorKind::InProgress, detail).about(key))
 }
 
-/// Notes at each shard the fencing token with which the fleet has left it. Later work there is that
-/// of other clients, which the way back must not undo. Without `fences`, this deletes the notes.
+/// Records each shard's fencing token when the fleet leaves. Later work there belongs to other
+/// clients, and moving back must not undo it. With no `fences`, deletes these records.
 async fn note_departure(client: &Client, fences: &[Fence]) -> Result<()> {
     if !client.store().guarantees().has(Property::Records) {
         return Ok(());

@@ -1,5 +1,5 @@
-//! The reasons to refuse a transfer. A wrong URL is named first, so that no error advises a flag that
-//! would turn the mistake into a loss.
+//! Decides whether to reject a transfer. A wrong URL is reported first, so that no error suggests a
+//! flag that would turn that mistake into data loss.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,19 +17,19 @@ use crate::clock;
 use crate::records::JOBS;
 use crate::why::REPORT_BOARDS;
 
-/// A copy may outlive its original by this time, because stores round the time to keep a record.
+/// How long a copy may outlive its original, because stores round retention times.
 const OUTLIVES: Duration = Duration::from_mins(2);
-/// A store without a clock, such as etcd, may keep a record so many times as long as it was asked to.
+/// A store without a clock, such as etcd, may extend a record's retention by this factor.
 const STRETCH: u32 = 5;
 
 pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
-    // An offset for the new store also changes the fencing tokens of all longer prefixes.
+    // A fencing token offset in the new store also affects all longer prefixes.
     let follows_clock = request.new.store().guarantees().has(Property::FencesSurviveDataLoss);
     for (client, may_share) in [(request.old.as_ref(), true), (Some(&request.new), follows_clock)] {
         let Some(client) = client else { continue };
         let keys = client.store().keys("").await?;
         let is_of_others = |key: &str| request.excluded.iter().any(|it| key.starts_with(it));
-        // A transfer that was killed may have left its probe, and a client its last report.
+        // A killed transfer may have left its probe behind, and a client its last report.
         let is_no_lock = |key: &str| key.ends_with(PROBE) || key.contains(REPORT_BOARDS);
         let counts = |key: &&str| !(is_no_lock(key) || (may_share && is_of_others(key)));
         if let Some(held) = listed(keys.iter().map(Key::as_str).filter(counts)) {
@@ -43,7 +43,7 @@ pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
     Ok(())
 }
 
-/// The first reason against a plan, with its cure.
+/// The first problem with a plan, and how to fix it.
 pub(super) fn objection(request: &Request, diff: &Diff) -> Option<String> {
     nesting(request, diff)
         .or_else(|| other_fleets(request, diff))
@@ -55,7 +55,7 @@ fn keys<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Option<String> {
     listed(entries.into_iter().map(|it| it.key.as_str()))
 }
 
-/// If one store is a prefix of the other, a key with this prefix is both an original and a copy.
+/// If one store is a prefix inside the other, keys under that prefix are both originals and copies.
 fn nesting(request: &Request, diff: &Diff) -> Option<String> {
     let Request { overlap, options, excluded, .. } = request;
     let is_in = |entry: &Entry, all: &BTreeSet<String>| all.iter().any(|it| entry.is_under(it));
@@ -102,13 +102,14 @@ fn other_fleets(request: &Request, diff: &Diff) -> Option<String> {
     ))
 }
 
-/// The records that decide about work, and that only the new store has.
+/// Records that decide whether work runs and exist only in the new store.
 fn surplus(diff: &Diff) -> Vec<&Entry> {
     let departure = diff.source.departures().into_values().filter_map(Entry::fence).max();
     let notes = diff.source.departures().into_values();
     let first = notes.filter_map(|it| it.body()["since"].as_u64()).min().map(Duration::from_millis);
     let age = first.map_or(Duration::ZERO, |first| clock::wall().saturating_sub(first));
-    // After some hours the stretch covers each id, so it must not excuse the wipe of a foreign store.
+    // After a few hours the stretch covers every ID, so it must not excuse wiping an unrelated
+    // store.
     let wipes = diff.steps.iter().any(|it| it.action == Action::Delete) && !are_related(diff);
     let has_outlived = |it: &Entry| {
         let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);
@@ -120,8 +121,8 @@ fn surplus(diff: &Diff) -> Vec<&Entry> {
     entries.filter(|it| it.role == Role::Work && !has_outlived(it)).collect()
 }
 
-/// Whether one store has got records from the other. Two fleets never write the same fencing token
-/// and time.
+/// Whether one store has received records from the other. Separate fleets never write the same
+/// fencing token and time.
 fn are_related(diff: &Diff) -> bool {
     let has_token = |it: &Entry| ["job", "idempotency", "election", "history"].contains(&&*it.kind);
     let beginnings = |side: &Inventory| -> BTreeSet<u64> {
@@ -141,7 +142,7 @@ fn wrong_url(Request { old, options, .. }: &Request, diff: &Diff) -> Option<Stri
         replaced.iter().filter_map(|it| it.lost().filter(|own| own.fence() > it.entry.fence()));
     let lost = surplus.iter().copied().chain(replaced.iter().filter_map(|it| it.lost()));
     let departures = diff.target.departures();
-    // Slots and rates have no fencing token, but most stores draw all versions from one source.
+    // Slots and rates have no fencing token, but most stores take all versions from one counter.
     let is_later = |it: &&Entry| {
         departures
             .get(&it.shard)

@@ -1,4 +1,4 @@
-//! Compares the records of two stores, and says what a transfer does with each. It has no IO.
+//! Compares two stores' records and decides what a transfer does with each, without I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,23 +16,22 @@ use crate::records::EXPERIENCES;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Action {
     Copy,
-    /// A summary of the new store gets more elements.
+    /// Add elements to a summary in the new store.
     Merge,
     Overwrite,
     Delete,
-    /// The new store has the record already.
+    /// The new store already has the record.
     Present,
-    /// A record of the new store stays, although the old store does not have it.
+    /// Keep a record that only the new store has.
     Keep,
-    /// A record of the old store belongs to another fleet.
+    /// The record belongs to another fleet.
     Skip,
 }
 
 pub(super) struct Step {
     pub(super) action: Action,
-    /// The record that the action is about.
     pub(super) entry: Entry,
-    /// The record that the new store has in its place.
+    /// The record that the new store currently has under this key.
     pub(super) before: Option<Entry>,
 }
 
@@ -41,7 +40,6 @@ impl Step {
         matches!(self.action, Action::Copy | Action::Merge | Action::Overwrite | Action::Delete)
     }
 
-    /// The bytes to write.
     pub(super) fn value(&self) -> &[u8] {
         if self.action == Action::Delete { &[] } else { &self.entry.value }
     }
@@ -52,10 +50,9 @@ impl Step {
     }
 }
 
-/// A transfer, as the operator asked for it.
 #[derive(Debug, Clone)]
 pub(super) struct Request {
-    /// `None` if the records come from an undo file.
+    /// `None` when restoring from an undo file.
     pub(super) old: Option<Client>,
     pub(super) new: Client,
     pub(super) options: TransferOptions,
@@ -68,7 +65,7 @@ pub(super) struct Diff {
     pub(super) target: Inventory,
     /// The known prefixes of other fleets.
     pub(super) fleets: BTreeSet<String>,
-    /// The prefixes that the transfer leaves alone in both stores.
+    /// Prefixes that the transfer ignores in both stores.
     pub(super) untouched: BTreeSet<String>,
     pub(super) steps: Vec<Step>,
 }
@@ -82,7 +79,7 @@ impl Diff {
         let mut fleets = untouched.clone();
         fleets.extend(source.fleets().chain(target.fleets()).map(str::to_owned));
         let mut diff = Self { source, target, fleets, untouched, steps: Vec::new() };
-        // No flag deletes a fleet of which the old store has nothing.
+        // No flag may delete a fleet that is absent from the old store.
         let is_absent = |fleet: &&String| !diff.moving(&diff.source).any(|it| it.is_under(fleet));
         let absent: Vec<_> = diff.fleets.iter().filter(is_absent).cloned().collect();
         diff.untouched.extend(absent);
@@ -103,12 +100,12 @@ impl Diff {
         entry.role != Role::Local && !self.untouched.iter().any(|prefix| entry.is_under(prefix))
     }
 
-    /// The records of one side that take part in the transfer.
+    /// One side's records that are part of the transfer.
     pub(super) fn moving<'a>(&'a self, side: &'a Inventory) -> impl Iterator<Item = &'a Entry> {
         side.entries.iter().filter(|it| self.moves(it))
     }
 
-    /// The longest known prefix of a record.
+    /// The longest known prefix that matches a record.
     pub(super) fn fleet_of(&self, entry: &Entry) -> &str {
         self.fleets.iter().rfind(|prefix| entry.is_under(prefix)).map_or("", String::as_str)
     }
@@ -119,7 +116,7 @@ impl Diff {
 
     fn of_single_keys(&self, Request { old, new, options, .. }: &Request) -> Vec<Step> {
         let router = Router::new(self.source.entries.iter().chain(&self.target.entries));
-        // After a change of the shards, a key has left a record behind that no client reads.
+        // Resharding can leave behind records that no client reads.
         let is_read = |it: &Entry| old.as_ref().is_none_or(|old| router.belongs(it, old, it.shard));
         let records =
             self.moving(&self.source).filter(|it| it.role != Role::Summary && is_read(it));
@@ -151,7 +148,7 @@ impl Diff {
     }
 
     fn of_summaries(&self, request: &Request, shard: usize) -> Vec<Step> {
-        // The old store still needs the summaries of a shard that both stores share.
+        // If both stores share a shard, the old one still needs its summaries.
         let replaces = request.options.delete && !request.overlap.shared.contains(&shard);
         let deleted = self.steps.iter().filter(|it| it.action == Action::Delete);
         let deleted: BTreeSet<_> = deleted.map(|it| it.entry.key.as_str()).collect();
@@ -189,7 +186,7 @@ impl Diff {
         steps
     }
 
-    /// Adds the elements of the old summaries that belong at this shard of the new store.
+    /// Adds the elements of the old summaries that belong on this new shard.
     fn add_source(&self, Request { old, new, .. }: &Request, shard: usize, to: &mut Summaries) {
         let is_at = |client: &Client, key: &str, shard: usize| {
             Key::new(key).is_ok_and(|key| client.store().shard_of(&key) == shard)
@@ -200,7 +197,7 @@ impl Diff {
         let shards = new.handles().len() as u64;
         for entry in &all {
             let name = entry.key.as_str();
-            // The entry of a lost job moves too, so that monitors go on reporting the loss.
+            // A lost job's entry moves too, so that monitors keep reporting the loss.
             let counts = |key: &str| {
                 moved.contains(key) || old.as_ref().is_none_or(|old| is_at(old, key, entry.shard))
             };
@@ -210,7 +207,7 @@ impl Diff {
                 EXPERIENCES => continue,
                 _ => summaries::filtered(entry, |element| match key_of(element) {
                     Some(key) => is_at(new, key, shard) && counts(key),
-                    // A sample of the budget has only a hash.
+                    // A budget sample only has a hash.
                     None => element[0].as_u64().is_none_or(|id| id % shards == shard as u64),
                 }),
             };

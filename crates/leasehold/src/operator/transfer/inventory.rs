@@ -1,4 +1,4 @@
-//! All records of a store, each with its fleet and its role.
+//! Reads all of a store's records, and classifies each by fleet and role.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use crate::records::{
 use crate::session::Handle;
 use crate::stores::Shards;
 
-/// A store lists this key behind each prefix that has an offset of its fencing tokens.
+/// A store lists this key under every prefix that has a fencing token offset.
 const OFFSET: &str = "leasehold:fences";
 
-/// The primitives whose records have the key that a user chose.
+/// Primitives whose records are stored under a user's key.
 const OF_USERS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
 
 /// The formats that `summaries` can merge.
@@ -39,13 +39,13 @@ const SUMMARIES: [&str; 8] = [
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
-    /// The record decides whether work runs.
+    /// Decides whether work runs.
     Work,
-    /// The record only tells people about the past.
+    /// Informational only.
     Report,
-    /// The record is about many keys of its shard, as a list is.
+    /// Covers many keys on its shard, like a list.
     Summary,
-    /// The record belongs to its store, and never moves.
+    /// Specific to its store, and never moved.
     Local,
 }
 
@@ -55,14 +55,13 @@ pub(super) struct Entry {
     pub(super) key: Key,
     pub(super) value: Arc<[u8]>,
     pub(super) version: Option<Version>,
-    /// When the record ends.
+    /// When the record expires.
     pub(super) until: Moment,
-    /// Whether its store has a clock.
     pub(super) has_clock: bool,
     /// The primitive that wrote the record, such as `job`.
     pub(super) kind: String,
     pub(super) role: Role,
-    /// The length of the fleet's prefix. The key of a user does not show where the prefix ends.
+    /// The length of the fleet's prefix, which cannot be determined from a user's key.
     prefix_len: Option<usize>,
 }
 
@@ -87,12 +86,12 @@ impl Entry {
         Self { shard, key, value, version: None, until, has_clock: true, kind, role, prefix_len }
     }
 
-    /// The prefix of the fleet, if this is a record of leasehold's own.
+    /// The fleet's prefix, if this is an internal record.
     pub(super) fn fleet(&self) -> Option<&str> {
         self.prefix_len.map(|len| &self.key.as_str()[..len])
     }
 
-    /// Whether the clients with this prefix see the record.
+    /// Whether clients with this prefix see the record.
     pub(super) fn is_under(&self, prefix: &str) -> bool {
         self.fleet().unwrap_or(self.key.as_str()).starts_with(prefix)
     }
@@ -101,7 +100,7 @@ impl Entry {
         serde_json::from_slice(&self.value).unwrap_or_default()
     }
 
-    /// The fencing token under which a job or an id was recorded.
+    /// The fencing token in a job or idempotency record.
     pub(super) fn fence(&self) -> Option<u64> {
         self.body()["fence"].as_u64()
     }
@@ -114,12 +113,12 @@ impl Entry {
 #[derive(Default)]
 pub(super) struct Inventory {
     pub(super) entries: Vec<Entry>,
-    /// The prefixes whose fencing tokens have an offset.
+    /// Prefixes that have a fencing token offset.
     pub(super) offsets: BTreeSet<String>,
 }
 
 impl Inventory {
-    /// Asks each shard by itself, because the name of a record does not always choose its shard.
+    /// Reads each shard separately, because a record's name does not always determine its shard.
     pub(super) async fn read(client: &Client) -> Result<Self> {
         let mut all = Self::default();
         if !client.store().guarantees().has(Property::Records) {
@@ -144,7 +143,7 @@ impl Inventory {
         of_records.chain(self.offsets.iter().map(String::as_str)).filter(|it| !it.is_empty())
     }
 
-    /// The note at each shard from which the fleet has moved away.
+    /// The departure record of each shard that the fleet has left.
     pub(super) fn departures(&self) -> BTreeMap<usize, &Entry> {
         let marks = self.entries.iter().filter(|it| it.key.as_str() == DEPARTURE);
         marks.map(|it| (it.shard, it)).collect()
@@ -161,9 +160,9 @@ async fn entry(handle: &Handle, shard: usize, key: Key, until: Moment) -> Result
     }))
 }
 
-/// Finds the shard at which clients look for a record: that of the key which it is about.
+/// Finds a record's shard, which is that of the key it describes.
 pub(super) struct Router {
-    /// The long keys, by the short form that the names of their histories and pauses have.
+    /// Long keys, by the truncated form used in history and pause record names.
     long_keys: BTreeMap<Key, Key>,
 }
 
@@ -176,7 +175,7 @@ impl Router {
         }
     }
 
-    /// A record whose key is not known belongs at each shard.
+    /// A record whose key is unknown belongs on every shard.
     pub(super) fn belongs(&self, entry: &Entry, client: &Client, shard: usize) -> bool {
         let key = match subject(&entry.key, [HISTORY_OF, PAUSE_OF]) {
             Some(key) if key == entry.key => subject(&key, [NEWEST_OF, EXPERIENCE_OF]),
@@ -189,7 +188,7 @@ impl Router {
     }
 }
 
-/// The key behind one of the prefixes, or else `name` itself.
+/// Strips one of the prefixes from `name`, if present.
 fn subject(name: &Key, prefixes: [&str; 2]) -> Option<Key> {
     let rest = prefixes.iter().find_map(|prefix| name.as_str().strip_prefix(prefix));
     Key::new(rest.unwrap_or(name.as_str())).ok()

@@ -1,28 +1,28 @@
-//! The choices of an operator for a transfer, and the errors that ask for a choice.
+//! Transfer options, and helpers for the errors that suggest them.
 
 use leasehold_store::error::{Error, ErrorKind};
 
 use crate::client::Client;
 
-/// How many keys an error names.
+/// The most keys to name in an error.
 const SHOWN: usize = 5;
 
-/// The choices of a [transfer](Client::transfer_to).
+/// Options for a [transfer](Client::transfer_to).
 #[derive(Debug, Clone, Copy, Default)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub struct TransferOptions {
-    /// Replace the records of the new store that differ.
+    /// Replace records in the new store that differ.
     pub overwrite: bool,
-    /// Delete the records that only the new store has, as after a rehearsal.
+    /// Delete records that only the new store has, for example after a rehearsal.
     pub delete: bool,
-    /// Keep the records that only the new store has, as those of another fleet.
+    /// Keep records that only the new store has, such as another fleet's.
     pub merge: bool,
-    /// Go on if the new store cannot raise its fencing tokens.
+    /// Continue even if the new store cannot raise its fencing tokens.
     pub allow_lower_fences: bool,
-    /// Also move the fleets whose URLs have a longer `prefix`.
+    /// Also move fleets whose URLs have a longer `prefix`.
     pub all_prefixes: bool,
-    /// Overwrite and delete even if this looks like the result of a wrong URL.
+    /// Overwrite and delete even if a URL appears to be wrong.
     pub force: bool,
 }
 
@@ -30,7 +30,7 @@ pub(super) fn refusal(at: &Client, kind: ErrorKind, detail: impl Into<String>) -
     Error::new(kind, "move to another store", detail).at(at.store())
 }
 
-/// The first names, for an error. `None` if there is no name.
+/// Formats the first few names for an error, or returns `None` if there are none.
 pub(super) fn listed<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let mut names = names.into_iter().fuse();
     let shown: Vec<_> = names.by_ref().take(SHOWN).map(|name| format!("{name:?}")).collect();

@@ -1,5 +1,4 @@
-//! The facts that a transfer learns by taking a lock: the fencing tokens of a store, and whether two
-//! URLs reach the same keys.
+//! Takes probe locks to find a store's current fencing token, and whether two URLs share keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,17 +13,16 @@ use crate::client::Client;
 use crate::clock;
 use crate::session::Handle;
 
-/// The key of that lock.
 pub(super) const PROBE: &str = "leasehold:transfer";
 
-/// The servers of one store may have different clocks, and so may have given greater tokens to
-/// other keys. This is five seconds, in the unit of the tokens that follow a clock.
+/// Five seconds in clock-based token units. A store's servers may have different clocks, and so may
+/// have issued higher tokens for other keys.
 const MARGIN: u64 = 5_000_000;
 
-/// How long a transfer waits for a probe, and for the clock of the new store to pass the old tokens.
+/// The timeout for a probe, and for the new store's clock to pass the old tokens.
 const PATIENCE: Duration = Duration::from_secs(75);
 
-/// A client for one shard, with an owner that no other client has.
+/// A client for one shard, with a unique owner name.
 fn prober(shard: &Handle) -> Result<Client> {
     let store = Arc::clone(shard.store());
     let ttl = store.guarantees().min_ttl.max(Duration::from_secs(5));
@@ -32,7 +30,7 @@ fn prober(shard: &Handle) -> Result<Client> {
     Client::builder().shared_store(store).ttl(ttl).owner(owner.as_str()).history(false).build()
 }
 
-/// The greatest fencing token of each shard. The keys with `offsets` have tokens of their own.
+/// Returns each shard's highest fencing token. Prefixes in `offsets` have separate tokens.
 pub(super) async fn fences(client: &Client, offsets: &BTreeSet<String>) -> Result<Vec<Fence>> {
     let (mut all, mut prefixes) = (Vec::new(), offsets.clone());
     prefixes.insert(String::new());
@@ -48,7 +46,7 @@ pub(super) async fn fences(client: &Client, offsets: &BTreeSet<String>) -> Resul
     Ok(all)
 }
 
-/// Returns a fencing token of `new` after the raise.
+/// Raises the tokens of `new` above `old`, and returns one of the new tokens.
 pub(super) async fn raise_above(new: &Client, old: Fence, allows_lower: bool) -> Result<Fence> {
     let (floor, began) = (Fence::new(old.get().saturating_add(MARGIN)), clock::now());
     let mut has_raised = false;
@@ -74,14 +72,14 @@ pub(super) async fn raise_above(new: &Client, old: Fence, allows_lower: bool) ->
     }
 }
 
-/// The keys that both stores reach. URLs cannot tell this, because a server has many names.
+/// The keys that both stores share. Comparing URLs is not enough, because a server has many names.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Overlap {
-    /// The shards of the new store that are also shards of the old one.
+    /// New shards that also belong to the old store.
     pub(super) shared: BTreeSet<usize>,
-    /// The prefixes under which the old store sees the keys of the new one.
+    /// Prefixes under which the old store sees the new store's keys.
     pub(super) new_in_old: BTreeSet<String>,
-    /// The prefixes under which the new store sees the keys of the old one.
+    /// Prefixes under which the new store sees the old store's keys.
     pub(super) old_in_new: BTreeSet<String>,
 }
 
@@ -104,7 +102,7 @@ impl Overlap {
     }
 }
 
-/// The shards of `inner` whose locks `outer` sees, each with the prefix that they have there.
+/// The shards of `inner` whose locks `outer` sees, with the prefix under which it sees them.
 async fn sightings(inner: &Client, outer: &Client) -> Result<Vec<(usize, String)>> {
     let mut seen = Vec::new();
     for (at, shard) in inner.handles().iter().enumerate() {
@@ -119,7 +117,7 @@ async fn sightings(inner: &Client, outer: &Client) -> Result<Vec<(usize, String)
                 }
             }
         }
-        // A probe that has lapsed may have been missed.
+        // An expired probe may have been missed.
         guard.check()?;
         drop(guard);
         prober.close().await?;

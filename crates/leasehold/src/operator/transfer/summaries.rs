@@ -1,7 +1,8 @@
-//! Divides and joins the records that are about many keys: the lists, the incidents and the budget.
+//! Splits and merges *summaries*, the records that cover many keys: lists, incidents and the
+//! budget.
 //!
-//! Each shard has its own under the same name, and so has each of two fleets that merge. All of them
-//! are JSON objects. Their arrays are sets, and their numbers are times of which the latest counts.
+//! Every shard and every fleet has its own copy under the same name. Each is a JSON object whose
+//! arrays merge as sets, and whose numbers are times that merge by maximum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,12 +16,11 @@ use crate::key_list::{self, DIRECTORY, FIRST_ROOM, INCOMPLETE, PAGE};
 use crate::recorder::budget;
 use crate::records::{JOBS, OFFICES, millis};
 
-/// The key that an element of an array is about.
+/// The key that an array element describes.
 pub(super) fn key_of(element: &Value) -> Option<&str> {
     element.as_str().or_else(|| element[0].as_str()).or_else(|| element["key"].as_str())
 }
 
-/// The body of a summary, with the elements that `is_wanted` accepts.
 pub(super) fn filtered(entry: &Entry, is_wanted: impl Fn(&Value) -> bool) -> Value {
     let mut body = entry.body();
     let fields = body.as_object_mut().into_iter().flat_map(|fields| fields.values_mut());
@@ -30,7 +30,7 @@ pub(super) fn filtered(entry: &Entry, is_wanted: impl Fn(&Value) -> bool) -> Val
     body
 }
 
-/// The budget of all shards together, if an operator has set it.
+/// The total budget of all shards, if an operator has set one.
 pub(super) fn whole_budget(summaries: &[&Entry]) -> Option<u64> {
     let ledgers = summaries.iter().filter(|it| it.key.as_str() == budget::NAME);
     ledgers.filter_map(|it| it.body()["limit"].as_u64()).reduce(u64::saturating_add)
@@ -39,11 +39,11 @@ pub(super) fn whole_budget(summaries: &[&Entry]) -> Option<u64> {
 struct Summary {
     body: Value,
     until: Moment,
-    /// The bytes of the largest part.
+    /// The size of the largest input, in bytes.
     largest: usize,
 }
 
-/// The summaries of one shard of the new store, by their names.
+/// One new shard's summaries, by name.
 #[derive(Default)]
 pub(super) struct Summaries(BTreeMap<String, Summary>);
 
@@ -82,7 +82,7 @@ impl Summaries {
         self.0.into_iter().filter_map(entry).collect()
     }
 
-    /// Moves the keys that have no room in the first record of a list to their pages.
+    /// Moves keys that do not fit in a list's first record to its pages.
     fn spill(&mut self, list: &str) {
         let Some(first) = self.0.get_mut(list) else { return };
         let mut excess = size(&first.body).saturating_sub(first.largest.max(FIRST_ROOM));
@@ -108,12 +108,12 @@ fn size(value: &Value) -> usize {
     value.to_string().len()
 }
 
-/// Two elements with the same identity are two states of one thing.
+/// Elements with the same identity are versions of the same item.
 fn identity(element: &Value) -> String {
     element.get("id").or_else(|| element.get(0)).unwrap_or(element).to_string()
 }
 
-/// Drops the first elements of a summary that is too large. The summary then says that it has a gap.
+/// Drops the oldest elements of an oversized summary, and marks the gap.
 fn truncate(body: &mut Value) {
     if size(body) <= Record::MAX_BYTES {
         return;

@@ -1,4 +1,4 @@
-//! The undo file: the records that a transfer overwrites or deletes, as JSON.
+//! The undo file: a JSON backup of the records that a transfer overwrites or deletes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,7 +18,7 @@ const KIND: &str = "undo/1";
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Undo {
-    /// The URL of the store, without its password.
+    /// The store's URL, without its password.
     pub(super) store: String,
     records: Vec<Saved>,
 }
@@ -27,9 +27,9 @@ pub(super) struct Undo {
 struct Saved {
     key: String,
     value: Bytes,
-    /// When the record ends, in milliseconds since 1970.
+    /// When the record expires, in Unix milliseconds.
     until_ms: u64,
-    /// The digest of the bytes that the transfer has put in its place.
+    /// The digest of the value that replaced it.
     replaced_by: String,
 }
 
@@ -48,7 +48,7 @@ fn damaged(detail: impl Into<String>) -> Error {
     Error::new(ErrorKind::Corrupt, ATTEMPT, detail)
 }
 
-/// `None` if the steps destroy nothing.
+/// Returns `None` if the steps destroy nothing.
 pub(super) fn text(store: &str, steps: &[Step]) -> Option<String> {
     steps.iter().find_map(Step::lost)?;
     let saved = |step: &Step| {
@@ -78,7 +78,7 @@ impl Undo {
         }
     }
 
-    /// The records that have not ended meanwhile.
+    /// The saved records that have not expired.
     pub(super) fn inventory(&self) -> Result<Inventory> {
         let mut all = Inventory::default();
         for Saved { key, value, until_ms, .. } in &self.records {
@@ -96,7 +96,7 @@ impl Undo {
         Ok(all)
     }
 
-    /// Each key with the digest of the record that the transfer has written.
+    /// Each key, with the digest of the value that the transfer wrote.
     pub(super) fn replacements(&self) -> BTreeSet<(&str, &str)> {
         self.records.iter().map(|it| (&*it.key, &*it.replaced_by)).collect()
     }
