@@ -1,51 +1,52 @@
-//! Of the requests that wait for a key, only the newest one gets it.
+//! The logic for a lock that only the newest waiting request gets.
 //!
-//! A record names the newest waiter, and the last request that began its work. A request announces
-//! itself there, and reads the record while it waits. After its grant it is judged once more, and
-//! records its start in the same compare-and-set.
+//! A record names the newest waiter and the last request that started work. A request announces
+//! itself there, and polls the record while it waits. Once granted, it is checked again and records
+//! its start in the same compare-and-set.
 //!
-//! **The start alone decides about safety:** a number below that of an earlier start never begins.
-//! So an announcement may be replaced at any time.
+//! **Safety depends only on the recorded start:** a request never starts if its sequence number is
+//! below an earlier start's. An announcement can therefore be replaced at any time.
 //!
-//! An announcement does not say whether its request still waits. So a new request replaces that of a
-//! greater number too. A living waiter then announces itself again, and only this ends the new request.
+//! An announcement does not show whether its request is still waiting, so a new request replaces it
+//! even if it has a higher number. A live waiter then announces itself again, and only then does
+//! the new request yield.
 
 use std::cmp::Ordering;
 
 /// A request for a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Candidate {
-    /// Tells it from all other requests.
+    /// The request's unique ID.
     pub id: u64,
-    /// A greater number is newer, and equal numbers queue. Without two numbers, the later
-    /// announcement is newer.
+    /// A higher number is newer, and requests with equal numbers queue. If either request has no
+    /// number, the later announcement is newer.
     pub sequence: Option<u64>,
 }
 
-/// The contents of the record.
+/// The stored record.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Contest {
     /// The newest request that has announced itself.
     pub announced: Option<Candidate>,
-    /// The last request that began its work, with the greatest number of all that began.
+    /// The last request that started work, with the highest sequence number of any that started.
     pub started: Option<Candidate>,
 }
 
-/// The decision about a request.
+/// What a request should do next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// The record names it or its number, so it goes on.
+    /// Continue, because the record names this request or its sequence number.
     Stays,
-    /// It may be the newest, and the record does not say so yet.
+    /// Announce itself, because it may be the newest and is not in the record yet.
     Announces,
-    /// It ends, because of the request in [`Contest::announced`].
+    /// Yield to the request in [`Contest::announced`].
     YieldsToWaiter,
-    /// It ends, because of the request in [`Contest::started`].
+    /// Yield to the request in [`Contest::started`].
     YieldsToStarted,
 }
 
 impl Contest {
-    /// Judges a request. `is_new` says that it has not announced itself yet.
+    /// Decides what a request should do next. `is_new` means that it has not announced itself yet.
     #[must_use]
     pub fn judge(&self, own: Candidate, is_new: bool) -> Verdict {
         let order = |other: Candidate| Some(own.sequence?.cmp(&other.sequence?));
@@ -65,7 +66,7 @@ impl Contest {
         }
     }
 
-    /// The record after the start of a request that did not yield.
+    /// Returns the updated record after a request that did not yield starts its work.
     #[must_use]
     pub fn after_start(&self, own: Candidate) -> Self {
         let sequence = own.sequence.max(self.started.and_then(|started| started.sequence));
