@@ -27,7 +27,6 @@ pub(super) struct Cron {
 /// A local time, with or without a zone.
 trait ClockTime: CronDateTime + Ord {
     fn day(&self) -> Date;
-    /// The same day at a different time.
     fn at(&self, time: Time) -> Option<Self>;
 }
 

@@ -132,7 +132,6 @@ fn alone(place: usize, field: &str) -> Option<croner::Cron> {
     fields.join(" ").parse().ok()
 }
 
-/// Translates a field to `croner` syntax.
 fn for_croner(place: usize, field: &str) -> Result<String, String> {
     if alone(place, field).is_some() {
         return Ok(field.to_owned());

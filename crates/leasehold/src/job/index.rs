@@ -116,7 +116,6 @@ async fn unlisted(handle: &Handle, prefix: &str) -> BTreeSet<String> {
     incidents.map(|incident| incident.key).chain([prefix.to_owned()]).collect()
 }
 
-/// Lists the jobs whose keys start with `prefix`.
 pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobStatus>> {
     let (present, gaps) = JOBS.keys(handle).await?;
     let former = or_nothing(FORMER.first_keys(handle).await)?;

@@ -13,7 +13,6 @@ use super::state::{self, JobState};
 use super::{Begin, Job, index, next};
 use crate::{clock, records};
 
-/// A snapshot of a job.
 pub(super) struct JobLook {
     /// The store's time, if it has a clock.
     pub(super) now: Duration,

@@ -74,7 +74,7 @@ pub use self::turn::Turn;
 ///     Begin::Ran(run) => println!("{} did it", run.owner),
 ///     other => println!("not now: {other:?}"),
 /// }
-/// // Until the next hour begins, every other `begin` gets `Begin::Ran`.
+/// // For the rest of this hour, `begin` returns `Begin::Ran`.
 /// # Ok(()) });
 /// ```
 #[derive(Debug, Clone)]

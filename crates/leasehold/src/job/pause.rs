@@ -88,7 +88,6 @@ pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     }
 }
 
-/// The key of the job's pause record.
 pub(crate) fn name(job: &Key) -> Option<Key> {
     name_under(records::PAUSE_OF, job)
 }

@@ -44,7 +44,6 @@ pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob
     Ok(seen.map(|seen| SeenJob { pause, ..seen }))
 }
 
-/// Reads the job and the store's time.
 async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, Duration)> {
     let mut without_lock = None;
     loop {

@@ -145,7 +145,6 @@ impl JobState {
         self
     }
 
-    /// The state after a run starts.
     pub(super) fn begun(self, period: &Period, now: Duration, owner: &str, fence: Fence) -> Self {
         let is_repeated = self.period == period.name;
         let failures = if is_repeated { self.failures } else { self.failures_before(&period.name) };
@@ -295,7 +294,6 @@ impl JobState {
         self.ended.filter(|_| self.ok == Some(true)).or(self.succeeded).map(Duration::from_millis)
     }
 
-    /// Converts the run to a history entry.
     pub(super) fn past(&self) -> StoredRun {
         let is_only_run = self.is_one_off()
             && self.tries() == 1
@@ -322,7 +320,6 @@ impl JobState {
         if self.reached_max_hold { failure::MAX_HOLD } else { self.reason.as_deref().unwrap_or("") }
     }
 
-    /// The state after the run finishes.
     pub(super) fn ended(mut self, now: Duration, outcome: Outcome, code: Option<i32>) -> Self {
         (self.ended, self.ok, self.code, self.deaths) = (Some(millis(now)), outcome.ok(), code, 0);
         self.interrupted = outcome == Outcome::Interruption;
@@ -354,7 +351,6 @@ impl JobState {
         tried.map_or(0, |(_, failures)| *failures)
     }
 
-    /// Whether both states describe the same run.
     pub(super) const fn is_of(&self, run: &Self) -> bool {
         self.fence == run.fence
     }

@@ -39,8 +39,8 @@ pub struct JobStatus {
     /// The start of the period in which the next run is expected. `None` during an indefinite
     /// pause, and for a version unless one was requested [too soon](super::Begin::TooSoon).
     pub due_at: Option<Duration>,
-    /// When the job becomes overdue unless a run starts (or succeeds, with
-    /// [`Job::alarm_after`](super::Job::alarm_after)). `None` in the same cases as `due_at`.
+    /// When the job becomes overdue unless its next run starts, or `None` if `due_at` is. With
+    /// [`Job::alarm_after`](super::Job::alarm_after), this is instead the deadline for a success.
     pub overdue_at: Option<Duration>,
     /// When the last run becomes too long if it is still running, or `None` if there is no limit.
     pub too_long_at: Option<Duration>,

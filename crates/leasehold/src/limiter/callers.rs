@@ -118,7 +118,6 @@ impl Callers {
         Self { store, key, quota, state: Mutex::new(state), changed: Notify::new() }
     }
 
-    /// Adds the store and key to an error.
     pub(super) fn named(&self, error: Error) -> Error {
         error.at(&self.store).about(&self.key)
     }
@@ -177,7 +176,6 @@ impl Callers {
         })
     }
 
-    /// Decides what the serving task does next.
     pub(super) fn next(&self) -> NextStep {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -338,7 +336,6 @@ impl LimiterState {
         look.into_iter().chain(self.recheck_at).fold(now + wait.min(RECHECK), Moment::min)
     }
 
-    /// The total permits that queued calls need.
     pub(super) fn queued(&self) -> u32 {
         self.needed_by(|_| true)
     }
@@ -432,7 +429,6 @@ const fn behind(queued: u32, mut refusal: Decision) -> Decision {
     refusal
 }
 
-/// Whether an error is an outage as defined by [`Away`].
 pub(super) fn is_away(error: &Error) -> bool {
     error.is_transient()
 }

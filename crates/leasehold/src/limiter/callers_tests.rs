@@ -1,3 +1,5 @@
+//! Tests for how queued calls are served, with and without the store.
+
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use leasehold_core::Rate;

@@ -37,7 +37,6 @@ pub struct Limiter {
     away: Away,
 }
 
-/// State shared by a client's limiters.
 pub(crate) struct Limiters {
     groups: KeyGroups,
     known: Mutex<HashMap<(Key, Quota), Weak<Callers>>>,
@@ -228,7 +227,6 @@ impl Limiters {
         }
     }
 
-    /// Returns the shared state for this key and quota.
     fn share(
         &self,
         store: &Arc<dyn Store>,

@@ -35,12 +35,12 @@ impl Client {
     /// # leasehold::doc_test(async {
     /// use leasehold::{Client, Severity};
     ///
-    /// let client = Client::open("memory:")?; // or your own
+    /// let client = Client::open("memory:")?; // or your store's URL
     /// let found = client.examine("").await?;
     /// for finding in found.of(Severity::Danger) {
     ///     eprintln!("{}: {} {:?}", finding.topic, finding.says, finding.change);
     /// }
-    /// // `Unknown` means that a fact could not be found out. It may be a danger.
+    /// // `Unknown` means that a check was inconclusive, so it may hide a danger.
     /// let calm = found.worst() <= Severity::Note;
     /// # assert!(!calm, "memory: excludes nobody outside this process");
     /// # client.close().await
@@ -132,7 +132,6 @@ fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
     failure.finding
 }
 
-/// Acquires and releases the test lock twice.
 async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, ProbeFailure> {
     let mut times = Probe::default();
     let session = timed(&mut times.open, store.open(&terms)).await?;
@@ -354,7 +353,6 @@ fn judge_ttls(locks: &[(Key, Experience)], least: Duration, found: &mut Examinat
     );
 }
 
-/// Reports features that the store lacks.
 fn note_limits(guarantees: Guarantees, found: &mut Examination) {
     if !guarantees.has(Property::Line) {
         found.add(Finding::note(

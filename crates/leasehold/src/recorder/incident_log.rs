@@ -185,7 +185,6 @@ impl From<StoredIncident> for LogChange {
     }
 }
 
-/// All incidents in a history.
 pub(crate) fn all_of(key: &Key, history: &StoredHistory) -> Vec<LogChange> {
     between(key, &StoredHistory::default(), history, 0)
 }

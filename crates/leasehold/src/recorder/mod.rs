@@ -101,7 +101,6 @@ impl Recorder {
         RecordedHold { recorder: Arc::clone(self), handle, entry, hold: hold.into() }
     }
 
-    /// Records a detached grant.
     pub(crate) fn claimed(
         &self,
         claim: &Claim,
@@ -139,7 +138,6 @@ impl Recorder {
         self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
     }
 
-    /// Records that an operator broke a hold.
     pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
         let (state, by, reason) = (HoldState::Broken, by.to_owned(), reason.to_owned());
         let hold = of_party(holder, local(clock::now()));
@@ -185,7 +183,6 @@ impl Recorder {
         });
     }
 
-    /// Discards a key's pending updates.
     pub(crate) fn forget(&self, key: &Key) {
         if let Some(backlog) = self.0.state.lock().keys.get_mut(key) {
             backlog.news = News::default();
@@ -262,7 +259,6 @@ fn hurry(state: &mut WriterState) {
     }
 }
 
-/// A hold that starts now.
 fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) -> StoredHold {
     let now = clock::now();
     StoredHold {

@@ -124,7 +124,6 @@ impl News {
         }
     }
 
-    /// When the next write is due.
     pub(super) fn due(&self) -> Option<Moment> {
         let counts = (self.left_out > 0 || self.experience.is_some()).then_some(Moment::ORIGIN);
         self.holds.iter().map(|report| report.due).chain(self.runs_due).chain(counts).min()

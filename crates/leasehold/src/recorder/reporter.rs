@@ -107,7 +107,6 @@ impl Reporter {
         self.wake.notify_one();
     }
 
-    /// Whether the process can exit.
     pub(super) fn is_done(&self) -> bool {
         let outbox = self.outbox.lock();
         !outbox.has_a_task || !(outbox.is_writing || outbox.owes())

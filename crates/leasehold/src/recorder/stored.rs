@@ -42,7 +42,6 @@ pub(super) fn refresh_after(age: u64) -> Duration {
 /// Keys are truncated to this length in record names, to leave room for the store's prefix.
 pub(crate) const LONGEST_NAME: usize = 200;
 
-/// The key of the history record for `key`.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     name_under(records::HISTORY_OF, key)
 }
@@ -297,7 +296,6 @@ pub(crate) struct StoredHistory {
     /// All omitted holds had ended by this time. 0.1.0 drops this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cut: Option<u64>,
-    /// Whether runs were dropped for lack of room.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     lacks_runs: bool,
     /// [`StoredHistory::unrecorded_until`] for the runs that were dropped.

@@ -96,7 +96,6 @@ pub(super) struct WriterState {
     created: (u32, Moment),
 }
 
-/// State that a recorder shares with its tasks.
 #[derive(Debug)]
 pub(super) struct Writer {
     pub(super) store: Arc<dyn Store>,
@@ -107,7 +106,6 @@ pub(super) struct Writer {
     permits: Semaphore,
 }
 
-/// A shard, or the whole store if it is unsharded.
 #[derive(Debug)]
 pub(super) struct WrittenShard {
     handle: Arc<Handle>,

@@ -68,7 +68,6 @@ pub(crate) fn acquire(
     })
 }
 
-/// Continues a wait that has reached [`LONG_WAIT`].
 async fn wait_long(
     handle: &Arc<Handle>,
     request: &Request<'_>,

@@ -57,7 +57,6 @@ impl Background {
         Ok(known.insert(Self { runtime, process: process::id() }).clone())
     }
 
-    /// Whether this process was forked from the one that owns the thread.
     pub(super) fn is_forked(&self) -> bool {
         self.process != process::id()
     }

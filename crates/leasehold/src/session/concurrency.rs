@@ -123,7 +123,6 @@ impl ConcurrencyLimit {
         }
     }
 
-    /// Records that the request with this permit got a response.
     pub(super) fn answered(&self, permit: &OwnedSemaphorePermit) {
         let mut round = self.round.lock();
         if Arc::ptr_eq(permit.semaphore(), &round.free) {

@@ -16,7 +16,6 @@ pub(super) struct Entries {
     /// Ordered, so that simulations renew and lose claims deterministically.
     by_id: BTreeMap<ClaimId, Arc<Entry>>,
     caps: BTreeSet<(Moment, ClaimId)>,
-    /// The number of full scans.
     #[cfg(test)]
     pub(super) walks: std::sync::atomic::AtomicUsize,
 }
@@ -57,7 +56,6 @@ impl Entries {
         }
     }
 
-    /// When the next hold is lost because of its cap.
     pub(super) fn next_cap(&self) -> Option<Moment> {
         self.caps.first().map(|(at, _)| *at)
     }

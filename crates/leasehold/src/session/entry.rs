@@ -49,11 +49,9 @@ enum ClaimStage {
     /// The hold cannot be handed to another task, because others know the claim's ID or one of this
     /// task's requests may still reach the store.
     Pinned,
-    /// The task has started releasing the hold.
     Leaving,
 }
 
-/// The task that currently owns the claim.
 #[derive(Debug, Default)]
 struct Owner {
     task: Option<tokio::task::Id>,
@@ -69,7 +67,6 @@ struct Owner {
     run: Option<Box<JobRun>>,
 }
 
-/// The job run that a hold protects.
 #[derive(Debug)]
 struct JobRun {
     /// The record to write if `max_hold` expires.
@@ -100,7 +97,6 @@ impl Entry {
         }
     }
 
-    /// Advances the claim to at least `stage`.
     fn reach(&self, stage: ClaimStage) {
         // `SeqCst` pairs with `Shared::disturbed`: either the renewal that follows a loss
         // notification includes this claim, or the claim's task sees the notification.
@@ -116,7 +112,6 @@ impl Entry {
         self.sent.fetch_max(sent.as_nanos(), Ordering::AcqRel);
     }
 
-    /// Makes the hold expire at `cap` despite renewals.
     pub(super) fn cap(&self, cap: Moment) {
         self.cap.store(cap.as_nanos(), Ordering::Release);
     }
@@ -285,7 +280,6 @@ impl Entry {
         lasts && self.is_good(now) && !self.is_pinned() && !self.is_suspect()
     }
 
-    /// Whether the loss has been signaled to the current owner.
     pub(crate) fn is_lost(&self) -> bool {
         self.owner.lock().is_lost
     }
@@ -302,7 +296,6 @@ impl Entry {
         }
     }
 
-    /// Returns the current owner's loss signal.
     pub(crate) fn lost(&self) -> CancellationToken {
         let mut owner = self.owner.lock();
         let is_lost = owner.is_lost;
@@ -316,7 +309,6 @@ impl Entry {
         signal.clone()
     }
 
-    /// Whether the current owner has requested the loss signal.
     pub(super) fn has_signal(&self) -> bool {
         self.owner.lock().signal.is_some()
     }
@@ -388,7 +380,6 @@ impl Entry {
         self.owner.lock().traced.as_ref().map(|hold| hold.release(&self.claim))
     }
 
-    /// Makes the current task the owner.
     pub(super) fn belongs_here(&self) {
         let mut owner = self.owner.lock();
         (owner.task, owner.is_idle) = (tokio::task::try_id(), false);

@@ -97,7 +97,6 @@ impl Handle {
         self.guest.as_ref().map_or(self, |guest| &guest.0)
     }
 
-    /// The number of successful store requests.
     pub(crate) fn answers(&self) -> u64 {
         self.shared.answers.load(Ordering::Relaxed)
     }
@@ -188,7 +187,6 @@ impl Handle {
         let _ = self.orders.send(order);
     }
 
-    /// Spawns the renewal task on first use.
     pub(crate) fn ensure_task(&self) -> Result<()> {
         if self.is_closed(&self.shared.state.lock()) {
             return Err(self.shared.closed());
@@ -220,7 +218,6 @@ impl Handle {
         state.closed || self.orders.is_closed()
     }
 
-    /// Releases a claim in the background.
     pub(super) fn give_up(&self, entry: &Arc<Entry>, end: ClaimEnd) {
         self.shared.give_up(&self.orders, entry, end);
     }
@@ -319,7 +316,6 @@ impl Handle {
         let _ = renewed.await;
     }
 
-    /// Returns the open session, opening one if needed.
     pub(super) async fn open(&self) -> Result<Open> {
         loop {
             self.ensure_task()?;

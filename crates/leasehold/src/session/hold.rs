@@ -32,7 +32,6 @@ pub(crate) enum Acquired {
 }
 
 impl Acquired {
-    /// Records the result in the request's metrics and span.
     pub(crate) fn ends(request: Request<'_>, acquired: Result<Self>) -> Result<Self> {
         let (outcome, hold) = match &acquired {
             Ok(Self::Held(holds)) if holds.iter().any(Hold::was_passed_on) => {
@@ -76,7 +75,6 @@ impl fmt::Debug for Hold {
 }
 
 impl Hold {
-    /// Wraps a new grant from the store.
     pub(super) fn new(handle: &Arc<Handle>, entry: Arc<Entry>, fence: Fence, seat: Seat) -> Self {
         entry.trace(fence);
         Self::of(handle, seat, NumberedClaim { entry, fence, spare: None, reserved: 0 })
@@ -106,12 +104,10 @@ impl Hold {
         self.claim.fence
     }
 
-    /// Whether a previous local task owned this hold.
     pub(crate) const fn was_passed_on(&self) -> bool {
         self.claim.reserved > 0
     }
 
-    /// Whether the holder may still act.
     pub(crate) fn is_good(&self) -> bool {
         self.entry().is_good(clock::now())
     }

@@ -116,7 +116,6 @@ impl Shared {
         in_one_step(request).await
     }
 
-    /// The remaining shutdown timeout.
     pub(super) fn time_to_close(&self) -> Duration {
         FINISH.max(self.state.lock().closes_by.since(clock::now()))
     }
@@ -134,7 +133,6 @@ pub(super) async fn leave_at_deadline(shared: Arc<Shared>, entry: Arc<Entry>) {
     leave(shared, entry).await;
 }
 
-/// Writes a record if the claim is still held, and then releases it.
 pub(super) async fn write_and_leave(shared: Arc<Shared>, entry: Arc<Entry>, record: Record) {
     write_last(&shared, &entry, &record).await;
     leave(shared, entry).await;

@@ -87,7 +87,6 @@ pub(crate) struct Settings {
     pub(crate) linger: Duration,
     /// The thread that runs the session. If `None`, it runs on the first caller's runtime.
     pub(crate) background: Option<Background>,
-    /// The properties that the store must have.
     pub(crate) demand: Properties,
     /// The key groups that label metrics.
     pub(crate) groups: KeyGroups,
@@ -222,7 +221,6 @@ impl Shared {
         Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(&self.store))
     }
 
-    /// Releases a claim in the background.
     fn give_up(&self, orders: &UnboundedSender<TaskOrder>, entry: &Arc<Entry>, end: ClaimEnd) {
         let mut state = self.state.lock();
         state.entries.remove(&entry.claim.id);
@@ -238,7 +236,6 @@ impl Shared {
         let _ = orders.send(TaskOrder::GiveUp(Arc::clone(entry), end));
     }
 
-    /// Records that the store reported a possible loss.
     fn set_disturbed(&self) {
         self.disturbed.store(clock::now().as_nanos(), Ordering::SeqCst);
     }

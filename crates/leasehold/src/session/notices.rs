@@ -21,7 +21,6 @@ const MOST_IN_SCOPES: usize = 256;
 /// that has waiters.
 const MOST_IN_RUN: usize = 4;
 
-/// The client state needed for deadlock detection.
 #[derive(Debug)]
 pub(crate) struct WatchSettings {
     /// The whole store, including all shards.

@@ -56,7 +56,6 @@ pub(super) struct Pending {
     asked: bool,
 }
 
-/// Pending claims, paired with their current owner's request.
 struct TaskClaims<'a> {
     pending: &'a mut Pending,
     request: &'a Request<'a>,

@@ -22,7 +22,6 @@ pub(crate) trait Claimant: Send {
     /// Submits the claims to the store and returns their status.
     fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
 
-    /// Waits until the status may have changed.
     fn wait(&mut self, waiting: Waiting) -> impl Future<Output = Result<Event>> + Send;
 
     fn pause(&mut self, pause: Duration) -> impl Future<Output = Result<Event>> + Send;
@@ -107,7 +106,6 @@ pub(super) fn setback(error: &Error) -> Setback {
     }
 }
 
-/// Converts the result of `Store::woken` to an event.
 pub(crate) fn heard(woken: Result<Option<Fence>>, may_be_old: bool) -> Event {
     match woken {
         Ok(Some(fence)) => Event::Granted { fence, may_be_old },

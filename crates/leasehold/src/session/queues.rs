@@ -51,7 +51,6 @@ impl fmt::Debug for Queues {
     }
 }
 
-/// The tasks that want or hold one key.
 #[derive(Debug)]
 struct KeyTasks {
     queue: Queue<Waiter>,
@@ -112,7 +111,6 @@ pub(super) enum Served {
     Refused(Error),
 }
 
-/// The fields of a `Hold` during a handoff.
 #[derive(Debug)]
 pub(super) struct PassedHold {
     pub(super) seat: Seat,
@@ -120,7 +118,6 @@ pub(super) struct PassedHold {
     pub(super) measured: HoldMetrics,
 }
 
-/// A granted claim and its fencing tokens.
 #[derive(Debug, Clone)]
 pub(super) struct NumberedClaim {
     pub(super) entry: Arc<Entry>,
@@ -191,7 +188,6 @@ impl Queues {
         Some(Seat { queues: Arc::clone(self), key: key.clone(), ticket })
     }
 
-    /// Adds a waiting task.
     pub(super) fn join(
         self: &Arc<Self>,
         key: &Key,
@@ -239,7 +235,6 @@ impl Queues {
         if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
     }
 
-    /// Whether a local task's release of `key` is in progress.
     pub(super) fn is_releasing(&self, key: &Key) -> bool {
         let by_key = self.by_key.lock();
         let news = by_key.get(key).map(|tasks| &tasks.news);
@@ -324,7 +319,6 @@ async fn look_for_others(
     });
 }
 
-/// Rechecks a queue when its quantum expires.
 async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
     clock::sleep_until(at).await;
     if let Some(queues) = queues.upgrade() {
@@ -400,7 +394,6 @@ impl Seat {
         });
     }
 
-    /// Records that the store granted the hold.
     pub(super) fn holds(&self, entry: &Arc<Entry>) {
         self.queues.change(&self.key, |tasks, now| {
             tasks.queue.granted(self.ticket, now);
@@ -414,7 +407,6 @@ impl Seat {
         self.queues.by_key.lock().get(&self.key).map_or(0, |tasks| tasks.passed_before)
     }
 
-    /// Prevents the hold from being handed to another task.
     pub(super) fn keeps(&self) {
         self.change(|tasks, ticket| tasks.queue.keep(ticket));
     }

@@ -301,7 +301,6 @@ impl SessionTask {
         self.next_loss = entered.map(|entry| entry.lapses_at()).min();
     }
 
-    /// Records a successful renewal in the statistics.
     fn note_success(&mut self) {
         if let Some(PlannedRenewal { at, has_failed }) = self.planned.take() {
             let mut seen = self.shared.renewals.lock();
@@ -310,7 +309,6 @@ impl SessionTask {
         }
     }
 
-    /// Records in the statistics that holds expired without a renewal.
     fn note_loss(&mut self, now: Moment) {
         // After a process pause, the renewal that was due has not started yet.
         let due = self.due.filter(|due| *due <= now);

@@ -31,7 +31,6 @@ fn settings() -> Settings {
     Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups, watch }
 }
 
-/// Creates a renewal task whose session was opened at `sent`.
 fn work(session: &SessionId, sent: Moment) -> SessionTask {
     let shared = Shared::new(Arc::new(Memory::new()), settings());
     shared.state.lock().open = Some(Open::new(session.clone(), sent));

@@ -27,7 +27,6 @@ pub enum Wait<'a> {
     Trouble(&'a Error),
 }
 
-/// A callback that receives progress reports.
 #[derive(Clone)]
 pub(crate) struct Observer(pub(crate) Arc<dyn Fn(Wait<'_>) + Send + Sync>);
 

@@ -60,7 +60,6 @@ impl Trouble {
         }
     }
 
-    /// Records a success.
     pub(super) fn is_over(&self) {
         // The flag is nearly always false, so load it first to avoid cache line contention.
         if self.lasts.load(Ordering::Relaxed) && self.lasts.swap(false, Ordering::Relaxed) {

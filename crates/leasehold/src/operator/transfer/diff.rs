@@ -22,7 +22,7 @@ pub(super) enum Action {
     Delete,
     /// The new store already has the record.
     Present,
-    /// Keep a record that only the new store has.
+    /// Leave the new store's record as it is.
     Keep,
     /// The record belongs to another fleet.
     Skip,
@@ -63,7 +63,6 @@ pub(super) struct Request {
 pub(super) struct Diff {
     pub(super) source: Inventory,
     pub(super) target: Inventory,
-    /// The known prefixes of other fleets.
     pub(super) fleets: BTreeSet<String>,
     /// Prefixes that the transfer ignores in both stores.
     pub(super) untouched: BTreeSet<String>,

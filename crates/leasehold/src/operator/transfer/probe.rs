@@ -22,7 +22,6 @@ const MARGIN: u64 = 5_000_000;
 /// The timeout for a probe, and for the new store's clock to pass the old tokens.
 const PATIENCE: Duration = Duration::from_secs(75);
 
-/// A client for one shard, with a unique owner name.
 fn prober(shard: &Handle) -> Result<Client> {
     let store = Arc::clone(shard.store());
     let ttl = store.guarantees().min_ttl.max(Duration::from_secs(5));

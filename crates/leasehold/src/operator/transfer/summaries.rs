@@ -113,7 +113,7 @@ fn identity(element: &Value) -> String {
     element.get("id").or_else(|| element.get(0)).unwrap_or(element).to_string()
 }
 
-/// Drops the oldest elements of an oversized summary, and marks the gap.
+/// Drops the first elements of an oversized summary, and marks the gap.
 fn truncate(body: &mut Value) {
     if size(body) <= Record::MAX_BYTES {
         return;

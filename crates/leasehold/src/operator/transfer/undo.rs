@@ -78,7 +78,6 @@ impl Undo {
         }
     }
 
-    /// The saved records that have not expired.
     pub(super) fn inventory(&self) -> Result<Inventory> {
         let mut all = Inventory::default();
         for Saved { key, value, until_ms, .. } in &self.records {

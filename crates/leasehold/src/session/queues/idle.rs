@@ -23,7 +23,6 @@ pub(super) struct Lingering {
 }
 
 impl Queues {
-    /// Whether linger is enabled.
     pub(in crate::session) const fn lingers(&self) -> bool {
         !self.linger.is_zero()
     }
@@ -50,7 +49,6 @@ impl Queues {
         Some((Seat { queues: Arc::clone(self), key: wanted.key.clone(), ticket }, hold))
     }
 
-    /// Releases a key's idle hold.
     pub(in crate::session) fn recall_idle(self: &Arc<Self>, key: &Key) {
         self.change(key, |tasks, _| tasks.queue.recall_idle());
     }
@@ -63,7 +61,6 @@ impl Queues {
         keys
     }
 
-    /// Whether any key is wanted, held or idle.
     pub(in crate::session) fn is_in_use(&self) -> bool {
         !self.by_key.lock().is_empty()
     }

@@ -65,7 +65,6 @@ impl Drop for LongWait<'_> {
 }
 
 impl Queues {
-    /// Registers a long wait, and starts the reporting task if needed.
     pub(in crate::session) fn waits_long<'a>(
         self: &'a Arc<Self>,
         key: &'a Key,
