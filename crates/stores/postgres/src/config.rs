@@ -1,4 +1,4 @@
-//! The URL and its parameters.
+//! Connection settings, parsed from the store URL and libpq's environment variables.
 
 mod host;
 mod libpq;
@@ -19,14 +19,14 @@ use parking_lot::Mutex;
 
 pub(super) use self::host::Host;
 
-/// The schema of the tables, unless the URL names another schema.
+/// The default schema for the tables.
 const SCHEMA: &str = "leasehold";
-/// Says what `schema` means, because it means something else in the URLs of Prisma.
+/// Explains `schema` in errors, because Prisma URLs use that parameter for something else.
 pub(super) const OWN_SCHEMA: &str = "In this store's URL, `schema` selects the schema for \
                                      leasehold's own tables, not your application's schema. \
                                      Remove `schema`";
 
-/// The schemes beside `postgres`: those of libpq, of Django's `dj-database-url` and of SQLAlchemy.
+/// Other accepted URL schemes, from libpq, Django's `dj-database-url` and SQLAlchemy.
 pub(super) const ALIASES: &[&str] = &[
     "postgresql",
     "postgis",
@@ -38,26 +38,26 @@ pub(super) const ALIASES: &[&str] = &[
     "postgresql+psycopg2cffi",
 ];
 
-/// The address of the server, the login, and the settings of the connection.
 #[derive(Debug, Clone)]
 pub(super) struct Config {
-    /// At least one host. The server that accepts writes is one of them.
+    /// The candidates for the writable server. Never empty.
     pub(super) hosts: Vec<Host>,
     pub(super) login: Authenticator,
-    /// A file with passwords, one in each line.
+    /// A password file in `.pgpass` format.
     pub(super) passfile: Option<PathBuf>,
     pub(super) database: Option<String>,
     pub(super) application: String,
-    /// Settings for the server, in the form of its command line.
+    /// Server settings in command-line syntax.
     pub(super) options: Option<String>,
-    /// The schema as SQL needs it: in quotes where necessary.
+    /// The schema name, quoted for SQL if necessary.
     pub(super) schema: String,
-    /// A role that may own the schema, besides the role that connects and superusers. Its members
-    /// make the tables in its name.
+    /// A role trusted to own the schema, in addition to the connecting role and superusers. Its
+    /// members create the tables on its behalf.
     pub(super) owner: Option<String>,
-    /// Without `owner`: the last user that has trusted its role as the owner, and this role.
+    /// If `owner` is unset, the last user that trusted its service role as the owner, and that
+    /// role.
     pub(super) trusted: Arc<Mutex<Option<(String, String)>>>,
-    /// Whether each grant is on the disk before it is answered, with any TTL.
+    /// Whether every grant is flushed before it is acknowledged, regardless of its TTL.
     pub(super) on_disk: bool,
     pub(super) tls: SslOptions,
     pub(super) channel_binding: ChannelBinding,
@@ -66,13 +66,13 @@ pub(super) struct Config {
     pub(super) request_timeout: Duration,
 }
 
-/// The `sslmode` of libpq, and its files.
+/// libpq's `sslmode` and certificate files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SslOptions {
     pub(super) mode: TlsMode,
-    /// Certificates to trust instead of the system's.
+    /// Trusted instead of the system's certificates.
     pub(super) ca: Option<PathBuf>,
-    /// The certificate for a server that wants to know the client.
+    /// The client certificate.
     pub(super) identity: Option<Identity>,
 }
 
@@ -86,7 +86,7 @@ pub(super) enum TlsMode {
     VerifyFull,
 }
 
-/// Whether the login is bound to the TLS connection, so that nobody can relay it.
+/// Whether the login is bound to the TLS connection, which prevents relay attacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ChannelBinding {
     Disable,
@@ -94,8 +94,7 @@ pub(super) enum ChannelBinding {
     Require,
 }
 
-/// How the kernel detects that the peer is gone. `None` is the default of this store, or of the
-/// system.
+/// TCP settings for detecting a dead peer. `None` selects the store's or the system's default.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Keepalives {
     pub(super) on: bool,
@@ -105,7 +104,7 @@ pub(super) struct Keepalives {
     pub(super) user_timeout: Option<Duration>,
 }
 
-/// This value of `sslrootcert` stands for the system's certificates.
+/// The `sslrootcert` value that selects the system's certificates.
 const SYSTEM: &str = "system";
 
 impl TlsMode {
@@ -121,12 +120,12 @@ impl TlsMode {
         })
     }
 
-    /// The mode that follows from `sslmode` and the trusted certificates. Some combinations look as
-    /// if the server were verified, but let an impostor in. They are refused.
+    /// Derives the mode from `sslmode` and `sslrootcert`. Rejects combinations that appear to
+    /// verify the server but would accept an impostor.
     fn checked(mode: Option<Self>, roots: Option<&str>) -> Result<Self> {
         match (mode, roots) {
-            // The same as in libpq from version 16 on. Anybody can have a certificate of a public
-            // authority, so it proves nothing without the name of the server.
+            // Matches libpq 16 and later. Anyone can get a certificate from a public CA, so it
+            // proves nothing without a host name check.
             (None, Some(SYSTEM)) => Ok(Self::VerifyFull),
             (Some(weak), Some(SYSTEM)) if weak != Self::VerifyFull => Err(invalid(
                 "sslrootcert=system verifies nothing without sslmode=verify-full, because anyone \
@@ -137,7 +136,7 @@ impl TlsMode {
                  CA proves nothing without a host name check. Specify the CA, or use \
                  sslmode=verify-full",
             )),
-            // The same as in libpq: if an authority is named, it is checked.
+            // As in libpq, specifying a CA enables verification.
             (Some(Self::Require), Some(_)) => Ok(Self::VerifyCa),
             (None | Some(Self::Disable | Self::Allow | Self::Prefer), Some(_)) => Err(invalid(
                 "sslrootcert=FILE gives no protection without sslmode=verify-full (or verify-ca, \
@@ -149,17 +148,15 @@ impl TlsMode {
 }
 
 impl Config {
-    /// The name of the schema, without quotes.
     pub(super) fn schema_name(&self) -> &str {
         self.schema.trim_matches('"')
     }
 
-    /// The role that connects, for the SQL in an advice.
+    /// The connecting role, quoted for the SQL that error messages suggest.
     pub(super) fn role(&self) -> String {
         self.login.user().map_or_else(|| "the_role".to_owned(), identifier)
     }
 
-    /// The command that prints the SQL of the tables.
     pub(super) fn schema_command(&self) -> String {
         match self.schema_name() {
             SCHEMA => "leasehold schema".to_owned(),
@@ -168,13 +165,15 @@ impl Config {
     }
 }
 
-/// The names that [`schema`] accepts.
+/// Describes the names that [`schema`] accepts.
 pub(super) const SCHEMA_NAMES: &str = "at most 30 lowercase letters, digits and underscores, not \
                                        starting with a digit or pg_, and not `begin`, because \
                                        psql could not restore its dump";
 
-/// The name becomes a part of SQL, and a part of a channel's name, which has at most 63 bytes.
-/// `pg_dump` writes the schema `begin` without quotes. The word is a trap for psql (life.sql).
+/// Validates and quotes a schema name.
+///
+/// The name is embedded in SQL and in a channel name, which is limited to 63 bytes. `begin` is
+/// rejected because `pg_dump` leaves it unquoted, which breaks a restore with psql (life.sql).
 pub(super) fn schema(text: &str) -> Option<String> {
     let first = text.starts_with(|first: char| first.is_ascii_lowercase() || first == '_');
     let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
@@ -183,7 +182,7 @@ pub(super) fn schema(text: &str) -> Option<String> {
     fits.then(|| quoted(text).into_owned())
 }
 
-/// The schema as SQL needs it. Any name except the default may be a word of SQL, such as `order`.
+/// Quotes any schema name but the default, since it may be an SQL keyword such as `order`.
 pub(super) fn quoted(schema: &str) -> Cow<'_, str> {
     if schema == SCHEMA || schema.starts_with('"') {
         return schema.into();
@@ -191,12 +190,12 @@ pub(super) fn quoted(schema: &str) -> Cow<'_, str> {
     format!("\"{schema}\"").into()
 }
 
-/// Any name as SQL needs it. A control character must not reach a terminal.
+/// Quotes an SQL identifier. Replaces control characters, which must not reach a terminal.
 pub(super) fn identifier(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\"").replace(char::is_control, "?"))
 }
 
-/// The name of the store. It distinguishes the store from others, and contains no password.
+/// Formats a name that identifies the store and contains no password.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&url::show("postgres", self.login.user(), &self.hosts))?;

@@ -1,4 +1,4 @@
-//! Judges the settings and the state of the server.
+//! Checks the server's settings and state for `leasehold doctor`.
 
 use std::time::Duration;
 
@@ -10,13 +10,14 @@ use super::Postgres;
 use super::config::Config;
 use super::wire::{Blocker, Facts, Failure, Life, POLL, Standby, Wire};
 
-/// A finding warns of a limit from this percentage on.
+/// The percentage of a limit that triggers a warning.
 const NEAR: i64 = 80;
-/// The server refuses writes after 2,146,483,648 transactions. A finding warns from this number on.
+/// The transaction age that triggers a wraparound warning. The server rejects writes at
+/// 2,146,483,648.
 const UNFROZEN: i64 = 1_500_000_000;
-/// A snapshot that is older than this many transactions slows down keys that are locked again and
-/// again, because each look at such a key passes the rows that were deleted since. A dump of some
-/// minutes does not count.
+/// The snapshot age, in transactions, that triggers a warning. An old snapshot slows frequently
+/// locked keys, because each lookup scans the rows deleted since. The threshold allows for a dump
+/// that takes a few minutes.
 const OLD_SNAPSHOT: i64 = 10_000;
 
 #[async_trait]
@@ -26,7 +27,6 @@ impl Examine for Postgres {
     }
 }
 
-/// Examines the server that the store would use, for holds with this TTL.
 async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination, Failure> {
     let glance = wire.glance().await?;
     let server = Examined::new(wire.config.to_string());
@@ -67,7 +67,6 @@ fn judge_link(config: &Config, pooled: bool) -> Vec<Finding> {
     found
 }
 
-/// The effect of a crash of the server on locks, now and later.
 fn judge_life(Life { quarantine, forgets, service, is_subscriber, .. }: &Life) -> Vec<Finding> {
     let mut found = Vec::new();
     if !quarantine.is_zero() {
@@ -127,7 +126,7 @@ impl Facts {
         self.settings.get(name).map(String::as_str)
     }
 
-    /// Whether a crash may forget commits.
+    /// Reports whether a crash may lose commits.
     fn durability(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         for (name, effect) in [
@@ -146,7 +145,7 @@ impl Facts {
             let service = self.life.as_ref().and_then(|life| life.service.as_deref());
             match self.setting(name) {
                 Some("on") => {}
-                // Neon keeps its log and its pages in a storage of its own, and not in these files.
+                // Neon keeps its WAL and pages in its own storage layer, not in local files.
                 Some(_) if service == Some("Neon") => {}
                 Some(_) => found.push(
                     Finding::danger("durability", format!("{name} is off. {effect}"))
@@ -168,7 +167,7 @@ impl Facts {
         found
     }
 
-    /// The data that is lost when a standby is promoted.
+    /// Reports what promoting a standby would lose.
     fn replication(&self, config: &Config) -> Finding {
         let wanted = self.setting("synchronous_standby_names").unwrap_or_default();
         let shown: Vec<String> = self.standbys.iter().map(Standby::show).collect();
@@ -269,7 +268,7 @@ impl Facts {
         found
     }
 
-    /// Whether the server will be able to write in the future.
+    /// Reports vacuum problems that could eventually block writes.
     fn upkeep(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         if self.setting("autovacuum") == Some("off") {

@@ -1,5 +1,6 @@
-//! The sessions of a handle and their holds. The handle puts them back after a crash of the server,
-//! by the rules in `crates/core/tests/model/server.rs`.
+//! Tracks a handle's sessions and holds, so that it can restore them after a server crash.
+//!
+//! `crates/core/tests/model/server.rs` models the rules.
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
@@ -7,13 +8,12 @@ use std::num::NonZeroU32;
 use leasehold_core::{Claim, ClaimId, Fence, Moment, SessionId, Terms, Timing};
 use parking_lot::Mutex;
 
-/// The id of a session in the database: 128 random bits, like the id of a claim.
+/// A session's id in the database: 128 random bits, like a claim id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct SessionUuid(pub(super) ClaimId);
 
 impl SessionUuid {
-    /// Reads what [`SessionUuid::session`] wrote. `None` if the session was not opened in this
-    /// store.
+    /// The inverse of [`SessionUuid::session`]. Returns `None` for another store's session.
     pub(super) fn of(session: &SessionId) -> Option<Self> {
         ClaimId::from_hex(session.as_str()).map(Self)
     }
@@ -23,7 +23,7 @@ impl SessionUuid {
     }
 }
 
-/// The sessions of a handle that the server forgets in a crash.
+/// The handle's non-durable sessions, which a server crash would lose.
 #[derive(Debug, Default)]
 pub(super) struct Holds(Mutex<HashMap<SessionUuid, KnownSession>>);
 
@@ -38,17 +38,14 @@ struct KnownSession {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SessionStatus {
-    /// The server knows the session.
     Known,
-    /// The session is being put back.
+    /// The session is being restored.
     Returning,
-    /// The deadline passed before the session was put back. The session may still exist in the
-    /// server, but its answers do not count: another client may have held the lock before the
-    /// crash.
+    /// The deadline passed before the session was restored. Even if the server still has it,
+    /// responses about it are ignored: another client may have held the lock before the crash.
     Over,
 }
 
-/// The data with which the server can put the session back.
 #[derive(Debug)]
 pub(super) struct ForgottenSession {
     pub(super) session: SessionUuid,
@@ -57,21 +54,19 @@ pub(super) struct ForgottenSession {
 }
 
 impl KnownSession {
-    /// Until this moment no other client can hold the same locks.
+    /// Until this deadline, no other client can hold the same locks.
     fn deadline(&self) -> Moment {
         self.sent + Timing::trusted(self.terms.ttl)
     }
 }
 
 impl Holds {
-    /// Remembers a new session.
     pub(super) fn opened(&self, session: SessionUuid, terms: Terms, sent: Moment) {
         let opened =
             KnownSession { terms, sent, held: HashMap::new(), state: SessionStatus::Known };
         self.0.lock().insert(session, opened);
     }
 
-    /// Notes an acknowledged renewal.
     pub(super) fn renewed(&self, session: SessionUuid, sent: Moment, lost: &[ClaimId]) {
         if let Some(known) = self.0.lock().get_mut(&session) {
             known.sent = known.sent.max(sent);
@@ -81,22 +76,20 @@ impl Holds {
         }
     }
 
-    /// Forgets a session that ended.
     pub(super) fn closed(&self, session: SessionUuid) {
         self.0.lock().remove(&session);
     }
 
-    /// Remembers a hold after its grant.
     pub(super) fn held(&self, session: SessionUuid, claim: &Claim, fence: Fence) {
         if let Some(known) = self.0.lock().get_mut(&session)
-            // Otherwise it is the same grant, which may have been amended since.
+            // A repeated grant must not overwrite later amendments.
             && known.held.get(&claim.id).is_none_or(|(_, before)| *before != fence)
         {
             known.held.insert(claim.id, (claim.clone(), fence));
         }
     }
 
-    /// Remembers the new note of a hold, and its new units if they are fewer.
+    /// Records a hold's new note, and its new units if they decreased.
     pub(super) fn amended(&self, session: SessionUuid, claim: &Claim) {
         if let Some(known) = self.0.lock().get_mut(&session)
             && let Some((held, _)) = known.held.get_mut(&claim.id)
@@ -106,14 +99,13 @@ impl Holds {
         }
     }
 
-    /// Forgets a claim that does not hold any more.
     pub(super) fn left(&self, session: SessionUuid, claim: ClaimId) {
         if let Some(known) = self.0.lock().get_mut(&session) {
             known.held.remove(&claim);
         }
     }
 
-    /// Whether this handle opened the session, and its holds are not written to the disk.
+    /// Whether this handle opened the session and it is non-durable.
     pub(super) fn has(&self, session: SessionUuid) -> bool {
         self.0.lock().contains_key(&session)
     }
@@ -123,8 +115,8 @@ impl Holds {
         self.0.lock().get(&session).is_some_and(|known| known.state == SessionStatus::Over)
     }
 
-    /// The sessions to put back: those whose deadline is ahead. The caller must call
-    /// [`Holds::returned`] afterwards.
+    /// Returns the sessions to restore, which are those whose deadline has not passed. The caller
+    /// must then call [`Holds::returned`].
     pub(super) fn forgotten(&self, now: Moment) -> Vec<ForgottenSession> {
         let mut forgotten = Vec::new();
         for (session, known) in self.0.lock().iter_mut() {
@@ -143,15 +135,14 @@ impl Holds {
         forgotten
     }
 
-    /// Notes that the server has put the sessions back. This was in time only for the sessions
-    /// whose deadline is still ahead.
+    /// Records that the restore has finished. Sessions whose deadline passed during it are lost.
     pub(super) fn returned(&self, now: Moment) {
         let mut sessions = self.0.lock();
         for known in sessions.values_mut().filter(|known| known.state == SessionStatus::Returning) {
             let in_time = now < known.deadline();
             known.state = if in_time { SessionStatus::Known } else { SessionStatus::Over };
         }
-        // By then the session has expired in the server, too.
+        // By then the session has also expired on the server.
         sessions.retain(|_, known| {
             known.state != SessionStatus::Over || now < known.deadline() + known.terms.ttl * 2
         });

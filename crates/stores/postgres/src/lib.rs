@@ -26,7 +26,7 @@ use self::holds::Holds;
 pub use self::schema::{SCHEMA_SQL, schema_sql, setup_sql};
 use self::wire::{ClaimBatches, RecordBatches, Wire};
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README lists the conditions for these properties, and the unsupported ones.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -40,9 +40,9 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveDataLoss,
 ]);
 
-/// With a shorter TTL, a renewal would have no second chance on a server that writes to a disk.
+/// A shorter TTL would leave no time to retry a renewal on a server that writes to disk.
 const MIN_TTL: Duration = Duration::from_secs(1);
-/// How many claims one renewal may contain: 1.6 MB, and a tenth of a second of the server's time.
+/// The maximum claims per renewal, which take 1.6 MB and 100 ms of server time.
 const RENEW_BATCH: usize = 100_000;
 
 const GUARANTEES: Guarantees = {
@@ -59,7 +59,7 @@ const GUARANTEES: Guarantees = {
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the PostgreSQL store's URLs and how to open them.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind =
         Descriptor::new("PostgreSQL", &["postgres"], |url| Ok(Arc::new(Postgres::new(url)?)));
@@ -83,7 +83,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A PostgreSQL server. See the [module's documentation](crate).
+/// A store that keeps locks in PostgreSQL. See the [crate documentation](crate).
 ///
 /// ```no_run
 /// # leasehold::doc_test(async {
@@ -104,13 +104,12 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// The store at a `postgres://` URL. This only parses and checks; no connection is made
-    /// before the store is used.
+    /// Creates a store from a `postgres://` URL. It does not connect until first use.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read or
-    /// has an unknown parameter.
+    /// Returns [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is malformed
+    /// or has an unknown parameter.
     pub fn new(url: &str) -> Result<Self> {
         Self::of(Config::parse(url, None)?)
     }

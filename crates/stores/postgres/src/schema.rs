@@ -1,10 +1,9 @@
-//! The SQL that makes or upgrades the tables, for a client or for an operator.
+//! Assembles the SQL that creates or upgrades the tables, for clients and operators to run.
 
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use super::config::{self, SCHEMA_NAMES};
 
-/// The files that have only functions.
 macro_rules! functions {
     () => {
         concat!(
@@ -21,9 +20,10 @@ macro_rules! functions {
     };
 }
 
-/// The SQL that makes the tables and functions in the schema `leasehold`, or upgrades those of an
-/// earlier release. It is one statement, so it has its whole effect or none. Running it again is
-/// safe.
+/// SQL that creates the tables and functions in the `leasehold` schema, or upgrades them from an
+/// earlier release.
+///
+/// It is a single atomic statement, and is safe to run again.
 pub const SCHEMA_SQL: &str = concat!(
     "DO $schema$ BEGIN\n\n",
     include_str!("upgrade.sql"),
@@ -36,24 +36,25 @@ pub const SCHEMA_SQL: &str = concat!(
     "\nEND $schema$;\n"
 );
 
-/// The SQL that replaces the functions in a schema. They keep their owners and rights, and no
-/// client has to wait.
+/// Returns SQL that replaces a schema's functions. It preserves their owners and privileges, and
+/// does not block clients.
 pub(super) fn functions_sql(schema: &str) -> String {
     functions!().replace("leasehold", &config::quoted(schema))
 }
 
-/// [`SCHEMA_SQL`] for a schema with another name, as with `?schema=`.
+/// Returns [`SCHEMA_SQL`] for a different schema name, as selected by `?schema=`.
 #[must_use]
 pub fn schema_sql(schema: &str) -> String {
     SCHEMA_SQL.replace("leasehold", &config::quoted(schema))
 }
 
-/// A transaction with [`schema_sql`] that also lets `roles` lock. `leasehold schema` prints it.
+/// Returns a transaction that runs [`schema_sql`] and grants `roles` the privileges to use locks.
+/// `leasehold schema` prints it.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] for a name that `?schema=` refuses, and for a name of a role that is
-/// empty or has a control character.
+/// Returns [`ErrorKind::Invalid`] if `schema` is not valid for `?schema=`, or if a role name is
+/// empty or contains a control character.
 pub fn setup_sql(schema: &str, roles: &[impl AsRef<str>]) -> Result<String> {
     let invalid = |detail| Error::new(ErrorKind::Invalid, "generate the store's SQL", detail);
     let schema = config::schema(schema).filter(|_| schema != "public").ok_or_else(|| {
@@ -69,7 +70,7 @@ pub fn setup_sql(schema: &str, roles: &[impl AsRef<str>]) -> Result<String> {
     Ok(sql + "COMMIT;\n")
 }
 
-/// The statements that let a role lock. Both names are as SQL needs them.
+/// The `GRANT` statements that let a role use locks. Both names must already be quoted.
 pub(super) fn grants(schema: &str, role: &str) -> [String; 4] {
     [
         "USAGE ON",

@@ -1,4 +1,4 @@
-//! The requests of a session with a sole claim, by the rules of [`leasehold_core::sole`].
+//! Requests for single-claim sessions, following the rules in [`leasehold_core::sole`].
 
 use leasehold_core::table::NoEntry;
 use leasehold_core::{Claim, Enter, Terms};
@@ -8,8 +8,8 @@ use super::holds::SessionUuid;
 use super::wire::{Entered, Failure, GroupEntry, heeds_record};
 
 impl Postgres {
-    /// Enters the sole claim of a session. Only its first request joins the line. If another one
-    /// arrived late, it would join again after a release at another gateway.
+    /// Requests the lock for a single-claim session. Only the first request joins the queue,
+    /// because a delayed later one could rejoin it after a release through another gateway.
     pub(super) async fn enter_sole(
         &self,
         session: SessionUuid,
@@ -23,12 +23,12 @@ impl Postgres {
         let was_in_doubt = self.sole.lock().is_in_doubt(&session.session());
         self.decide_sole(session).await?;
         match self.wire.enter(session, claim, Enter::Stay).await? {
-            // The session was only opened, and the request that joins may still arrive.
+            // The session was opened, but the request that joins the queue may still be in flight.
             Entered::No(NoEntry::NoClaim) if was_in_doubt => {
                 self.wire.close(session).await?;
                 Ok(Entered::No(NoEntry::NoSession))
             }
-            // An operator has ended the claim while it waited.
+            // An operator removed the claim while it was waiting.
             Entered::No(NoEntry::NoClaim) if enter != Enter::Stay => {
                 self.wire.enter(session, claim, enter).await
             }
@@ -71,7 +71,7 @@ impl Postgres {
         entered
     }
 
-    /// Makes sure that a first request without an answer does not begin the session later.
+    /// Resolves an opening request that got no response, so that it cannot open the session later.
     pub(super) async fn decide_sole(&self, session: SessionUuid) -> Result<(), Failure> {
         let id = session.session();
         if self.sole.lock().is_in_doubt(&id) {

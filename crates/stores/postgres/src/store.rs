@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! Implements the [`Store`] trait for PostgreSQL.
 
 use std::num::NonZeroU32;
 use std::pin::pin;
@@ -21,20 +21,20 @@ use super::holds::SessionUuid;
 use super::wire::{ClaimBatches, Entered, Failure, GroupEntry, GroupExit, POLL, heeds_record};
 use super::{GUARANTEES, PROPERTIES, Postgres};
 
-/// A wake-up is lost only if its connection ends, and then every waiter is woken.
+/// The fallback polling interval. It can be long, because a notification is only lost when its
+/// connection closes, which wakes every waiter.
 const RECHECK: Duration = Duration::from_secs(5);
-/// How often the last claims of a long line ask if nobody can be woken.
+/// The longest polling interval, for the back of a long queue when notifications are unavailable.
 const SELDOM: Duration = Duration::from_secs(10);
-/// How many keys one transaction may lock, because other transactions wait for all of them until
-/// its commit.
+/// The maximum keys per transaction. Other transactions block on all of them until it commits.
 const TOGETHER: usize = 256;
-/// When a lease ends, a waiter further back in line asks this much later, up to the cap. Usually
-/// the waiter ahead has settled the line by then.
+/// The extra delay per queue position, up to the cap, before a waiter checks on an expired lease.
+/// By then the waiter ahead has usually updated the queue.
 const STAGGER: Duration = Duration::from_millis(20);
 const STAGGER_CAP: Duration = Duration::from_secs(1);
 
-/// A new claim waits for its doorbell if fewer claims wait ahead, and the hold is younger than
-/// this. `doorbell.sql` has the same numbers.
+/// A new claim waits on an advisory lock (the doorbell) if fewer than `NEAR` claims wait ahead of
+/// it and the hold is younger than `BRIEF`. Keep both in sync with `doorbell.sql`.
 const NEAR: u32 = 32;
 const BRIEF: Duration = Duration::from_millis(50);
 
@@ -49,7 +49,8 @@ impl Postgres {
         move |failure| failure.into_error(attempt).at(self).about(key)
     }
 
-    /// Renews a session. With `hears`, this handle gets the messages for the session from now on.
+    /// Renews a session. If `hears` is set, its notifications are routed to this handle from now
+    /// on.
     async fn extend(&self, session: &SessionId, roll: &[Claim], hears: bool) -> Result<Renewed> {
         let Some(uuid) = SessionUuid::of(session) else {
             return Ok(Renewed::Ended);
@@ -67,7 +68,6 @@ impl Postgres {
         Ok(renewed)
     }
 
-    /// Enters a claim, in a batch if the handle is busy.
     async fn ask_to_enter(
         &self,
         session: SessionUuid,
@@ -89,7 +89,7 @@ impl Postgres {
         self.wire.enter(session, claim, enter).await
     }
 
-    /// Releases a hold in a batch. With `false`, the claim has to leave alone.
+    /// Releases a hold in a batch. Returns `false` if it must be released individually.
     async fn leave_in_batch(
         &self,
         batches: &ClaimBatches,
@@ -110,7 +110,7 @@ impl Postgres {
         Ok(is_served)
     }
 
-    /// Ends a claim after its own batch, and in a batch if the handle is busy.
+    /// Releases a claim, in a batch if the handle is busy. First waits for the batch that sent it.
     async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         self.unflushed.entering.outwait(claim.id).await;
         self.flushed.entering.outwait(claim.id).await;
@@ -141,13 +141,13 @@ impl Postgres {
                     self.wire.go_to_door(session, claim);
                 }
                 let longest = if self.wire.polls() {
-                    // Each turn begins with a question, so it takes longer than STAGGER. Up to
-                    // `limit` claims get their turn together.
+                    // Each handoff starts with a poll, so it takes longer than `STAGGER`. Up to
+                    // `limit` claims are granted at once.
                     (POLL + STAGGER * (rank / claim.limit())).min(SELDOM)
                 } else {
                     RECHECK
                 };
-                // The server does nothing when a lease ends, so a waiter must ask.
+                // The server does nothing when a lease expires, so waiters must poll.
                 let stagger = STAGGER * rank;
                 let recheck = (lapse + stagger.min(STAGGER_CAP)).min(longest);
                 return Ok(Place::Waiting(Waiting { ahead, recheck }));
@@ -170,8 +170,8 @@ impl Store for Postgres {
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
         self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
-        // A second request has its own id, because the first may still arrive. Its empty session
-        // would last for one TTL.
+        // A retry uses a new id, because the first request may still arrive. That would leave an
+        // empty session for one TTL.
         let ids = [random::claim_id()?, random::claim_id()?].map(SessionUuid);
         let (sent, is_repeated) = (clock::now(), AtomicBool::new(false));
         let opening = self.wire.on_a_live_link(|| async {
@@ -202,14 +202,15 @@ impl Store for Postgres {
         self.extend(session, roll, true).await
     }
 
-    /// Takes over no messages. Other claims of the session may wait in the process that opened it.
+    /// Does not reroute notifications, because the session's other claims may be waiting in the
+    /// process that opened it.
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let renewed = self.extend(session, std::slice::from_ref(claim), false).await?;
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
-    /// Only for sessions on the disk. After a crash, the handle would put back a grant that has
-    /// lapsed early. The other sessions have a TTL of at most a minute.
+    /// Only shortens durable sessions. For the others, whose TTL is at most a minute, the handle
+    /// could restore a hold after a crash even though it had expired early.
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let Some(uuid) = SessionUuid::of(session).filter(|uuid| !self.holds.has(*uuid)) else {
             return Ok(false);
@@ -233,14 +234,15 @@ impl Store for Postgres {
         let Some(uuid) = SessionUuid::of(session) else {
             return Err(Error::no_entry(claim, NoEntry::NoSession).at(self));
         };
-        // The message about the grant may arrive before the answer.
+        // The grant notification may arrive before the response.
         self.mailbox.expect(claim.id);
         let entered = self.ask_to_enter(uuid, claim, enter).await;
         let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
         match entered {
             Entered::Held(fence) => self.holds.held(uuid, claim, fence),
             Entered::No(NoEntry::NoSession) => self.holds.closed(uuid),
-            // A claim that was revoked may ask again. A crash must not make it a hold.
+            // A revoked claim may be queued again, and must not be restored as a hold after a
+            // crash.
             _ => self.holds.left(uuid, claim.id),
         }
         self.place(uuid, claim, entered)
@@ -286,7 +288,7 @@ impl Store for Postgres {
     async fn disturbed(&self, session: &SessionId) {
         let told = self.mailbox.disturbed(session);
         if self.wire.polls() {
-            // Behind a pooler no message about a revoked claim arrives. A renewal finds it out.
+            // Revocation notifications do not pass through a pooler, so rely on a renewal.
             let _ = tokio::time::timeout(RECHECK, told).await;
         } else {
             told.await;
@@ -300,8 +302,8 @@ impl Store for Postgres {
         let (_leaving, _hurry) = (self.mailbox.leaving(claim.id), self.wire.pace.hurry());
         let left = self.ask_to_leave(uuid, claim).await;
         let left = left.map_err(self.failed_on("release", &claim.key))?;
-        // Until the answer, a new connection may have to put the hold back. Otherwise a release
-        // after a crash would report a loss.
+        // Keep the hold until the response arrives, because a new connection may have to restore
+        // it. Otherwise a release after a crash would report the lock as lost.
         self.holds.left(uuid, claim.id);
         Ok(left)
     }
@@ -310,8 +312,8 @@ impl Store for Postgres {
         let Some(uuid) = SessionUuid::of(session) else {
             return Ok(false);
         };
-        // This counts before the answer. Others may hold the rest of the units by then, and a crash
-        // must not bring it back.
+        // Record this before sending. Others may hold the released units by the time the response
+        // arrives, and recovery from a crash must not take them back.
         self.holds.amended(uuid, claim);
         let amended = self.wire.amend(uuid, claim).await;
         amended.map_err(self.failed_on("modify the hold on", &claim.key))
@@ -338,7 +340,7 @@ impl Store for Postgres {
         let written = if let Provided::Unchanged(version) = provided {
             self.writes.write(&self.wire, key, version, record).await
         } else {
-            // The end of a job must be recorded before its hold ends.
+            // A job's completion must be recorded before its hold expires.
             let _hurry = self.wire.pace.hurry();
             self.wire.write(key, provided, record).await
         };
@@ -368,7 +370,7 @@ impl Store for Postgres {
         self.wire.records(prefix).await.map_err(self.failed("list the records"))
     }
 
-    /// The fences go on from the clock, and never run ahead of it.
+    /// Fencing tokens continue from the clock and never run ahead of it.
     async fn raise_fences(&self, _prefix: &str, _above: Fence) -> Result<()> {
         self.wire.raise_fences().await.map_err(self.failed("raise the fencing tokens"))
     }
@@ -423,14 +425,14 @@ mod tests {
         assert!(store.mailbox.is_empty());
     }
 
-    /// Once, the handle remembered a claim for ever that was left during a long outage.
+    /// A claim released during a long outage must not stay in memory forever.
     #[tokio::test]
     async fn a_claim_that_is_left_is_forgotten_without_an_answer() {
         let store = Postgres::new("postgres://user@127.0.0.1:1/db").unwrap();
         let id = random::claim_id().unwrap();
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         let session = SessionUuid(id).session();
-        // As while the claim waits.
+        // Simulate a waiting claim.
         store.mailbox.expect(id);
         let mut leaving = store.leave(&session, &claim);
         assert!(futures::poll!(&mut leaving).is_pending());
@@ -440,8 +442,8 @@ mod tests {
         assert!(store.mailbox.is_empty());
     }
 
-    /// Once, a crash brought a reader back as the writer that it had been. It did not fit beside
-    /// the other readers, and lost its hold.
+    /// A downgraded writer must be restored as a reader. As a writer it would conflict with the
+    /// other readers and lose its hold.
     #[tokio::test]
     async fn units_that_were_given_back_are_not_put_back() {
         let store = Postgres::new("postgres://user@127.0.0.1:1/db").unwrap();
@@ -454,11 +456,11 @@ mod tests {
         let reader = writer.amended(Note::default(), NonZeroU32::MIN);
         store.holds.held(uuid, &writer, Fence::new(7));
         let session = uuid.session();
-        // The answers are lost. The second request adds no units.
+        // Both responses are lost. The second request must not add units.
         for claim in [&reader, &writer] {
             assert!(futures::poll!(store.amend(&session, claim)).is_pending());
         }
-        // The same grant once more.
+        // A duplicate of the original grant.
         store.holds.held(uuid, &writer, Fence::new(7));
         let forgotten = store.holds.forgotten(clock::now());
         let (claim, _) = &forgotten[0].held[0];

@@ -1,4 +1,4 @@
-//! The hosts of a URL.
+//! Parses the list of servers in a URL.
 
 use std::fmt;
 
@@ -7,19 +7,17 @@ use leasehold_store::url::{self, Options, StoreUrl, invalid};
 
 const PORT: u16 = 5432;
 
-/// One of the hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) enum Host {
-    /// A name or an address, without brackets but with its zone, and the port.
+    /// A host name or IP address (with its zone, without brackets), and the port.
     Tcp(String, u16),
-    /// The directory of a socket with the name `.s.PGSQL.PORT`, and the port.
+    /// The directory containing the `.s.PGSQL.PORT` socket, and the port.
     Socket(String, u16),
 }
 
 impl Host {
-    /// Reads `HOST[:PORT],HOST[:PORT]`, either before the path of the URL or in the parameter
-    /// `host`. The parameter `port` is for hosts without a port. It has one port for all hosts, or
-    /// one for each.
+    /// Parses `HOST[:PORT],HOST[:PORT]` from the URL's authority or its `host` parameter. The
+    /// `port` parameter supplies missing ports, as either one shared value or one per host.
     pub(super) fn list(url: &StoreUrl<'_>, given: &mut Options) -> Result<Vec<Self>> {
         let hosts = match given.optional("host") {
             Some(_) if !url.hosts.is_empty() => return Err(invalid("`host` is set twice")),
@@ -52,7 +50,7 @@ impl Host {
     }
 
     fn parse(text: &str, default: u16) -> Result<Self> {
-        // The same as in libpq: an address in a parameter has no brackets.
+        // As in libpq, an IPv6 address in a parameter has no brackets.
         let (host, port) =
             url::ipv6(text).map_or_else(|| url::host_and_port(text), |host| Ok((host, None)))?;
         let port = port.unwrap_or(default);
@@ -67,7 +65,6 @@ impl Host {
     }
 }
 
-/// The form that a URL has.
 impl fmt::Display for Host {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self::Tcp(host, port) | Self::Socket(host, port)) = self;

@@ -1,6 +1,7 @@
-//! The parameters of libpq and of other clients that set nothing in this store. A URL that an
-//! application uses too may have them. A value is accepted if the store behaves as it asks, or if
-//! it means nothing for locks.
+//! Parameters of libpq and other clients that configure nothing in this store.
+//!
+//! A URL shared with an application may contain them. A value is accepted if the store already
+//! behaves that way, or if it is irrelevant to locks.
 
 use leasehold_store::error::Result;
 use leasehold_store::url::{Options, invalid};
@@ -10,7 +11,7 @@ const LOGIN: &str = "leasehold only logs in with a password or a certificate";
 const REVOKED: &str = "leasehold does not read certificate revocation lists";
 const VERSIONS: &str = "leasehold uses TLS 1.3 if the server supports it, and otherwise 1.2";
 
-/// Each parameter with the values that are accepted, and the reason against all others.
+/// Each parameter, its accepted values, and why other values are rejected.
 const LIMITED: &[(&str, &[&str], &str)] = &[
     (
         "target_session_attrs",
@@ -51,9 +52,8 @@ const LIMITED: &[(&str, &[&str], &str)] = &[
     ("oauth_scope", &[], LOGIN),
 ];
 
-/// Parameters that are accepted with any value.
 const WITHOUT_EFFECT: &[&str] = &[
-    // Prisma tunes its pool with these. This store has no pool, and notices poolers by itself.
+    // Prisma's pool settings. This store has no pool, and detects poolers automatically.
     "pgbouncer",
     "connection_limit",
     "pool_timeout",
@@ -61,13 +61,13 @@ const WITHOUT_EFFECT: &[&str] = &[
     "socket_timeout",
     "max_connection_lifetime",
     "max_idle_connection_lifetime",
-    // SQLAlchemy has these for asyncpg and psycopg.
+    // SQLAlchemy's settings for asyncpg and psycopg.
     "prepared_statement_cache_size",
     "async_fallback",
     "prepare_threshold",
-    // Only the host that accepts writes counts.
+    // Only the writable host is ever used.
     "load_balance_hosts",
-    // Keys are UTF-8, whatever the texts of an application are.
+    // Keys are UTF-8 regardless of the application's encoding.
     "client_encoding",
     "sslcompression",
     "max_protocol_version",
@@ -76,12 +76,12 @@ const WITHOUT_EFFECT: &[&str] = &[
     "gssdelegation",
 ];
 
-/// The names of these parameters. An error about an unknown option should not offer them.
+/// These parameters' names, which an "unknown option" error should not suggest.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
     LIMITED.iter().map(|(name, ..)| name).chain(WITHOUT_EFFECT).copied()
 }
 
-/// Refuses the values that ask for something that the store does not do.
+/// Rejects values that request unsupported behavior.
 pub(super) fn check(given: &mut Options) -> Result<()> {
     for (name, accepted, why) in LIMITED {
         if given.text(name)?.is_some_and(|value| !accepted.contains(&value.as_str())) {

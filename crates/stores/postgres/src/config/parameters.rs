@@ -1,4 +1,4 @@
-//! The parameters of libpq, from a URL or from the environment.
+//! Builds a [`Config`] from the parameters in a URL and the environment.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -15,16 +15,14 @@ use super::{
     SslOptions, TlsMode, libpq, quoted, schema,
 };
 
-/// How long it may take to make a connection, unless the URL says otherwise.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a connection may owe an answer, unless the URL says otherwise.
+/// The default time that a connection may stay silent while a response is pending.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// The limits of both time-outs.
 const TIMEOUTS: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(50)..=Duration::from_hours(1);
 
-/// The parameters, with the names of libpq if it has them, and the environment variables that are
-/// read if the URL does not give a parameter.
+/// Each parameter and the environment variable that it falls back to. Names follow libpq where it
+/// has an equivalent.
 const PARAMETERS: &[(&str, &str)] = &[
     ("host", "PGHOST"),
     ("port", "PGPORT"),
@@ -38,8 +36,8 @@ const PARAMETERS: &[(&str, &str)] = &[
     ("fallback_application_name", ""),
     ("options", "PGOPTIONS"),
     ("sslmode", "PGSSLMODE"),
-    // The same as in libpq, for users of JDBC: `ssl=true` is `sslmode=require`. With asyncpg, `ssl`
-    // has the modes of `sslmode`.
+    // As in libpq, JDBC's `ssl=true` means `sslmode=require`. asyncpg uses `ssl` as an alias for
+    // `sslmode`.
     ("ssl", ""),
     ("sslrootcert", "PGSSLROOTCERT"),
     ("sslcert", "PGSSLCERT"),
@@ -60,7 +58,7 @@ const PARAMETERS: &[(&str, &str)] = &[
 ];
 
 impl Config {
-    /// Reads a URL. If the URL leaves something out, libpq's environment variables are read.
+    /// Parses a URL, taking missing parameters from libpq's environment variables.
     pub(crate) fn parse(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         Self::read(text, provider, &|name| std::env::var(name).ok())
     }
@@ -77,7 +75,7 @@ impl Config {
         let mut given = in_url(&url)?;
         let has_source =
             provider.is_some() || given.has("password_file") || given.has("credentials_file");
-        // Beside a source of credentials, the variable is meant for other programs.
+        // With another credentials source configured, `PGPASSWORD` is meant for other programs.
         let environment =
             &|name: &str| environment(name).filter(|_| !has_source || name != "PGPASSWORD");
         let borrowed = complete(&mut given, !url.hosts.is_empty(), environment)?;
@@ -92,8 +90,8 @@ impl Config {
     }
 }
 
-/// Reads all parts of the URL as parameters, because in libpq the server and the user may be in
-/// either place.
+/// Merges the URL's components into its query parameters, because libpq accepts the server and user
+/// in either place.
 fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
     let known: Vec<_> = PARAMETERS.iter().map(|(name, _)| *name).collect();
     let unlisted: Vec<_> = libpq::names().chain(["sslaccept"]).collect();
@@ -120,8 +118,8 @@ fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
     Ok(given)
 }
 
-/// Adds the missing parameters from the environment, as libpq does. Returns the variables that were
-/// used. `placed` says whether the URL has a host before its path.
+/// Fills in missing parameters from the environment, as libpq does, and returns the variables used.
+/// `placed` is true if the URL's authority has a host.
 fn complete(
     given: &mut Options,
     placed: bool,
@@ -140,7 +138,6 @@ fn complete(
     Ok(used)
 }
 
-/// Turns the parameters into settings.
 fn settings(
     hosts: Vec<Host>,
     mut given: Options,
@@ -157,7 +154,7 @@ fn settings(
         login = login.changing();
     }
     let schema = given.read("schema", SCHEMA_NAMES, schema)?.unwrap_or_else(|| SCHEMA.to_owned());
-    // An application that comes later makes its tables there, and would find other tables.
+    // An application deployed later would create its tables there and find ours in the way.
     if schema == quoted("public") {
         return Err(invalid(format!("`schema` is `public`. {OWN_SCHEMA}")));
     }
@@ -203,7 +200,6 @@ fn settings(
     })
 }
 
-/// The place where libpq looks for the file of passwords.
 fn usual_passfile(environment: &dyn Fn(&str) -> Option<String>) -> Option<PathBuf> {
     let environment = |name| environment(name).filter(|value| !value.is_empty()).map(Into::into);
     Some(match BACKEND {
@@ -213,7 +209,7 @@ fn usual_passfile(environment: &dyn Fn(&str) -> Option<String>) -> Option<PathBu
 }
 
 fn tls(given: &mut Options) -> Result<SslOptions> {
-    // Only Prisma has `sslaccept`. It calls the authority `sslcert`.
+    // `sslaccept` is specific to Prisma, which uses `sslcert` for the CA.
     let is_strict =
         given.read("sslaccept", "strict or accept_invalid_certs", |text| match text {
             "strict" => Some(true),
@@ -243,7 +239,7 @@ fn keepalives(given: &mut Options) -> Result<Keepalives> {
         "0" => Some(false),
         _ => None,
     })?;
-    // Zero stands for the default in all of these parameters.
+    // Zero selects the default for all of these parameters.
     let mut number = |name: &str, most| -> Result<_> {
         Ok(given.number(name, 0..=most)?.filter(|number| *number != 0))
     };
@@ -258,12 +254,11 @@ fn keepalives(given: &mut Options) -> Result<Keepalives> {
     })
 }
 
-/// The times that [`seconds`] can read.
 const SECONDS: &str = "a duration from 50ms to 1h, such as 500ms or 2s, or a number of seconds";
 
-/// Reads a time. A number alone means seconds, as in all of libpq.
+/// Parses a duration. As in libpq, a bare number means seconds.
 fn seconds(text: &str) -> Option<Duration> {
-    // Not the other way round: `1m` with an `s` would be a millisecond.
+    // The order matters: appending `s` first would turn `1m` into a millisecond.
     let time = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));
     time.ok().filter(|time| TIMEOUTS.contains(time))
 }

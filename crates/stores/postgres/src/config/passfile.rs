@@ -1,4 +1,5 @@
-//! Passwords in a file, in the format of libpq: `HOST:PORT:DATABASE:USER:PASSWORD` in each line.
+//! Reads libpq's password file, whose lines are `HOST:PORT:DATABASE:USER:PASSWORD`.
+//!
 //! <https://www.postgresql.org/docs/current/libpq-pgpass.html>
 
 use std::path::Path;
@@ -13,13 +14,13 @@ use secrecy::{ExposeSecret, SecretSlice};
 
 use super::{Config, Host};
 
-/// The password for `host` in the file that the URL, `PGPASSFILE` or the home directory names. The
-/// file is read at each login, so a password can be changed while the process runs.
+/// Looks up the password for `host`. The file is read at every login, so passwords can change while
+/// the process runs.
 pub(in super::super) fn password(config: &Config, host: &Host) -> Option<SecretSlice<u8>> {
     entry(config, host).map(|entry| entry.password)
 }
 
-/// Adds to the refusal of a login what may be wrong with the line that gave the password.
+/// Adds a hint to a rejected login if the line that supplied the password looks malformed.
 pub(in super::super) fn explain<S>(
     config: &Config,
     host: &Host,
@@ -44,7 +45,6 @@ pub(in super::super) fn explain<S>(
     failure
 }
 
-/// The line of the file for a login.
 struct PassfileEntry {
     password: SecretSlice<u8>,
     /// Whether a colon follows the password.
@@ -54,19 +54,19 @@ struct PassfileEntry {
 fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
     let path = config.passfile.as_deref()?;
     let text = private(path)?;
-    // The user that the driver takes if the URL names no user.
+    // The driver's default when the URL has no user.
     let system = || process::USER_VARIABLES.iter().find_map(|name| env::var(name).ok());
     let user = config.login.user().map(str::to_owned).or_else(system).unwrap_or_default();
     let database = config.database.as_deref().unwrap_or(&user);
     find(&text, host, database, &user)
 }
 
-/// The content of the file, if the file exists and no other user can read it. libpq reads bytes, so
-/// comments and passwords may have any encoding.
+/// Reads the file if it exists and no other user can read it. Like libpq, this reads bytes, so
+/// comments and passwords may use any encoding.
 fn private(path: &Path) -> Option<Vec<u8>> {
     let found = fs::metadata(path).ok()?;
     let read = if !found.is_file() {
-        // `PGPASSFILE=/dev/null` is the usual way to have no file.
+        // `PGPASSFILE=/dev/null` is the usual way to disable the file.
         if path == Path::new(folders::NULL_DEVICE) {
             return None;
         }
@@ -82,7 +82,7 @@ fn private(path: &Path) -> Option<Vec<u8>> {
 fn find(text: &[u8], host: &Host, database: &str, user: &str) -> Option<PassfileEntry> {
     let (names, port) = match host {
         Host::Tcp(name, port) => ([name.as_str(), name], port),
-        // Both names are valid: libpq uses `localhost` for the default directory of the socket.
+        // libpq matches `localhost` for the default socket directory, so accept both names.
         Host::Socket(path, port) => ([path.as_str(), "localhost"], port),
     };
     let port = port.to_string();
@@ -103,8 +103,8 @@ fn find(text: &[u8], host: &Host, database: &str, user: &str) -> Option<Passfile
     })
 }
 
-/// The fields of a line. A colon ends the password too. After a backslash, a colon or another
-/// backslash is an ordinary character. A backslash at the end of the line stands for itself.
+/// Splits a line at every colon, including one in the password. A backslash escapes a colon or
+/// another backslash, and is literal at the end of the line.
 fn fields(line: &[u8]) -> Vec<Vec<u8>> {
     let (mut fields, mut field) = (Vec::new(), Vec::new());
     let mut bytes = line.iter().copied();

@@ -1,4 +1,4 @@
-//! Valid and invalid URLs.
+//! Tests for URL parsing.
 
 use futures::FutureExt as _;
 use leasehold_store::error::ErrorKind;
@@ -6,7 +6,6 @@ use secrecy::ExposeSecret;
 
 use super::*;
 
-/// Reads a URL with an empty environment.
 fn read(url: &str) -> Result<Config> {
     Config::read(url, None, &|_| None)
 }
@@ -134,7 +133,7 @@ fn an_invalid_url_is_refused_without_repeating_it() {
     }
 }
 
-/// Once, `1m` was read as a millisecond, and refused.
+/// `1m` must not be parsed as a millisecond and rejected.
 #[test]
 fn only_a_time_without_a_unit_is_in_seconds() {
     for (text, seconds) in [("2", 2), ("2s", 2), ("1m", 60), ("PT30S", 30)] {

@@ -1,4 +1,5 @@
-//! Waits for a grant inside a statement, so that the release needs no `NOTIFY` (`doorbell.sql`).
+//! Waits for a grant on an advisory lock (the doorbell), so that the release needs no `NOTIFY`. See
+//! `doorbell.sql`.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use super::shortcuts::AWAIT_TURN;
 use super::told::{fence, get};
 use crate::holds::SessionUuid;
 
-/// The first connection of a link, while a statement waits on it.
+/// Marks the control connection as blocked on a doorbell until dropped.
 struct Occupied(Arc<ServerLink>);
 
 impl Drop for Occupied {
@@ -21,9 +22,9 @@ impl Drop for Occupied {
 }
 
 impl Wire {
-    /// Lets a waiting claim wait for its doorbell, unless this would delay others: the answers and
-    /// the messages of the first connection wait meanwhile. The grant goes to the mailbox, also if
-    /// the caller gives up, because no message may come for it.
+    /// Starts waiting for the claim's doorbell, unless that would delay other responses or
+    /// notifications on the control connection. The grant is delivered to the mailbox even if the
+    /// caller cancels, because no notification may be sent for it.
     pub(in super::super) fn go_to_door(self: &Arc<Self>, session: SessionUuid, claim: &Claim) {
         let Some(link) = self.made_link() else { return };
         let is_alone = self.inbox.mailbox.expected() == 1
@@ -57,8 +58,8 @@ impl Wire {
     ) -> Result<Option<Place>, Failure> {
         let key = claim.key.as_str();
         let params: [&dyn Param; 3] = [&Id(session.0), &Id(claim.id), &key];
-        // If this has to wait for the row of the key, the claim asks again. So it needs no other
-        // connection.
+        // If this blocks on the key's row, the claim is simply sent again, so no other connection
+        // is needed.
         let rows = self.send(&link.control, AWAIT_TURN, &params).await?;
         let row = rows.first().ok_or_else(Failure::strange_answer)?;
         get::<Option<i64>>(row, 0)?.map(|drawn| fence(drawn).map(Place::Held)).transpose()
@@ -73,8 +74,8 @@ mod tests {
     use super::*;
     use crate::config::Config;
 
-    /// Once, a process with one lock kept a second connection if its own release, or a write of its
-    /// history, met its wait for the doorbell.
+    /// A process with one lock must not open a second connection just because its own release or
+    /// history write overlaps its doorbell wait.
     #[tokio::test]
     async fn only_another_claim_makes_a_connection_beside_the_door() {
         let server = Postgres::start();
@@ -83,7 +84,6 @@ mod tests {
         let link = wire.link().await.unwrap();
         let [own, other] = [1, 2].map(|id| ClaimId::from_random([id; 16]));
         *link.at_door.lock() = Some(own);
-        // Nobody reads the answer, so the request stays unanswered.
         let mut waiting = Box::pin(link.control.run("SELECT 1"));
         assert!(futures::poll!(&mut waiting).is_pending());
         assert!(Arc::ptr_eq(&link.for_claim(own).await, &link.control));

@@ -1,4 +1,4 @@
-//! Moves the messages of one connection until it ends, and passes on notifications.
+//! The background task that drives a connection and dispatches its notifications.
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use tokio_util::sync::CancellationToken;
 use super::told::uuid;
 use crate::holds::SessionUuid;
 
-/// The signals that end a connection and its link.
+/// The signals that shut down a connection and its link.
 #[derive(Debug, Clone)]
 pub(super) struct Ends {
-    /// The link takes no new requests. The running requests continue.
+    /// The link accepts no new requests, but those in flight continue.
     pub(super) retired: CancellationToken,
-    /// The connection is useless for every request.
+    /// The connection is unusable, even for requests in flight.
     pub(super) dead: CancellationToken,
 }
 
@@ -27,19 +27,19 @@ impl Ends {
     }
 }
 
-/// The receiver of notifications.
 #[derive(Debug)]
 pub(super) struct NotificationInbox {
     pub(super) mailbox: Arc<Mailbox>,
-    /// The channel on which this handle listens. Its name cannot be guessed.
+    /// The unguessable channel that this handle listens on.
     pub(super) channel: String,
 }
 
 impl NotificationInbox {
-    /// Passes on a notification: `granted CLAIM FENCE`, `soon CLAIM`, or `revoked CLAIM SESSION`.
+    /// Dispatches `granted CLAIM FENCE`, `soon CLAIM` or `revoked CLAIM SESSION`.
     ///
-    /// A message on a retired connection may be late, and the server may have crashed since. The
-    /// claim may then wait anew on another connection. So the message is only a hint to ask again.
+    /// On a retired connection, a notification only prompts the claim to query the server. It may
+    /// be stale: the server may have crashed since, and the claim may be queued again through
+    /// another connection.
     fn take(&self, message: &Notification, is_retired: bool) {
         if message.channel() != self.channel {
             return;
@@ -63,15 +63,14 @@ impl NotificationInbox {
                     self.mailbox.tell(claim, None);
                 }
             }
-            // A newer version may send other words.
+            // A newer version may send other notifications.
             _ => {}
         }
     }
 }
 
-/// Moves the messages of one connection until it ends. Wakes all waiters when it ends, and also
-/// when its link is retired, because later notifications may be lost. The waiters then ask again
-/// over another connection.
+/// Polls a connection until it closes. Wakes all waiters then, and when the link is retired,
+/// because later notifications may be lost. They retry on another connection.
 pub(super) async fn drive<S, T>(
     mut connection: Connection<S, T>,
     inbox: Arc<NotificationInbox>,
@@ -102,7 +101,7 @@ pub(super) async fn drive<S, T>(
             None => break,
         }
     }
-    // The order matters: a waiter that is woken asks again, and must not find the dead connection.
+    // Retire the link first, so that woken waiters do not retry on the dead connection.
     ends.retired.cancel();
     drop(connection);
     inbox.mailbox.tell_all();
@@ -117,8 +116,8 @@ mod tests {
 
     use super::*;
 
-    /// Once, a waiter took such a grant after a crash. In the new tables its claim was waiting, so
-    /// its renewals went well, and the next claim in line was granted beside it.
+    /// After a crash, a waiter that trusted a stale grant would only be queued on the server. Its
+    /// renewals would succeed while another claim was granted the same lock.
     #[tokio::test]
     async fn a_late_grant_on_a_retired_connection_is_a_hint() {
         let server = Postgres::start();
@@ -130,7 +129,7 @@ mod tests {
         client.batch_execute("LISTEN own").await.unwrap();
         let claim = ClaimId::from_random([7; 16]);
         let grant = format!("NOTIFY own, 'granted {} 7'", claim.to_hex());
-        // A client gets its own messages before the end of the answer.
+        // A client receives its own notifications before the response completes.
         let told = async || {
             mailbox.expect(claim);
             client.batch_execute(&grant).await.unwrap();
@@ -138,7 +137,7 @@ mod tests {
         };
         assert_eq!(told().await, Some(Some(Place::Held(Fence::new(7)))));
         ends.retired.cancel();
-        // All waiters are told of the end before this answer.
+        // All waiters are woken before this response arrives.
         client.batch_execute("SELECT 1").await.unwrap();
         assert_eq!(told().await, Some(None));
     }

@@ -1,4 +1,4 @@
-//! Facts about the server: its settings, its standbys, and how close it is to its limits.
+//! Queries the server's settings, standbys and resource usage for `leasehold doctor`.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use super::lane::{Dialer, Lane};
 use super::link::Wire;
 use super::tables::PUBLICATION;
 
-/// The reasons why old row versions cannot be removed, with their age in transactions: an open
-/// snapshot, the feedback of a standby, a slot, a prepared transaction. Every role may read them.
+/// Finds the oldest snapshot, standby feedback, slot or prepared transaction that blocks vacuum,
+/// and its age in transactions. Needs no special privileges.
 const SNAPSHOTS: &str = "SELECT what, age FROM ( \
      SELECT format('the session of %s (pid %s, application %s)', usename, pid, \
              coalesce(nullif(application_name, ''), 'unnamed')) AS what, age(backend_xmin) \
@@ -29,7 +29,7 @@ const SNAPSHOTS: &str = "SELECT what, age FROM ( \
      UNION ALL SELECT format('the prepared transaction %s', gid), age(transaction) \
        FROM pg_prepared_xacts) s WHERE age IS NOT NULL ORDER BY age DESC LIMIT 1";
 
-/// The transactions that others wait for, and that have locks of the schema.
+/// Finds transactions that hold locks in the schema and block others.
 const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
          format('%s (pid %s, application %s)', coalesce(a.usename, 'somebody'), l.pid, \
              coalesce(nullif(a.application_name, ''), 'unnamed')) \
@@ -39,21 +39,20 @@ const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
      LEFT JOIN pg_stat_activity a ON a.pid = l.pid \
      WHERE NOT w.granted AND l.database IN (SELECT oid FROM pg_database \
          WHERE datname = current_database()) AND n.nspname = '{schema}' ORDER BY 2";
-/// No statement of leasehold takes this long. A transaction that others wait for longer is a
-/// problem.
+/// No leasehold statement takes this long, so a transaction that blocks others for longer is
+/// reported.
 const TOO_LONG: Duration = Duration::from_millis(700);
 
 const TIME: &str = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 
-/// `reset_val` is the value for a connection that does not set it, like the connections of this
-/// store.
+/// Reads `reset_val`, which is the value in effect for a connection that has not used `SET`.
 const SETTINGS: &str = "SELECT name, reset_val FROM pg_settings WHERE name IN (\
      'server_version', 'fsync', 'full_page_writes', 'synchronous_commit', \
      'synchronous_standby_names', 'autovacuum', 'idle_session_timeout', 'max_connections', \
      'superuser_reserved_connections', 'reserved_connections')";
 
-/// A role that may not read the statistics of others sees the standbys, but only NULL in their
-/// other columns.
+/// A role that cannot read other roles' statistics sees the standbys, but with NULL in the
+/// remaining columns.
 const STANDBYS: &str = "SELECT application_name, state, sync_state, \
      (extract(epoch FROM flush_lag) * 1000)::bigint FROM pg_stat_replication ORDER BY pid";
 
@@ -61,71 +60,65 @@ const CONNECTIONS: &str = "SELECT sum(numbackends)::bigint FROM pg_stat_database
 const UNFROZEN: &str = "SELECT max(age(datfrozenxid))::bigint FROM pg_database";
 const RECOVERY: &str = "SELECT pg_is_in_recovery()";
 
-/// The answers of a server.
 #[derive(Debug, Clone, Default)]
 pub(in super::super) struct Facts {
     pub(in super::super) settings: HashMap<String, String>,
     pub(in super::super) standbys: Vec<Standby>,
-    /// How many connections the server has.
     pub(in super::super) connections: i64,
     /// How many transactions ago the oldest row was frozen.
     pub(in super::super) unfrozen: i64,
-    /// The reason that keeps the oldest row versions, and their age in transactions.
+    /// What retains the oldest row versions, and their age in transactions.
     pub(in super::super) snapshot: Option<(String, i64)>,
-    /// The transactions that requests for locks must wait for.
     pub(in super::super) in_the_way: Vec<Blocker>,
-    /// A publication of all tables that has subscribers.
+    /// A `FOR ALL TABLES` publication that has subscribers.
     pub(in super::super) publication: Option<String>,
-    /// Whether the server itself is a standby.
     pub(in super::super) standby: bool,
-    /// `None` if the tables cannot be used.
+    /// `None` if the tables are unusable.
     pub(in super::super) life: Option<Life>,
 }
 
-/// A transaction that others wait for.
 #[derive(Debug, Clone)]
 pub(in super::super) struct Blocker {
     pub(in super::super) pid: i32,
     pub(in super::super) name: String,
 }
 
-/// A standby, as its primary sees it. `None` for facts that this role may not read.
+/// A standby as seen by its primary. Fields that this role cannot read are `None`.
 #[derive(Debug, Clone, Default)]
 pub(in super::super) struct Standby {
     pub(in super::super) name: Option<String>,
     pub(in super::super) state: Option<String>,
     /// `async`, `potential`, `sync` or `quorum`.
     pub(in super::super) sync: Option<String>,
-    /// The delay of the standby: the age of the last commit that it has flushed, if it is behind.
+    /// If the standby is behind, the age of the last commit that it flushed.
     pub(in super::super) lag_ms: Option<i64>,
 }
 
-/// The data that the server may have forgotten, or will forget in a crash.
+/// What the server may have lost in a crash, or would lose in the next one.
 #[derive(Debug, Clone, Default)]
 pub(in super::super) struct Life {
-    /// For how long nothing new is granted yet.
+    /// The time left until the server grants new locks.
     pub(in super::super) quarantine: Duration,
-    /// Whether a crash empties the tables of the locks.
+    /// Whether a crash empties the lock tables.
     pub(in super::super) forgets: bool,
-    /// The longest TTL of all leases that a crash may forget.
+    /// The longest TTL among the leases that a crash may lose.
     pub(in super::super) longest: Duration,
-    /// The service on which all holds are on the disk (life.sql).
+    /// The managed service, if it is one that requires durable holds (life.sql).
     pub(in super::super) service: Option<String>,
-    /// Whether a commit that waits for synchronous standbys would hang.
+    /// Whether a synchronous commit would hang.
     pub(in super::super) lacks_standby: bool,
-    /// Whether the tables get the changes of a publisher.
+    /// Whether the tables receive changes through logical replication.
     pub(in super::super) is_subscriber: bool,
 }
 
-/// A connection that only reads. It is not set up like the other connections, because the setup
-/// writes, and a standby cannot write.
+/// A read-only connection. It skips the usual setup, which writes and so fails on a standby.
 pub(in super::super) struct Glance {
     lane: Lane,
     pub(in super::super) standby: bool,
 }
 
 impl Wire {
-    /// Connects to the first server that is not a standby, or else to a standby.
+    /// Connects to the first primary, or to a standby if there is none.
     pub(in super::super) async fn glance(&self) -> Result<Glance, Failure> {
         let attempt = |host: Host| {
             let config = Arc::clone(&self.config);
@@ -155,7 +148,7 @@ impl Wire {
     pub(in super::super) async fn life(&self) -> Result<Life, Failure> {
         let link = self.link().await?;
         let schema = &self.config.schema;
-        // Behind a pooler this may be the first request after a crash of the server.
+        // Behind a pooler, this may be the first request after a server crash.
         let sql = format!(
             "SET LOCAL synchronous_commit = off; SELECT {schema}.begin_life(); \
              SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint, \
@@ -183,14 +176,14 @@ impl Wire {
 
 impl Glance {
     async fn at(config: &Arc<Config>, host: &Host) -> Result<Self, Failure> {
-        // No messages arrive on this connection, and nobody must be told when it ends.
+        // This connection gets no notifications, and closing it must not wake any waiter.
         let inbox = Arc::new(NotificationInbox { mailbox: Arc::default(), channel: String::new() });
         let lane = Dialer::new(config, host, &inbox).dial(true, Duration::ZERO).await?;
         let standby = lane.look(RECOVERY).await?.first().and_then(|row| row.get(0)) == Some("t");
         Ok(Self { lane, standby })
     }
 
-    /// The server's clock, in microseconds since 1970.
+    /// The server's clock, in microseconds since the Unix epoch.
     pub(in super::super) async fn time(&self) -> Result<u64, Failure> {
         self.number(TIME).await.map(i64::unsigned_abs)
     }
@@ -218,7 +211,7 @@ impl Glance {
         })
     }
 
-    /// The transactions that are in the way now, and still are after [`TOO_LONG`].
+    /// Returns the transactions that block others both now and after [`TOO_LONG`].
     async fn in_the_way(&self, schema: &str) -> Result<Vec<Blocker>, Failure> {
         let sql = IN_THE_WAY.replace("{schema}", schema);
         let before = self.ask(&sql).await?;

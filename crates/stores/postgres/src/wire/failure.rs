@@ -1,5 +1,5 @@
-//! The meaning of the driver's errors for a caller. The text that they quote is left out, because a
-//! row in the detail of an error would show a token.
+//! Maps driver errors to store errors. The server's error detail is omitted, because a row quoted
+//! there would reveal a token.
 
 use leasehold_store::error::{ErrorKind, in_full};
 use leasehold_store::failure::{self, NO_CONNECTION};
@@ -9,10 +9,9 @@ use tokio_postgres::error::SqlState;
 use super::super::config::{Config, Host, identifier};
 use super::super::schema::grants;
 
-/// Why a request failed.
 pub(in super::super) type Failure = failure::Failure<Sign>;
 
-/// The error code of the server, if it answered with an error.
+/// The SQLSTATE, if the server returned an error.
 #[derive(Debug, Clone, Default)]
 pub(in super::super) struct Sign(Option<SqlState>);
 
@@ -26,17 +25,17 @@ pub(crate) impl Failure
 where
     Self: Sized,
 {
-    /// No answer came in time.
+    /// The request timed out.
     fn silent(detail: String) -> Self {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
     }
 
-    /// The caller read an answer late.
+    /// The caller read a response after the server may have crashed.
     fn of_past_life() -> Self {
         Self::silent("the server may have crashed since it responded".to_owned())
     }
 
-    /// Another statement waits for the same lock.
+    /// Another statement is waiting for the same database lock.
     fn locked() -> Self {
         Self::new(ErrorKind::Unavailable, LOCKED).with(Sign(Some(SqlState::LOCK_NOT_AVAILABLE)))
     }
@@ -45,42 +44,38 @@ where
         Self::new(ErrorKind::Corrupt, "the server's response is not valid for PostgreSQL")
     }
 
-    /// The answer cannot be read.
     fn strange_answer() -> Self {
         let detail = "the response does not match this version's functions. Check whether the \
                       schema was modified";
         Self::new(ErrorKind::Corrupt, detail).outcome_unknown()
     }
 
-    /// The failure that an error code of the server means.
     fn coded(code: &SqlState, config: &Config) -> Self {
         let (kind, detail) = meaning(code, config);
         Self::new(kind, detail).with(Sign(Some(code.clone())))
     }
 
-    /// The failure of a request.
     fn of_request(error: &tokio_postgres::Error, config: &Config) -> Self {
         let Some(refusal) = error.as_db_error() else {
             let lost = "the connection was lost, and will be reopened for the next request";
             let failure = Self::new(ErrorKind::Unavailable, lost).because(reason(error));
             return failure.outcome_unknown();
         };
-        // The server has no code of its own for this.
+        // This error has no dedicated SQLSTATE.
         if refusal.routine() == Some("GetUserNameFromId") {
             let detail = "the connection's role was dropped. Log in as a different role";
             return Self::new(ErrorKind::Denied, detail)
                 .with(Sign(Some(SqlState::INSUFFICIENT_PRIVILEGE)));
         }
         let failure = Self::coded(refusal.code(), config).because(reason(error));
-        // If an error comes before the commit, the transaction is rolled back. But a backend that
-        // is being ended may already have committed, and may only have been waiting for a standby.
+        // An error before the commit rolls the transaction back. A terminated backend, however, may
+        // have committed and only been waiting for a standby.
         if ends_backend(refusal.code()) { failure.outcome_unknown() } else { failure }
     }
 
-    /// The failure to make a connection.
     fn of_connect(error: &tokio_postgres::Error, config: &Config) -> Self {
         let failure = match error.as_db_error() {
-            // With the same code, the server refuses a setting of `options`.
+            // The server also uses this code to reject a setting in `options`.
             Some(refusal) if *refusal.code() == SqlState::INSUFFICIENT_PRIVILEGE => {
                 let is_setting = refusal.file().is_some_and(|file| file.starts_with("guc"));
                 let setting = "the role is not allowed to change a setting in `options`. Remove \
@@ -97,13 +92,11 @@ where
         failure.because(reason(error))
     }
 
-    /// The failure to reach the server, before the login.
     fn unreachable(error: &std::io::Error) -> Self {
         Self::new(ErrorKind::Unavailable, NO_CONNECTION).because(in_full(error))
     }
 
-    /// No host of the URL works: the failure of the only host, or the answers of all of them. If
-    /// one of them may work again, it is worth waiting.
+    /// Combines the failures of all hosts. The result is transient if any host may recover.
     fn of_hosts(failures: Vec<(Host, Self)>) -> Self {
         let of_all = failures
             .iter()
@@ -122,8 +115,7 @@ where
         Self { detail, source: None, ..failure }
     }
 
-    /// Combines this failure with the first failure. The two attempts differed only in their
-    /// encryption.
+    /// Combines the failures of two attempts that differed only in TLS mode.
     fn after(self, first: &Self) -> Self {
         let (first, last) = (first.in_full(), self.in_full());
         if first == last {
@@ -137,11 +129,10 @@ where
         if let Some(detail) = tls::refused_certificate(error, "sslrootcert") {
             return Self::new(ErrorKind::Denied, detail);
         }
-        // The driver does not publish the kinds of its errors, so this compares the text of
-        // `Display`.
+        // The driver does not expose its error kinds, so match on the message.
         let text = error.to_string();
         if in_full(error).contains("does not support TLS") {
-            // This is also the driver's error if a proxy speaks HTTP while the server restarts.
+            // The driver also reports this if a proxy responds with HTTP during a server restart.
             let detail = "the server does not use TLS. Use sslmode=prefer";
             return Self::new(ErrorKind::Unavailable, detail);
         }
@@ -159,22 +150,21 @@ where
         Self::new(ErrorKind::Unavailable, NO_CONNECTION)
     }
 
-    /// Whether the connection or its backend ended before the answer.
+    /// Whether the connection or its backend was lost before the response.
     fn has_lost_connection(&self) -> bool {
         let is_lost = self.kind == ErrorKind::Unavailable && !self.had_no_effect();
         is_lost && self.sign.0.as_ref().is_none_or(ends_backend)
     }
 
-    /// Whether the request had no effect, and another login may have the rights for it.
+    /// Whether the request had no effect, and a new login may have the privileges for it.
     fn has_lost_role(&self) -> bool {
         self.kind == ErrorKind::Unavailable && self.is_one_of(&[SqlState::INSUFFICIENT_PRIVILEGE])
     }
 
-    /// Whether new requests need another connection after this failure of a request.
     fn retires_connection(&self) -> bool {
-        // Without a code, the connection was lost.
+        // No code means that the connection was lost.
         self.sign.0.as_ref().is_none_or(ends_backend)
-            // Another server of the URL, or a new connection, may accept the request.
+            // Another host, or a new connection, may accept the request.
             || self.is_one_of(&[
                 SqlState::READ_ONLY_SQL_TRANSACTION,
                 SqlState::UNDEFINED_FUNCTION,
@@ -183,8 +173,8 @@ where
             ])
     }
 
-    /// Whether the request gave up a wait for a lock, or was ended because of a deadlock. Then it
-    /// had no effect, and can be repeated.
+    /// Whether the request hit a lock timeout, deadlock or serialization failure. If so, it had no
+    /// effect and can be retried.
     fn is_locked(&self) -> bool {
         self.is_one_of(&[
             SqlState::LOCK_NOT_AVAILABLE,
@@ -193,18 +183,17 @@ where
         ])
     }
 
-    /// Whether the transaction had another isolation level than READ COMMITTED. Then the request
-    /// had no effect (leasehold.ready).
+    /// Whether `leasehold.ready` rejected an isolation level other than READ COMMITTED. If so, the
+    /// request had no effect.
     fn has_wrong_isolation(&self) -> bool {
         self.is_one_of(&[SqlState::ACTIVE_SQL_TRANSACTION])
     }
 
-    /// Whether the backend does not know the prepared statement. Then the request had no effect.
+    /// Whether the backend lacks the prepared statement. If so, the request had no effect.
     fn is_unprepared(&self) -> bool {
         self.is_one_of(&[SqlState::INVALID_SQL_STATEMENT_NAME])
     }
 
-    /// Whether the object to create already exists, or was created at the same time.
     fn is_there(&self) -> bool {
         self.is_one_of(&[
             SqlState::DUPLICATE_SCHEMA,
@@ -213,9 +202,8 @@ where
         ])
     }
 
-    /// Whether the connection may have been refused because of its settings at the start. PgBouncer
-    /// reports a protocol violation, RDS Proxy an unsupported feature. A server may also lack a
-    /// setting.
+    /// Whether the startup options may have caused the failure. PgBouncer reports a protocol
+    /// violation and RDS Proxy an unsupported feature. A server may also lack a setting.
     fn may_refuse_options(&self) -> bool {
         self.is_one_of(&[
             SqlState::PROTOCOL_VIOLATION,
@@ -235,7 +223,7 @@ fn ends_backend(code: &SqlState) -> bool {
         SqlState::ADMIN_SHUTDOWN,
         SqlState::CRASH_SHUTDOWN,
         SqlState::DATABASE_DROPPED,
-        // A process that was frozen meanwhile reads this as the answer to its next request.
+        // A process that was paused receives this in response to its next request.
         SqlState::IDLE_SESSION_TIMEOUT,
         // Supavisor uses this code if it loses the backend.
         SqlState::INTERNAL_ERROR,
@@ -243,8 +231,7 @@ fn ends_backend(code: &SqlState) -> bool {
     states.contains(code) || code.code().starts_with("08")
 }
 
-/// Texts of PgBouncer, Supavisor and Neon's proxy when they refuse a login. Waiting does not help
-/// with any of these refusals.
+/// Messages with which PgBouncer, Supavisor and Neon's proxy permanently reject a login.
 const REFUSED_LOGINS: [&str; 8] = [
     "authentication failed",
     "no such user",
@@ -256,9 +243,9 @@ const REFUSED_LOGINS: [&str; 8] = [
     "endpoint cannot be found",
 ];
 
-/// The meaning of a refusal by a pooler, from its text. PgBouncer uses one code for all refusals.
-/// Supavisor and Neon's proxy use another code, and the proxy replaces the codes of the PgBouncer
-/// behind it.
+/// Infers the SQLSTATE from a pooler's error message. PgBouncer uses one code for all errors.
+/// Supavisor and Neon's proxy use another, which the proxy also substitutes for the codes of the
+/// PgBouncer behind it.
 fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> {
     if ![SqlState::PROTOCOL_VIOLATION, SqlState::INTERNAL_ERROR].contains(code) {
         return None;
@@ -275,7 +262,6 @@ fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> 
     }
 }
 
-/// The message of the server with its code, or the message of the operating system.
 fn reason(error: &tokio_postgres::Error) -> String {
     match error.as_db_error() {
         Some(refusal) => format!("{} ({})", refusal.message(), refusal.code().code()),
@@ -283,7 +269,6 @@ fn reason(error: &tokio_postgres::Error) -> String {
     }
 }
 
-/// The meaning of an error code of the server, and the advice to the user.
 fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
     use ErrorKind::{Corrupt, Denied, Full, Invalid, Unavailable, Unsupported};
     let unavailable = |detail: &str| (Unavailable, detail.to_owned());
@@ -335,8 +320,8 @@ fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
             unavailable("the server or a pooler reported an internal error")
         }
         _ => match &code.code()[..2] {
-            // Connections, transactions that took too long, deadlocks and serialization, resources,
-            // operators, the system.
+            // The classes for connection errors, transaction timeouts, deadlocks and serialization,
+            // insufficient resources, operator intervention and system errors.
             "08" | "25" | "40" | "53" | "57" | "58" => {
                 unavailable("the server could not complete the request. Try again later")
             }
@@ -357,7 +342,6 @@ fn denied(config: &Config) -> String {
     )
 }
 
-/// The advice for a role that may not use the database at all.
 fn shut_out(config: &Config) -> String {
     let database = config.database.as_deref().or(config.login.user());
     format!(
@@ -376,7 +360,7 @@ mod tests {
         Config::parse("postgres://app@h/db", None).unwrap()
     }
 
-    /// Once, `transaction_timeout` of an administrator ended waits for good.
+    /// An administrator's `transaction_timeout` must not abort a wait permanently.
     #[test]
     fn a_time_out_of_the_server_is_worth_another_try() {
         for code in ["25P03", "25P04", "57014", "57P05"] {
@@ -385,8 +369,8 @@ mod tests {
         }
     }
 
-    /// Supavisor and Neon's proxy use one code for everything. Once, a pooler that was full for a
-    /// moment ended every wait, and nobody could lock through the pooler of Neon.
+    /// Supavisor and Neon's proxy use one code for every error. Only the message distinguishes a
+    /// briefly full pooler, a rejected login and an unsupported startup option.
     #[test]
     fn the_text_of_a_pooler_says_what_its_code_does_not() {
         let refusal = |message| {

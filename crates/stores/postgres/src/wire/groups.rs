@@ -1,8 +1,8 @@
-//! The batches of a busy handle: claims and releases (`batches.sql`), and records. A batch that must
-//! be durable shares one flush (group commit).
+//! Batches a busy handle's claims, releases (`batches.sql`) and record writes. A durable batch
+//! shares one flush (group commit).
 //!
-//! These functions are also the fast path of an idempotency key. So a handle that is not busy sends
-//! such a key as a batch of one.
+//! The batch functions are also the fast path for idempotency keys, which an idle handle sends as
+//! batches of one.
 
 use std::sync::Arc;
 
@@ -19,26 +19,26 @@ use super::shortcuts::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
 use super::told::{fence, get, written};
 use crate::holds::SessionUuid;
 
-/// A batch waits for no lock. So it belongs to no key whose statements wait for each other.
+/// A batch never waits for a lock, so it does not join any key's statement queue.
 const NO_KEY: &str = "";
 
-/// The most requests in a batch. Other clients wait for the rows of their keys until the commit.
+/// The maximum batch size. Other clients block on the batch's keys until it commits.
 const MOST: usize = 64;
 
-/// A request for a key without claims.
+/// A request for an uncontended key.
 pub(in super::super) struct GroupEntry {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
     pub(in super::super) heeds_record: bool,
-    /// The terms of the session, if it begins with the grant.
+    /// The session's terms, if the grant also opens the session.
     pub(in super::super) begins: Option<Terms>,
 }
 
-/// The release of a hold that nobody waits for.
+/// The release of a hold that has no waiters.
 pub(in super::super) struct GroupExit {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
-    /// Whether the session ends too.
+    /// Whether to close the session too.
     pub(in super::super) is_sole: bool,
     pub(in super::super) record: Option<Record>,
 }
@@ -52,7 +52,6 @@ pub(in super::super) enum GroupAnswer {
 /// A record, with the version that it replaces.
 type GroupWrite = (Key, Option<Version>, Record);
 
-/// The batches of records that are written by their version.
 pub(in super::super) struct RecordBatches(Batches<GroupWrite, bool, Sign>);
 
 impl RecordBatches {
@@ -60,8 +59,8 @@ impl RecordBatches {
         Self(Batches::in_turns(MOST))
     }
 
-    /// Writes a record if it has this version. A gateway writes a history for each key, and a flush
-    /// for each would delay the claims on the same connection.
+    /// Writes a record if it has this version. Writes are batched because a gateway keeps a history
+    /// per key, and flushing each one would delay claims on the same connection.
     pub(in super::super) async fn write(
         &self,
         wire: &Arc<Wire>,
@@ -82,19 +81,18 @@ impl RecordBatches {
     }
 }
 
-/// The batches of claims and of releases.
 pub(in super::super) struct ClaimBatches {
     pub(in super::super) entering: Batches<GroupEntry, GroupAnswer, Sign>,
     pub(in super::super) leaving: Batches<GroupExit, (), Sign>,
 }
 
 impl ClaimBatches {
-    /// For durable holds and idempotency keys, whose batches take turns to share a flush.
+    /// For durable holds and idempotency keys. Batches are sent one at a time to share flushes.
     pub(in super::super) fn flushed() -> Self {
         Self { entering: Batches::in_turns(MOST), leaving: Batches::in_turns(MOST) }
     }
 
-    /// For default holds. One batch per round trip would leave a distant server idle.
+    /// For default holds, where one batch per round trip would leave a distant server idle.
     pub(in super::super) fn unflushed() -> Self {
         Self {
             entering: Batches::in_turns_behind_backlog(MOST),
@@ -102,7 +100,7 @@ impl ClaimBatches {
         }
     }
 
-    /// With `None`, nothing was done, and the claim has to ask alone.
+    /// Returns `None` if nothing was done and the claim must be sent individually.
     pub(in super::super) async fn enter(
         &self,
         wire: &Arc<Wire>,
@@ -122,7 +120,7 @@ impl ClaimBatches {
         Ok(Box::pin(send(vec![entry])).await?.pop().flatten())
     }
 
-    /// With `false`, nothing was done, and the claim has to leave alone.
+    /// Returns `false` if nothing was done and the release must be sent individually.
     pub(in super::super) async fn leave(
         &self,
         wire: &Arc<Wire>,
@@ -223,7 +221,6 @@ async fn write_group(wire: Arc<Wire>, all: Vec<GroupWrite>) -> BatchAnswers<bool
     numbered(all.len(), get::<Vec<i64>>(&row, 0)?.into_iter().zip(get::<Vec<bool>>(&row, 1)?))
 }
 
-/// Sends a batch of claims or releases.
 async fn commit(
     wire: &Wire,
     link: &ServerLink,
@@ -234,7 +231,7 @@ async fn commit(
     let lane = link.for_claim(first.id).await;
     let subject = match sql {
         LEAVE_GROUP => return try_commit(wire, &lane, sql, params).await,
-        // It only adds rows, so it waits for nothing that each claim alone would not wait for.
+        // It only inserts rows, so it blocks on nothing that individual claims would not.
         ENTER_GROUP => NO_KEY,
         _ => first.key.as_str(),
     };
@@ -244,8 +241,8 @@ async fn commit(
     }
 }
 
-/// Sends a batch once. Another program may have locked the row of one request, and the other
-/// requests must not wait for it.
+/// Sends a batch without retrying, because another application may have locked one request's row
+/// and the other requests must not wait for it.
 async fn try_commit(
     wire: &Wire,
     lane: &Lane,
@@ -256,8 +253,8 @@ async fn try_commit(
     unless_rolled_back(rows.and_then(|mut rows| rows.pop().ok_or_else(Failure::strange_answer)))
 }
 
-/// `None` if the server has rolled a batch back, perhaps because of one request. Each request then
-/// goes alone, and gets its own answer.
+/// Maps a rolled-back batch to `None`. One request may be to blame, so each is then sent
+/// individually.
 fn unless_rolled_back(answer: Result<Row, Failure>) -> Result<Option<Row>, Failure> {
     match answer {
         Err(failure) if failure.had_no_effect() => {
@@ -268,7 +265,7 @@ fn unless_rolled_back(answer: Result<Row, Failure>) -> Result<Option<Row>, Failu
     }
 }
 
-/// Puts answers in the order of the `count` claims, whose numbers begin at 1.
+/// Orders the responses by their 1-based request numbers.
 fn numbered<A: Clone>(
     count: usize,
     given: impl IntoIterator<Item = (i64, A)>,

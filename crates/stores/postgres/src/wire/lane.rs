@@ -1,5 +1,5 @@
-//! One connection. Answers arrive in the order of the requests. Detects a server that does not
-//! answer any more.
+//! A single pipelined connection (a lane), with detection of an unresponsive server. Responses
+//! arrive in request order.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -25,56 +25,51 @@ use super::params::{Encoded, Param};
 use super::shortcuts::Shortcut;
 use super::turns::{Answer, Unanswered, at_read_committed, send};
 
-/// If a connection owes an answer for longer than this, plus the time that a statement may wait for
-/// a lock there, new requests use another connection. Otherwise they might wait for a dead peer.
+/// How long a response may be pending, on top of the lock timeout, before new requests switch to
+/// another connection in case the peer is dead.
 const SUSPICION: Duration = Duration::from_millis(450);
 
-/// Pgpool-II sends a `SELECT` to a standby unless it knows that the statement writes, or the
-/// statement begins with this comment. A standby cannot even read the unlogged tables.
+/// Adds the comment that makes Pgpool-II route a `SELECT` to the primary. Otherwise, unless it
+/// knows that the statement writes, it picks a standby, which cannot even read unlogged tables.
 fn for_primary(sql: &str) -> String {
     format!("/*NO LOAD BALANCE*/{sql}")
 }
 
-/// Makes the connections of one link, all to the same server.
+/// Opens a link's connections, all to the same server.
 pub(super) struct Dialer {
     pub(super) config: Arc<Config>,
     pub(super) host: Host,
     pub(super) inbox: Arc<NotificationInbox>,
-    /// Cancelled when one of the connections becomes useless.
+    /// Cancelled when any of the connections becomes unusable.
     pub(super) retired: CancellationToken,
 }
 
-/// One connection.
 pub(super) struct Lane {
     pub(super) config: Arc<Config>,
-    /// Whether a pooler may be in between. It gives the connection changing backends that others
-    /// use as well, so no setting may stay there. It also needs one request at a time (`turns.rs`).
+    /// Whether the connection may go through a pooler. Its backends then vary and are shared, so it
+    /// must leave no settings behind, and must send one request at a time (`turns.rs`).
     pub(super) pooled: bool,
-    /// Whether the role can call the functions of group commits, which earlier revisions lack.
+    /// Whether the role can call the group commit functions, which earlier revisions lack.
     pub(super) has_groups: bool,
-    /// The user that has logged in.
     pub(super) user: Option<String>,
-    /// The role of [`Lane::act_as`].
     pub(super) role: Option<String>,
     client: Arc<Client>,
-    /// The prepared statements, each with the call of a function that does the same.
+    /// The prepared statements, keyed by the equivalent function call.
     prepared: Arc<Mutex<Vec<(&'static str, Statement)>>>,
     ends: Ends,
     suspicion: Duration,
     owed: Arc<Mutex<OwedAnswers>>,
-    /// Only spawned tasks wait for it. A caller that is not polled would block the renewals.
+    /// Only spawned tasks may wait for this mutex. An unpolled caller would block renewals.
     turn: Arc<tokio::sync::Mutex<()>>,
-    /// Whether the server behind the pooler has another default than READ COMMITTED.
+    /// Whether the server behind the pooler has a default other than READ COMMITTED.
     sets_isolation: AtomicBool,
 }
 
-/// The answers that a connection owes. They arrive in the order of the requests.
 #[derive(Debug, Default)]
 struct OwedAnswers {
     sent: u64,
     answered: u64,
-    /// When the last answer arrived; or, if there was none since, when the first unanswered request
-    /// was sent.
+    /// When the last response arrived or the oldest pending request was sent, whichever is later.
     life: Moment,
 }
 
@@ -107,16 +102,16 @@ impl Dialer {
         Self { config, host: host.clone(), inbox, retired: CancellationToken::new() }
     }
 
-    /// Opens another connection through a pooler, and waits until it has a backend. In session mode
-    /// this may take as long as other clients stay. So the link does not end with this connection,
-    /// until [`Dialer::adopt`].
+    /// Opens another connection through a pooler and waits for a backend. In session mode, that may
+    /// take until other clients disconnect. Closing this connection therefore does not retire the
+    /// link before [`Dialer::adopt`] is called.
     pub(super) async fn dial_apart(&self, lock_wait: Duration) -> Result<Lane, Failure> {
         let lane = Self::new(&self.config, &self.host, &self.inbox).dial(true, lock_wait).await?;
         lane.run("SELECT 1").await?;
         Ok(lane)
     }
 
-    /// Lets the link and a connection of [`Dialer::dial_apart`] end together.
+    /// Ties a connection from [`Dialer::dial_apart`] to the link, so that they retire together.
     pub(super) fn adopt(&self, lane: &Lane) {
         let (link, own) = (self.retired.clone(), lane.ends.retired.clone());
         tokio::spawn(async move {
@@ -127,15 +122,13 @@ impl Dialer {
         });
     }
 
-    /// Opens a connection, and moves its messages from now on. Unless it may be `pooled`, its
-    /// backend gets the settings of this store. `lock_wait` is how long the server waits for a lock
-    /// before it gives up a statement.
+    /// Opens a connection and spawns its driver task. Unless `pooled` is set, the backend gets this
+    /// store's settings, with `lock_wait` as its lock timeout.
     pub(super) async fn dial(&self, pooled: bool, lock_wait: Duration) -> Result<Lane, Failure> {
         self.config.login.ready().await?;
         self.config.login.log_in(|account| self.dial_as(account, pooled, lock_wait).boxed()).await
     }
 
-    /// [`Dialer::dial`] with these credentials.
     pub(super) async fn dial_as(
         &self,
         account: Account,
@@ -168,7 +161,7 @@ impl Dialer {
 }
 
 impl Lane {
-    /// Sends all later requests as this role, whose name is as SQL needs it.
+    /// Sends all later requests as `role`, which must already be quoted.
     pub(super) async fn act_as(&mut self, role: Option<String>) -> Result<(), Failure> {
         self.role = role;
         match &self.role {
@@ -183,8 +176,9 @@ impl Lane {
         role.map(|role| format!("SET LOCAL ROLE {role}; ")).unwrap_or_default()
     }
 
-    /// A connection stays open when a rotation drops its role or takes its rights. Such a role
-    /// cannot even read what the setup has read, unlike a role that has always lacked one right.
+    /// Retires the connection if credential rotation has dropped its role or revoked its
+    /// privileges, which leaves the connection open. Such a role cannot even read what it read
+    /// during setup, unlike one that always lacked a single privilege.
     pub(super) async fn after_denial(&self, failure: Failure) -> Failure {
         let sql = format!("SELECT session_user FROM {}.state", self.config.schema);
         if !self.config.login.can_change() || self.look(&sql).await.is_ok() {
@@ -196,20 +190,20 @@ impl Lane {
         Failure { kind: ErrorKind::Unavailable, detail, ..failure }
     }
 
-    /// Sends a request once the answer to the one before has ended. The request goes on if the
-    /// caller gives up, because only the end of its answer shows when the next one may be sent.
+    /// Sends a request after the previous response is complete. It keeps running if the caller
+    /// cancels, because the next request must still wait for the end of its response.
     async fn in_turn<T: Send + 'static>(
         &self,
         request: impl Future<Output = Answer<T>> + Send + 'static,
     ) -> Result<Vec<T>, Failure> {
         let mut waiting = Box::pin(Arc::clone(&self.turn).lock_owned());
-        // This takes the place in the queue, because tasks begin in any order.
+        // Join the mutex's queue now, because spawned tasks start in any order.
         let (at_once, ends) = ((&mut waiting).now_or_never(), self.ends.clone());
         let (owed, limit) = (Arc::clone(&self.owed), self.config.request_timeout * 2);
         let (begins, begun) = oneshot::channel();
         let task = tokio::spawn(async move {
             let turn = if let Some(turn) = at_once { turn } else { waiting.await };
-            // If the caller has given up, the release of its claim may have been sent already.
+            // If the caller has cancelled, its claim's release may already have been sent.
             if begins.is_closed() {
                 return None;
             }
@@ -225,14 +219,14 @@ impl Lane {
         let answer = async {
             match task.await {
                 Ok(Some(outcome)) => outcome,
-                // No answer came, or the runtime was shut down. The connection is dead.
+                // The request timed out or the runtime was shut down, so the connection is dead.
                 _ => std::future::pending().await,
             }
         };
         self.watch_as(begun.await.ok(), answer).await
     }
 
-    /// Prepares a statement. From now on, `ask` uses it in place of `call`.
+    /// Prepares a statement for `ask` to use instead of `call`.
     pub(super) async fn prepare(
         &self,
         Shortcut { call, sql, types }: Shortcut,
@@ -242,8 +236,8 @@ impl Lane {
         Ok(())
     }
 
-    /// Like [`Lane::prepare`], in the background. Without a statement, `ask` sends the call. These
-    /// requests do not count as unanswered, because the process would seem busy.
+    /// Like [`Lane::prepare`], but in the background. Until it finishes, `ask` sends the function
+    /// call. These requests are not counted as pending, or the process would appear busy.
     pub(super) fn prepare_later(&self, shortcuts: impl IntoIterator<Item = Shortcut>) {
         for Shortcut { call, sql, types } in shortcuts {
             let (client, prepared) = (Arc::clone(&self.client), Arc::clone(&self.prepared));
@@ -260,8 +254,7 @@ impl Lane {
         prepared.iter().find(|(other, _)| *other == call).map(|(_, statement)| statement.clone())
     }
 
-    /// Sends one statement and waits for its rows. In the statement, `leasehold` stands for the
-    /// schema.
+    /// Sends one statement and returns its rows. `leasehold` in the SQL stands for the schema.
     pub(super) async fn ask(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, Failure> {
         if let Some(statement) = self.prepared(sql) {
             let params = params.iter().map(Encoded::of).collect::<Result<Vec<_>, _>>()?;
@@ -270,19 +263,19 @@ impl Lane {
                 self.client.query_raw(&statement, values).await?.try_collect::<Vec<_>>().await
             });
             match self.watch(request).await {
-                // The backend is not the one that prepared the statement, so there is a pooler. The
-                // backend did nothing. From now on, this connection does without the statements.
+                // A pooler has switched backends, and the request had no effect. Stop using
+                // prepared statements on this connection.
                 Err(failure) if failure.is_unprepared() => self.prepared.lock().clear(),
                 answer => return answer,
             }
         }
-        // This future is several times as large as the rest, and each caller would copy it.
+        // Boxed because this future is large, and every caller would have to copy it.
         Box::pin(self.ask_unprepared(sql, params)).await
     }
 
     async fn ask_unprepared(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, Failure> {
         let sql = for_primary(&sql.replace("leasehold", &self.config.schema));
-        // The statement is parsed, bound and executed in one message, which takes one round trip.
+        // Parse, bind and execute in one round trip.
         if !self.pooled {
             let params: Vec<_> = params.iter().map(|param| param.typed()).collect();
             return self.watch(self.client.query_typed(&sql, &params)).await;
@@ -301,7 +294,8 @@ impl Lane {
                 }
             };
             match self.in_turn(request).await {
-                // Nothing was done. This costs two more round trips, so only such a server gets it.
+                // The request had no effect. An explicit transaction costs two more round trips, so
+                // use it only on servers that need it.
                 Err(failure) if !sets_isolation && failure.has_wrong_isolation() => {
                     self.sets_isolation.store(true, Ordering::Relaxed);
                 }
@@ -310,7 +304,7 @@ impl Lane {
         }
     }
 
-    /// Runs SQL before it is known whether the search path can be trusted. The rows are text.
+    /// Runs SQL with a safe search path, and returns the rows as text.
     pub(super) async fn look(&self, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
         let sql = format!("SET LOCAL search_path = pg_catalog; {}{sql}", self.role_sql());
         let messages = self.simple(sql).await?;
@@ -321,7 +315,7 @@ impl Lane {
         Ok(messages.into_iter().filter_map(row).collect())
     }
 
-    /// Sends several statements without parameters, as one transaction.
+    /// Runs parameterless statements as one transaction.
     pub(super) async fn run(&self, sql: &str) -> Result<(), Failure> {
         self.simple(sql.to_owned()).await.map(drop)
     }
@@ -334,7 +328,7 @@ impl Lane {
         self.in_turn(async move { send(&client, &sql).await }).await
     }
 
-    /// Waits for an answer as long as other answers arrive on the connection.
+    /// Waits for a response. The timeout restarts whenever another response arrives.
     fn watch<T>(
         &self,
         request: impl Future<Output = Result<T, tokio_postgres::Error>>,
@@ -342,7 +336,7 @@ impl Lane {
         self.watch_as(None, request)
     }
 
-    /// `number` is that of a request which is counted already.
+    /// `number` is set if the request has already been counted as pending.
     async fn watch_as<T>(
         &self,
         number: Option<u64>,
@@ -353,8 +347,7 @@ impl Lane {
         let suspect = Suspect(self);
         let mut request = pin!(request);
         loop {
-            // Earlier requests may still be in the queue. So this request may wait as long as any
-            // answers arrive.
+            // Earlier requests may be queued ahead, so keep waiting while responses arrive.
             let life = sent.max(self.owed.lock().life);
             let patience = (life + timeout).since(clock::now());
             tokio::select! {
@@ -380,24 +373,22 @@ impl Lane {
         }
     }
 
-    /// How many requests wait for their answers here.
     pub(super) fn unanswered(&self) -> usize {
         let owed = self.owed.lock();
         usize::try_from(owed.sent - owed.answered).unwrap_or(usize::MAX)
     }
 
-    /// How many requests have their turn behind a pooler, or wait for it.
+    /// The number of running and queued requests on a pooled connection.
     pub(super) fn queued(&self) -> usize {
         Arc::strong_count(&self.turn) - 1
     }
 
-    /// Waits until the requests that are queued now have had their turns.
     pub(super) async fn drained(&self) {
         let turn = Arc::clone(&self.turn);
         let _ = tokio::spawn(async move { drop(turn.lock_owned().await) }).await;
     }
 
-    /// Resolves when the connection has owed an answer for too long.
+    /// Resolves when a response is overdue.
     pub(super) async fn suspected(&self) {
         while let Some(trust) = self.trust() {
             tokio::time::sleep(trust).await;
@@ -408,12 +399,11 @@ impl Lane {
         self.ends.retired.is_cancelled()
     }
 
-    /// Lets new requests use another connection.
     pub(super) fn retire(&self) {
         self.ends.retired.cancel();
     }
 
-    /// How much longer the connection may owe its answer. `None` if it has already taken too long.
+    /// The time until a response is overdue, or `None` if it already is.
     pub(super) fn trust(&self) -> Option<Duration> {
         let owed = self.owed.lock();
         let quiet = if owed.is_owed() { clock::now().since(owed.life) } else { Duration::ZERO };
@@ -423,15 +413,15 @@ impl Lane {
 
 impl Drop for Lane {
     fn drop(&mut self) {
-        // Nobody waits for these answers any more, and they may never arrive.
+        // No caller is waiting for these responses, and they may never arrive.
         if self.owed.lock().is_owed() {
             self.ends.dead.cancel();
         }
     }
 }
 
-/// When a request ends or is dropped, checks whether new requests need another connection. The
-/// requests that are already running on this connection still get their answers.
+/// When a request finishes or is dropped, retires the connection if a response is overdue. Requests
+/// already in flight still get their responses.
 struct Suspect<'a>(&'a Lane);
 
 impl Drop for Suspect<'_> {

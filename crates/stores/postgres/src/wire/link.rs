@@ -1,14 +1,16 @@
-//! The connections of a store handle. They are made on demand, and made again when one of them
-//! ends.
+//! Manages a store handle's connections to one server (a link). They are opened on demand, and
+//! replaced when any of them closes.
 //!
-//! The first connection is for sessions and notifications. Most processes want one lock, so it also
-//! takes their claims. A busy process gets a second connection for claims, so that a renewal does
-//! not queue behind ten thousand requests for locks. A third one is for statements that must wait
-//! for a lock on the server, because all later statements on a connection wait with them.
+//! - The *control* connection carries sessions and notifications. Most processes need only one
+//!   lock, so it carries their claims too.
+//! - A busy process opens a *claims* connection, so that renewals do not queue behind thousands of
+//!   lock requests.
+//! - The *patient* connection runs statements that must wait for a database lock, since they block
+//!   all later statements on their connection.
 //!
-//! A pooler in session mode has few backends, and gives one away only when its client has left.
-//! Processes that keep one connection and wait for a second one would block each other. So behind a
-//! pooler, no request waits for another connection.
+//! Behind a pooler, requests never wait for an extra connection. In session mode, a backend is only
+//! freed when its client disconnects, so processes that each held one connection and waited for a
+//! second would deadlock.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -39,43 +41,41 @@ use super::queues::StatementQueues;
 use super::reclaim::{LifeReading, ServerLife, put_back, read_life};
 use super::setup;
 
-/// How much longer an answer may take after another connection was made.
+/// How much longer to wait for a response after another connection has succeeded.
 const SECOND_LOOK: Duration = Duration::from_millis(500);
 
-/// With so many unanswered requests on the first connection, the next claim gets another one. Each
-/// of them may wait for a lock for 50 ms, and a renewal would wait for all of them.
+/// The number of pending requests on the control connection at which claims move to their own. Each
+/// may block on a lock for 50 ms, and a renewal would wait behind all of them.
 const FEW: usize = 2;
 
-/// How often a claim that waits behind a pooler looks whether the connection has room for it.
+/// How often a claim queued behind a pooler checks whether the connection has capacity.
 const STALLED: Duration = Duration::from_millis(250);
 
-/// How long requests wait for another connection before they share the first one.
+/// How long requests wait for an extra connection before sharing the control connection.
 const LOGIN: Duration = Duration::from_secs(3);
 
-/// How long requests share the first connection before the next attempt to make another one.
+/// The interval between attempts to open an extra connection.
 const PAUSE: Duration = Duration::from_secs(30);
 
 type LaneFlight = Flight<Result<Arc<Lane>, Failure>>;
 
-/// A connection that is made when it is first needed: the last attempt, and when the next one may
-/// begin.
+/// A lazily opened connection: the last attempt, and the earliest time for the next.
 #[derive(Default)]
 struct SpareLane(Mutex<Option<(LaneFlight, Moment)>>);
 
 impl SpareLane {
-    /// The connection, if it was made.
     fn made(&self) -> Option<Arc<Lane>> {
         let attempt = self.0.lock().as_ref()?.0.clone();
         attempt.now_or_never()??.ok()
     }
 
-    /// The connection, or `None` if it cannot be made. All callers share one attempt. A server
-    /// without room would otherwise refuse each of them.
+    /// Returns the connection, or `None` if it cannot be opened. Callers share one attempt, so that
+    /// a full server does not have to reject each of them.
     async fn get(&self, begin: impl FnOnce() -> LaneFlight) -> Option<Arc<Lane>> {
         self.attempt(begin).await?.ok()
     }
 
-    /// The connection, if it was made. Otherwise it is made for later callers.
+    /// Returns the connection if it is open, and otherwise starts opening it for later callers.
     fn later(&self, begin: impl FnOnce() -> LaneFlight) -> Option<Arc<Lane>> {
         self.attempt(begin).now_or_never()??.ok()
     }
@@ -91,29 +91,25 @@ impl SpareLane {
     }
 }
 
-/// The connections to one server.
 pub(super) struct ServerLink {
     pub(super) control: Arc<Lane>,
-    /// The connection for the claims of a busy process.
     claims: SpareLane,
-    /// The connection for statements that must wait for a lock, so that they delay only each other.
     patient: SpareLane,
-    /// The keys and sessions with a statement on the patient connection: one statement at a time
-    /// for each.
+    /// Allows one statement per key or session on the patient connection.
     pub(super) queues: StatementQueues,
-    /// Behind a pooler, claims wait here for the first connection, and renewals overtake them.
+    /// Behind a pooler, claims queue here for the control connection, so that renewals go first.
     sharing: tokio::sync::Mutex<()>,
-    /// One request at a time looks whether the pooler has another backend.
+    /// Allows one request at a time to probe the pooler for another backend.
     probing: tokio::sync::Mutex<()>,
-    /// Whether a request of a caller was answered. A server may end each connection after its
+    /// Whether any caller's request got a response. A server may close every connection right after
     /// setup.
     pub(super) has_served: AtomicBool,
-    /// The claim that waits for its doorbell on the first connection.
+    /// The claim that is waiting for its doorbell on the control connection.
     pub(super) at_door: Mutex<Option<ClaimId>>,
     dialer: Arc<Dialer>,
-    /// The life of the server in which the holds were put back.
+    /// The server incarnation in which the holds were restored.
     life: ServerLife,
-    /// The runtime of all connections. The runtime of a caller may end earlier.
+    /// The runtime that drives all connections. A caller's runtime may shut down earlier.
     runtime: Handle,
 }
 
@@ -136,17 +132,15 @@ impl ServerLink {
         Ok((link, reading))
     }
 
-    /// Whether new requests need other connections.
     pub(super) fn is_retired(&self) -> bool {
         self.dialer.retired.is_cancelled()
     }
 
-    /// Whether a pooler is in between, so that this connection cannot listen.
+    /// Whether the link goes through a pooler, and so cannot `LISTEN`.
     pub(super) fn is_pooled(&self) -> bool {
         self.control.pooled
     }
 
-    /// The connection for a claim.
     pub(super) async fn claims(&self) -> Arc<Lane> {
         if let Some(lane) = self.claims.made() {
             return lane;
@@ -154,15 +148,15 @@ impl ServerLink {
         if self.is_pooled() {
             return self.claims_behind_pooler().await;
         }
-        // A wait for a doorbell is brief, and does not make a process busy.
+        // A doorbell wait is brief, so it does not make the process busy.
         if self.control.unanswered() < FEW + usize::from(self.at_door.lock().is_some()) {
             return Arc::clone(&self.control);
         }
         self.busy().await
     }
 
-    /// The connection on which a claim enters or leaves. It does not wait behind the doorbell of
-    /// another claim, because that claim may be waiting for its release.
+    /// Selects the connection for sending or releasing `claim`. It never queues behind another
+    /// claim's doorbell wait, which may be waiting for this very release.
     pub(super) async fn for_claim(&self, claim: ClaimId) -> Arc<Lane> {
         let is_other_at_door = self.at_door.lock().is_some_and(|other| other != claim);
         if is_other_at_door && self.control.unanswered() > 0 {
@@ -171,8 +165,7 @@ impl ServerLink {
         self.claims().await
     }
 
-    /// Whether a statement that waits for a lock on `lane` delays nobody, and another connection
-    /// would have to be made for it.
+    /// Whether blocking on `lane` delays no other request and avoids opening a connection.
     pub(super) fn may_wait_on(&self, lane: &Lane) -> bool {
         !self.is_pooled() && lane.unanswered() == 0 && self.patient.made().is_none()
     }
@@ -181,7 +174,7 @@ impl ServerLink {
         let mut waiting = pin!(self.sharing.lock());
         let _turn = loop {
             let turn = tokio::time::timeout(STALLED, &mut waiting).await.ok();
-            // If the connection has room, the caller ahead may not be polled.
+            // If the connection has capacity, the caller ahead may have stopped being polled.
             if turn.is_some() || self.control.queued() < FEW {
                 break turn;
             }
@@ -195,25 +188,22 @@ impl ServerLink {
         self.claims.made().unwrap_or_else(|| Arc::clone(&self.control))
     }
 
-    /// The connection for a list of keys, which may take long.
+    /// Selects the connection for listing keys, which can be slow.
     pub(super) async fn listing(&self) -> Arc<Lane> {
         if self.is_pooled() { self.claims().await } else { self.busy().await }
     }
 
-    /// The connection for the claims of a busy process. If it cannot be made, the first connection
-    /// is used.
+    /// The claims connection, or the control connection if that cannot be opened.
     async fn busy(&self) -> Arc<Lane> {
         let lane = self.claims.get(|| self.another(SHORT_WAIT)).await;
         lane.unwrap_or_else(|| Arc::clone(&self.control))
     }
 
-    /// The connection for statements that must wait. It is made when it is first needed.
     pub(super) async fn patient(&self) -> Option<Arc<Lane>> {
         let begin = || self.another(LONG_WAIT);
         if self.is_pooled() { self.patient.later(begin) } else { self.patient.get(begin).await }
     }
 
-    /// Begins to make another connection.
     fn another(&self, lock_wait: Duration) -> LaneFlight {
         let (dialer, pooled, life) =
             (Arc::clone(&self.dialer), self.is_pooled(), self.life.clone());
@@ -227,7 +217,7 @@ impl ServerLink {
                 } else {
                     dialer.dial(false, lock_wait).await?
                 };
-                // The owners of the schema were checked only for the first user.
+                // The schema's owners were only checked for the original user.
                 if lane.user != user {
                     dialer.retired.cancel();
                     return Err(Failure::new(ErrorKind::Unavailable, "the user has changed"));
@@ -238,8 +228,9 @@ impl ServerLink {
                     dialer.adopt(&lane);
                     return Ok(Arc::new(lane));
                 }
-                // After a failover, the same name may lead to another server, while the first
-                // connection is only silent. Behind a pooler, the holds are on the disk.
+                // After a failover, the host name may resolve to a different server while the
+                // control connection is merely silent. Pooled links skip this, as their holds are
+                // durable.
                 if read_life(&lane).await?.0 != life {
                     dialer.retired.cancel();
                     let detail = "the server may have lost this client's holds";
@@ -250,8 +241,8 @@ impl ServerLink {
             };
             tokio::select! {
                 biased;
-                // The server may have crashed. Then the next link puts the holds back, and no
-                // statement may come before that.
+                // The server may have crashed, in which case the next link must restore the holds
+                // before any other statement runs.
                 () = dialer.retired.cancelled() => {
                     Err(Failure::new(ErrorKind::Unavailable, "the connection is not accepting new \
                                                               requests"))
@@ -266,28 +257,26 @@ impl ServerLink {
 
 type LinkFlight = Flight<Result<Arc<ServerLink>, Failure>>;
 
-/// The connections of a store handle. They are made in one attempt at a time.
+/// A store handle's access to the server. It makes one connection attempt at a time.
 pub(in super::super) struct Wire {
     pub(in super::super) config: Arc<Config>,
     pub(super) inbox: Arc<NotificationInbox>,
-    /// The holds that each new connection puts back first.
     pub(super) holds: Arc<Holds>,
-    /// The life of the server in which the holds were put back last.
+    /// The server incarnation in which the holds were last restored.
     life: Arc<Mutex<ServerLife>>,
-    /// The last attempt to make the connections. After a success, it contains them.
+    /// The last connection attempt, which contains the link if it succeeded.
     attempt: Mutex<Option<LinkFlight>>,
-    /// Whether the last connection went through a pooler.
     pooled: Arc<AtomicBool>,
-    /// The host of the URL that served last. It is asked first.
+    /// The index of the last working host, which is tried first.
     last: Arc<AtomicUsize>,
-    /// The last claim that had to wait, until another claim gets its key at once.
+    /// The last claim that had to wait. Cleared when another claim gets its key immediately.
     pub(super) waited: Mutex<Option<(Key, ClaimId)>>,
-    /// The pauses between the attempts.
+    /// The backoff between connection attempts.
     pub(in super::super) pace: Pace,
 }
 
 impl Wire {
-    /// `secret` makes the channel for notifications unguessable.
+    /// `secret` makes the notification channel unguessable.
     pub(in super::super) fn new(
         config: Config,
         mailbox: Arc<Mailbox>,
@@ -308,19 +297,18 @@ impl Wire {
         }
     }
 
-    /// Whether waiters must ask again and again, because they cannot be woken through a pooler.
+    /// Whether waiters must poll, because notifications cannot pass through a pooler.
     pub(in super::super) fn polls(&self) -> bool {
         self.pooled.load(Ordering::Relaxed)
     }
 
-    /// Whether a later link has found the server in another life.
+    /// Whether a newer link has found a different server incarnation.
     pub(super) fn is_of_past_life(&self, link: &ServerLink) -> bool {
         *self.life.lock() != link.life
     }
 
-    /// Waits for the answer of a batch. Fails if the batch served the request, and a link has found
-    /// the server in another life meanwhile. That link has put the holds back as they were before
-    /// the answer.
+    /// Awaits a batch response. Fails if the request was executed but a link has since found a
+    /// different server incarnation, because that link restored the holds without its effect.
     pub(super) async fn in_one_life<T>(
         &self,
         answer: impl Future<Output = Result<Option<T>, Failure>>,
@@ -333,21 +321,20 @@ impl Wire {
         Ok(answer)
     }
 
-    /// The connections, if there are working ones.
     pub(super) fn made_link(&self) -> Option<Arc<ServerLink>> {
         let attempt = self.attempt.lock().clone()?;
         attempt.now_or_never()??.ok().filter(|link| !link.is_retired())
     }
 
-    /// The connections. Makes them if there are no working ones.
+    /// Returns the current link, connecting if it is unusable.
     pub(super) async fn link(&self) -> Result<Arc<ServerLink>, Failure> {
         let attempt = {
             let mut last = self.attempt.lock();
             let attempt = last.get_or_insert_with(|| self.connect());
             match attempt.clone().now_or_never() {
                 Some(Some(Ok(link))) if !link.is_retired() => return Ok(link),
-                // If the callers of an attempt gave up before its end, nobody has seen its error,
-                // and it may be hours old.
+                // Never return a finished attempt's error. If its callers cancelled, it may be
+                // hours old.
                 Some(last) => {
                     if matches!(last, Some(Ok(link)) if link.has_served.load(Ordering::Relaxed)) {
                         self.pace.reset();
@@ -364,9 +351,9 @@ impl Wire {
         })
     }
 
-    /// Sends a statement over `lane`, and waits for the answer as long as the server may take. In
-    /// the statement, `leasehold` stands for the schema. If the server answers on another
-    /// connection but not on `lane`, a firewall may have forgotten `lane` without an error.
+    /// Sends a statement over `lane`, with `leasehold` standing for the schema. Fails early if the
+    /// server responds on another connection but not on `lane`, as when a firewall silently drops
+    /// it.
     pub(super) async fn send(
         &self,
         lane: &Lane,
@@ -376,14 +363,14 @@ impl Wire {
         let answers_elsewhere = async {
             loop {
                 lane.suspected().await;
-                // The backend of a retired connection would go to another client of the pooler.
+                // Retiring the connection would give its backend to another pooler client.
                 if lane.pooled && !self.has_other_backend(lane).await {
                     tokio::time::sleep(SECOND_LOOK).await;
                     continue;
                 }
                 lane.retire();
                 let answers = self.link().await.is_ok();
-                // The answer may already be on its way.
+                // The response may already be in transit.
                 tokio::time::sleep(SECOND_LOOK).await;
                 if answers && lane.trust().is_none() {
                     return;
@@ -405,11 +392,11 @@ impl Wire {
         }
     }
 
-    /// Whether a new connection through the pooler gets an answer, while `silent` gets none. With
-    /// several hosts, another pooler may answer.
+    /// Whether a new pooled connection gets a response while `silent` does not. With several hosts,
+    /// it may come from another pooler.
     async fn has_other_backend(&self, silent: &Lane) -> bool {
         let Ok(link) = self.link().await else { return false };
-        // All requests that wait for the connection would make one.
+        // Otherwise every request waiting on the connection would open its own probe.
         let _one = link.probing.lock().await;
         if link.is_retired() || silent.is_retired() {
             return true;
@@ -423,8 +410,8 @@ impl Wire {
             && silent.trust().is_none()
     }
 
-    /// Asks the host that served last, and then also the others if it does not answer at once.
-    /// Takes the first server that accepts writes.
+    /// Connects to the first writable server. Tries the last working host first, and the others too
+    /// if it does not respond promptly.
     fn connect(&self) -> LinkFlight {
         let (config, inbox) = (Arc::clone(&self.config), Arc::clone(&self.inbox));
         let (holds, pooled) = (Arc::clone(&self.holds), Arc::clone(&self.pooled));
@@ -440,8 +427,8 @@ impl Wire {
                 let (config, inbox) = (Arc::clone(&config), Arc::clone(&inbox));
                 let linking = async move {
                     let host = config.hosts[at].clone();
-                    // The setup counts as a part of the login, because a role that a rotation has
-                    // left without rights may still log in.
+                    // Setup is treated as part of the login, because a role that lost its
+                    // privileges in a rotation may still be able to log in.
                     let connect = |account| {
                         ServerLink::connect(Dialer::new(&config, &host, &inbox), account).boxed()
                     };
@@ -473,7 +460,6 @@ mod tests {
         Wire::new(Config::parse(url, None).unwrap(), Arc::default(), Arc::default(), "secret")
     }
 
-    /// The result of an attempt whose only caller gave up before its end.
     async fn unseen(wire: &Wire) -> Option<Result<Arc<ServerLink>, Failure>> {
         let mut caller = Box::pin(wire.link());
         assert!(futures::poll!(&mut caller).is_pending());
@@ -482,7 +468,7 @@ mod tests {
         attempt.expect("it dials").await
     }
 
-    /// Once, the first try after an outage failed because of that outage.
+    /// The first request after an outage must not fail with that outage's error.
     #[tokio::test]
     async fn an_old_error_is_not_given_to_a_new_caller() {
         let wire = wire("postgres://user@127.0.0.1:1/db");
@@ -491,7 +477,7 @@ mod tests {
         assert!(futures::poll!(&mut next).is_pending(), "it dials again");
     }
 
-    /// Once, the first request went over a connection that had ended hours before.
+    /// A request must not use a connection that closed hours earlier.
     #[tokio::test]
     async fn an_old_connection_is_not_given_to_a_new_caller() {
         let server = Postgres::start();
@@ -503,18 +489,18 @@ mod tests {
         assert!(!wire.link().await.unwrap().is_retired());
     }
 
-    /// Once, a claim on the new connection found no session there. The client then took its session
-    /// for ended, and did not put its holds back.
+    /// A claim sent to the other server would find no session. The client would then consider the
+    /// session expired, and would not restore its holds.
     #[tokio::test]
     async fn a_link_makes_no_connection_to_another_server() {
         let server = Postgres::start();
         let link = wire(&server.url()).link().await.unwrap();
-        // Another server has another life.
+        // Simulate a different server.
         server.psql("DELETE FROM leasehold.life");
         assert!(link.patient().await.is_none() && link.is_retired());
     }
 
-    /// The new link has not put back a grant of the batch, because its caller did not know it yet.
+    /// The new link cannot have restored the batch's grant, because the caller had not seen it.
     #[tokio::test]
     async fn an_answer_of_a_batch_from_before_a_crash_does_not_count() {
         let server = Postgres::start();
@@ -535,7 +521,7 @@ mod tests {
         }
     }
 
-    /// Once, a release could come before the hold was put back after a crash, and report a loss.
+    /// A release must not overtake the restore after a crash, or it would report a lost lock.
     #[tokio::test]
     async fn an_old_link_makes_no_connection_after_a_crash() {
         let server = Postgres::start();

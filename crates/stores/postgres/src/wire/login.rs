@@ -1,4 +1,4 @@
-//! Connects to one server: a socket, TLS as the URL demands it, and the login.
+//! Opens a socket to one server, negotiates TLS and logs in.
 
 use std::io;
 use std::pin::Pin;
@@ -27,23 +27,22 @@ use super::failure::{Failure, FailureExt as _};
 use super::names::{BelowNames, Names};
 use super::tls;
 
-/// How long a statement may wait for a lock on a connection with other statements behind it.
+/// The lock timeout on connections where other statements queue behind a blocked one.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(50);
-/// How long a statement may wait for a lock on the connection for statements that wait.
+/// The lock timeout on the patient connection.
 pub(super) const LONG_WAIT: Duration = Duration::from_millis(500);
 
-/// The stream below TLS.
 pub(super) struct Socket {
     stream: Either<TcpStream, LocalStream>,
-    /// Cancelled if the connection is given up while it owes answers.
+    /// Cancelled if the connection is abandoned with responses pending.
     dead: CancellationToken,
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        // The kernel would go on sending for as long as `tcp_user_timeout` allows. A request for a
-        // lock could then arrive after its caller has released the lock for the last time. The
-        // session would keep this hold, and nobody would know of it.
+        // Reset the connection, or the kernel would retransmit until `tcp_user_timeout`. A lock
+        // request could then arrive after its caller's final release, leaving the session with a
+        // hold that no caller knows about.
         if let Either::Left(stream) = &self.stream
             && self.dead.is_cancelled()
         {
@@ -83,8 +82,8 @@ impl AsyncWrite for Socket {
 type TlsOf = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
 type Connected = (Client, Connection<Names<Socket>, Names<TlsOf>>);
 
-/// Logs in. `options` are settings for the backend, in addition to those of the URL. After `dead`
-/// was cancelled, nothing more is sent to the server.
+/// Logs in, adding `options` to the URL's backend settings. Once `dead` is cancelled, nothing more
+/// is sent to the server.
 pub(super) async fn log_in(
     config: &Config,
     host: &Host,
@@ -93,7 +92,7 @@ pub(super) async fn log_in(
     dead: &CancellationToken,
 ) -> Result<Connected, Failure> {
     let mut settings = settings(config, host, account, options);
-    // The default of the server is the name of the user, so a rotation would lead to other locks.
+    // The server defaults to the user's name, so rotating the user would switch to different locks.
     if let Some(database) = config.database.as_deref().or(config.login.user()) {
         settings.dbname(database);
     } else if account.user.is_some() {
@@ -107,8 +106,7 @@ pub(super) async fn log_in(
         Err(failure) => failure,
     };
     match second {
-        // The same as in libpq: if TLS is optional and the server refuses one way, the other way is
-        // tried.
+        // As in libpq, if TLS is optional and one mode is rejected, try the other.
         Some(second) if failure.kind == ErrorKind::Denied => {
             let again = attempt(config, host, &settings, second, dead).await;
             again.map_err(|last| last.after(&failure))
@@ -117,10 +115,9 @@ pub(super) async fn log_in(
     }
 }
 
-/// Whether to ask for TLS, and the second way to try if the server refuses the first one.
 fn encryption(mode: TlsMode, host: &Host) -> (SslMode, Option<SslMode>) {
     match (mode, host) {
-        // The server has no TLS on a Unix socket.
+        // PostgreSQL does not support TLS on Unix sockets.
         (_, Host::Socket(..)) | (TlsMode::Disable, _) => (SslMode::Disable, None),
         (TlsMode::Allow, _) => (SslMode::Disable, Some(SslMode::Prefer)),
         (TlsMode::Prefer, _) => (SslMode::Prefer, Some(SslMode::Disable)),
@@ -152,7 +149,7 @@ async fn attempt(
     let connecting = async {
         match settings.connect_raw(Names::new(socket, prefix), BelowNames(tls)).await {
             Err(error) if error.as_db_error().is_none() => Err(refused(error)),
-            // The server speaks the right protocol, even if it refuses the connection.
+            // Even a rejection shows that the server speaks the right protocol.
             answered => Ok(answered),
         }
     };
@@ -180,7 +177,7 @@ async fn dial(config: &Config, host: &Host) -> io::Result<Either<TcpStream, Loca
     }
 }
 
-/// Lets the kernel detect a dead peer even if no requests are sent.
+/// Lets the kernel detect a dead peer on an idle connection.
 fn keep_alive(stream: &TcpStream, config: &Config) -> io::Result<()> {
     let Keepalives { on, idle, interval, count, user_timeout } = &config.keepalives;
     let patience = config.request_timeout.max(config.connect_timeout);
@@ -191,13 +188,12 @@ fn keep_alive(stream: &TcpStream, config: &Config) -> io::Result<()> {
     net::keep_alive(stream, idle.unwrap_or(config.request_timeout * 2), *interval, *count)
 }
 
-/// The settings for direct connections, in the format of the `options` of libpq. They override the
-/// defaults of the role and the database. They are sent at the start of a connection, and never
-/// changed later.
+/// The startup settings for direct connections, in libpq's `options` format. They override the
+/// role's and the database's defaults, and are never changed later.
 pub(super) fn options(config: &Config, lock_wait: Duration) -> String {
     let timeout = config.request_timeout.as_millis();
     let lock = lock_wait.as_millis().min(timeout / 2).max(1);
-    // The server gives up before the client does, so that the outcome is known.
+    // The server times out before the client, so that the outcome is known.
     let statement = (timeout * 4 / 5).max(1);
     let set = [
         r"default_transaction_isolation=read\ committed",
@@ -205,19 +201,18 @@ pub(super) fn options(config: &Config, lock_wait: Duration) -> String {
         &format!("statement_timeout={statement}"),
         &format!("idle_in_transaction_session_timeout={timeout}"),
         "search_path=pg_catalog",
-        // A lock is safe without a sync (life.sql). Other writes ask for a sync themselves.
+        // Locks are safe without a flush (life.sql). Other writes request one explicitly.
         "synchronous_commit=off",
         "enable_seqscan=off",
         "enable_hashjoin=off",
         "enable_mergejoin=off",
-        // A bitmap scan reads the whole line of a key, also if only its head is needed.
+        // A bitmap scan reads a key's whole queue even if only the head is needed.
         "enable_bitmapscan=off",
         "jit=off",
-        // The connection for statements that wait takes no bells (doorbell.sql).
+        // The patient connection takes no advisory locks (doorbell.sql).
         &format!("lh.patient={}", lock_wait == LONG_WAIT),
-        // This setting has no meaning for the server. It shows that the backend has the settings
-        // that were requested at the start. Then the backend belongs to this connection, because a
-        // pooler refuses such settings or drops them.
+        // A marker that the server ignores. Poolers reject or drop startup settings, so reading it
+        // back shows that the backend is dedicated to this connection.
         "lh.own=yes",
     ];
     set.map(|setting| format!("-c {setting}")).join(" ")
@@ -237,7 +232,7 @@ fn settings(
         ChannelBinding::Prefer => Theirs::Prefer,
         ChannelBinding::Require => Theirs::Require,
     });
-    // If a setting appears more than once, the last one counts.
+    // For a repeated setting, the last value wins.
     let all: Vec<&str> = config.options.as_deref().into_iter().chain(options).collect();
     if !all.is_empty() {
         settings.options(all.join(" "));
@@ -260,7 +255,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, a request of a dead connection could arrive seconds later.
+    /// A request on an abandoned connection must not arrive seconds later.
     #[tokio::test]
     async fn a_dead_connection_is_reset_and_sends_nothing_more() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,4 +1,5 @@
-//! The SQL: one statement for each method of the contract. Only this folder uses the driver.
+//! Sends one SQL statement for each store operation. Only this module and its children use the
+//! driver.
 
 mod doorbell;
 mod drive;
@@ -45,31 +46,30 @@ pub(super) use setup::POLL;
 use shortcuts::{ENTER, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE};
 use told::{Told, ToldLine, fence, get, micros};
 
-/// A crash forgets no longer lease (`life.sql`).
+/// The longest lease that a crash can lose (`life.sql`).
 const LONGEST_QUARANTINE: Duration = Duration::from_mins(1);
 
-/// Leaves a tombstone unless the session exists, and returns whether it exists. `enter_sole` begins
-/// only kept sessions, and fails if the id is taken.
+/// Writes a tombstone unless the session exists, and returns whether it does. `enter_sole` only
+/// opens durable (`kept`) sessions, and fails if the id is taken.
 const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
          (id, owner, channel, ttl, expires, dead) \
      SELECT $1, '', '', '0', pg_catalog.now() OPERATOR(pg_catalog.+) interval '1 day', true \
          FROM leasehold.ready() \
      ON CONFLICT (id) DO UPDATE SET dead = s.dead RETURNING s.kept";
 
-/// How often a statement waits for a lock on an idle connection before another connection is made.
-/// On a busy machine, the transaction ahead may stand still for a moment.
+/// How many lock timeouts to tolerate on an idle connection before opening another. On a busy
+/// machine, the blocking transaction may stall briefly.
 const QUICK_TRIES: usize = 4;
 
-/// How many fences may be reserved at once, because every eighth of them is a draw of the sequence.
+/// The maximum fencing tokens per reservation. Every eight tokens cost one sequence call.
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
 
-/// The answer of `enter`.
 #[derive(Debug)]
 pub(super) enum Entered {
     Held(Fence),
     Waiting {
         ahead: Ahead,
-        /// How long it takes until the first lease ends, unless it is renewed.
+        /// The time until the first lease expires, unless it is renewed.
         lapse: Duration,
         /// Whether the claim ahead has a doorbell.
         rings: bool,
@@ -88,13 +88,13 @@ impl From<groups::GroupAnswer> for Entered {
 }
 
 impl Wire {
-    /// Opens a session. Returns whether a crash of the server forgets it.
+    /// Opens a session. Returns whether a server crash would lose it.
     pub(super) async fn open(&self, session: SessionUuid, terms: &Terms) -> Result<bool, Failure> {
         let link = self.link().await?;
         let (ttl, owner) = (in_micros(terms.ttl), terms.owner.as_str());
         let channel = self.channel(&link);
-        // After a crash, a process that has ended cannot put its holds back. Behind a pooler a
-        // handle does not notice the crash. So these sessions must be on the disk.
+        // These sessions must be durable. A process that has exited cannot restore its holds after
+        // a crash, and a handle behind a pooler does not notice the crash.
         let lasting = self.config.on_disk || terms.detached || link.is_pooled();
         let name = session.0.to_hex();
         let sql = "SELECT leasehold.open($1, $2, $3, $4, $5)";
@@ -102,12 +102,13 @@ impl Wire {
         get(&self.one(&link, &link.control, &name, sql, &params).await?, 0)
     }
 
-    /// The channel for messages to this handle. Empty if they cannot arrive.
+    /// This handle's notification channel, or an empty string behind a pooler.
     fn channel(&self, link: &ServerLink) -> &str {
         if link.is_pooled() { "" } else { &self.inbox.channel }
     }
 
-    /// Renews a session. With `hears`, this handle gets the messages for the session from now on.
+    /// Renews a session. If `hears` is set, its notifications are routed to this handle from now
+    /// on.
     pub(super) async fn renew(
         &self,
         session: SessionUuid,
@@ -150,13 +151,12 @@ impl Wire {
         Ok(())
     }
 
-    /// Makes the connections, if there are none.
     pub(super) async fn reach(&self) -> Result<(), Failure> {
         self.link().await.map(drop)
     }
 
-    /// Begins a session with its sole claim, and ends it unless the claim holds or waits. `None` if
-    /// the server only opened the session.
+    /// Opens a session with its only claim, and closes it again unless the claim is granted or
+    /// queued. Returns `None` if the server only opened the session.
     pub(super) async fn enter_sole(
         &self,
         session: SessionUuid,
@@ -180,16 +180,16 @@ impl Wire {
         get::<Option<&str>>(&row, 0)?.map(|_| Self::entered(&row)).transpose()
     }
 
-    /// Makes the `call` that enters a claim, unless its key has a record. `None` if the call returns
-    /// NULL. All revisions of the functions can do this.
+    /// Runs `call`, which submits a claim, unless the key has a record. Returns `None` if the call
+    /// returns NULL. Works with every revision of the functions.
     async fn unless_recorded(
         &self,
         claim: &Claim,
         call: &str,
         params: &[&dyn Param],
     ) -> Result<Option<Entered>, Failure> {
-        // The record must be read under the lock of the key. So the lock is a part of the argument,
-        // to which it adds no text.
+        // The record must be read under the key's lock. Taking the lock inside the argument, where
+        // it contributes an empty string, enforces that order.
         let sql = format!(
             "SELECT CASE WHEN r.value OPERATOR(pg_catalog.<>) '' THEN NULL ELSE ({call}) END, \
                  r.value, r.version \
@@ -202,8 +202,8 @@ impl Wire {
         get::<Option<&str>>(&row, 0)?.map(|_| Self::entered(&row)).transpose()
     }
 
-    /// Decides a request of [`Wire::enter_sole`] that has had no answer. Returns whether it has
-    /// begun the session. Otherwise it never will.
+    /// Resolves a [`Wire::enter_sole`] request that got no response. Returns whether it opened the
+    /// session. If it did not, it never will.
     pub(super) async fn decide_sole(&self, session: SessionUuid) -> Result<bool, Failure> {
         get(&self.row(&session.0.to_hex(), DECIDE_SOLE, &[&Id(session.0)]).await?, 0)
     }
@@ -236,7 +236,7 @@ impl Wire {
     }
 
     fn entered(row: &Row) -> Result<Entered, Failure> {
-        // The short way (enter.sql) answers with the fence alone.
+        // The fast path (enter.sql) returns only the fencing token.
         if let Ok(held) = get::<&str>(row, 0)?.parse() {
             return Ok(Entered::Held(fence(held)?));
         }
@@ -252,7 +252,7 @@ impl Wire {
         }
     }
 
-    /// Enters all claims or none. If a claim may not enter, the error has its index.
+    /// Acquires all claims or none. The inner error includes the index of the rejected claim.
     pub(super) async fn enter_all(
         &self,
         session: SessionUuid,
@@ -290,7 +290,7 @@ impl Wire {
         left(&row)
     }
 
-    /// Ends a claim and its session. Also returns whether nothing of the session is left.
+    /// Releases a claim and closes its session. Also returns whether the session is fully removed.
     pub(super) async fn leave_sole(
         &self,
         session: SessionUuid,
@@ -335,8 +335,7 @@ impl Wire {
         get(&self.row(key.as_str(), include_str!("../revoke_waiter.sql"), &params).await?, 0)
     }
 
-    /// The first `most` holders and the first `most` waiters of a key, and how many others there
-    /// are.
+    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest.
     pub(super) async fn inspect(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {
         let params: [&dyn Param; 2] = [&key.as_str(), &i64::try_from(most).unwrap_or(i64::MAX)];
         let sql = "SELECT pg_catalog.to_json(leasehold.inspect($1, $2))::pg_catalog.text, \
@@ -344,17 +343,17 @@ impl Wire {
                        pg_catalog.now()) FROM leasehold.life)";
         let row = self.read_row(key, sql, &params).await?;
         let mut head = told::read::<ToldLine>(&row)?.head(most)?;
-        // Without a row, this statement has begun the life. After the end, the number is negative.
+        // No row means that this statement has just started a new incarnation. The number is
+        // negative once the quarantine is over.
         let left = get::<Option<f64>>(&row, 1)?.unwrap_or(LONGEST_QUARANTINE.as_secs_f64());
         head.line.quarantine = Duration::try_from_secs_f64(left).ok();
         Ok(head)
     }
 
-    /// Whether a claim waits for the key, dead or alive. This locks nothing.
+    /// Whether the key has a waiter, even an expired one. Takes no locks.
     ///
-    /// The holders are the first claims of a line. So the last claim waits if any claim does, and
-    /// the others need not be read. Deleted claims stay in the index for a while, and most of them
-    /// were ahead of the last claim.
+    /// Holders come first in the queue, so it is enough to check the last claim. This also skips
+    /// most of the deleted claims that are still in the index.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
         let sql = "SELECT coalesce((SELECT fence IS NULL FROM leasehold.claims \
                    WHERE key = $1 COLLATE \"C\" ORDER BY ticket DESC LIMIT 1), false)";
@@ -365,7 +364,7 @@ impl Wire {
         self.list("SELECT key FROM leasehold.keys($1) AS k(key)", prefix).await
     }
 
-    /// The keys that a claim waits for, and perhaps a few whose last waiter is dead.
+    /// Lists the keys with waiters, possibly including a few whose last waiter has expired.
     pub(super) async fn awaited(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
         let sql = "SELECT DISTINCT key FROM leasehold.claims \
                    WHERE fence IS NULL AND pg_catalog.starts_with(key, $1)";
@@ -373,7 +372,7 @@ impl Wire {
     }
 
     async fn list(&self, sql: &str, prefix: &str) -> Result<Vec<Key>, Failure> {
-        // A key cannot contain NUL, and the server would refuse the text.
+        // Keys cannot contain NUL, and the server would reject the string.
         if prefix.contains('\0') {
             return Ok(Vec::new());
         }
@@ -383,7 +382,6 @@ impl Wire {
             .collect()
     }
 
-    /// The rows of a read-only statement about all keys with `prefix`.
     async fn listed(&self, sql: &str, prefix: &str) -> Result<Vec<Row>, Failure> {
         let listing = || async move {
             let lane = self.link().await?.listing().await;
@@ -392,8 +390,9 @@ impl Wire {
         self.on_a_live_link(listing).await
     }
 
-    /// Sends a request that may be repeated, and sends it again if its connection had ended. A
-    /// process that is frozen between two calls, as in AWS Lambda, notices the end only now.
+    /// Sends a request that is safe to repeat, and retries it once if the connection had closed. A
+    /// process that is frozen between calls, as in AWS Lambda, only notices that on its next
+    /// request.
     pub(super) async fn on_a_live_link<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         request: impl Fn() -> F,
@@ -401,7 +400,7 @@ impl Wire {
         let (mut old, sent) = (self.made_link(), clock::now());
         loop {
             let answer = request().await;
-            // A server that was silent has used up the time of the caller.
+            // Do not retry after a timeout, which has used up the caller's time.
             let has_ended = answer.as_ref().is_err_and(Failure::has_lost_connection)
                 && clock::now().since(sent) < self.config.request_timeout;
             if !has_ended || old.take().is_none_or(|old| !old.is_retired()) {
@@ -410,14 +409,14 @@ impl Wire {
         }
     }
 
-    /// Like [`Wire::row`], for a statement that only reads.
+    /// Like [`Wire::row`], for a read-only statement.
     async fn read_row(&self, key: &Key, sql: &str, params: &[&dyn Param]) -> Result<Row, Failure> {
         self.on_a_live_link(|| self.row(key.as_str(), sql, params)).await
     }
 
-    /// Sends a statement over `quick`. If it had to wait for a lock there, it is sent again over
-    /// the patient connection, for as long as a request may take. Only one statement at a time runs
-    /// there for the same `subject`, which is a key or a session.
+    /// Sends a statement over `quick`. After a lock timeout, retries it on the patient connection
+    /// until the request timeout. Only one statement per `subject` (a key or session) runs there at
+    /// a time.
     async fn ask(
         &self,
         link: &ServerLink,
@@ -441,8 +440,8 @@ impl Wire {
         let left = give_up.since(clock::now());
         let Ok(_turn) = tokio::time::timeout(left, turn).await else { return Err(failure) };
         loop {
-            // The quick connection is used if no other can be made. Behind a pooler, it is also
-            // used until the other one is ready.
+            // Fall back to `quick` if the patient connection cannot be opened or, behind a pooler,
+            // is not ready yet.
             let patient = link.patient().await;
             match self.send(patient.as_deref().unwrap_or(quick), sql, params).await {
                 Err(locked) if locked.is_locked() && clock::now() < give_up => {}
@@ -451,7 +450,6 @@ impl Wire {
         }
     }
 
-    /// Sends a statement by which a claim enters or leaves, and returns its first row.
     async fn row_of(
         &self,
         claim: &Claim,
@@ -463,7 +461,6 @@ impl Wire {
         self.one(&link, &lane, claim.key.as_str(), sql, params).await
     }
 
-    /// Sends a statement about a key or a session, and returns its first row.
     async fn row(&self, subject: &str, sql: &str, params: &[&dyn Param]) -> Result<Row, Failure> {
         let link = self.link().await?;
         let lane = link.claims().await;
@@ -486,8 +483,8 @@ impl Wire {
             answer => answer?,
         };
         link.has_served.store(true, Ordering::Relaxed);
-        // A caller may read its answer late. If the server has crashed since, the next link has put
-        // the holds back as they were before this answer.
+        // The caller may read its response late. If the server has crashed since, the next link has
+        // restored the holds without this request's effect.
         if self.is_of_past_life(link) {
             return Err(Failure::of_past_life());
         }
@@ -512,7 +509,7 @@ const fn how(enter: Enter) -> &'static str {
     }
 }
 
-/// Whether a record of its key refuses this request.
+/// Whether this request is rejected if its key has a record.
 pub(super) fn heeds_record(claim: &Claim, enter: Enter) -> bool {
     claim.is_unless_recorded() && enter == Enter::Try
 }

@@ -1,9 +1,8 @@
-//! Gives the prepared statements of a connection names that no other client uses.
+//! A stream wrapper that gives prepared statements globally unique names.
 //!
-//! The driver names its statements `s0`, `s1` and so on, and so do the drivers of other clients. A
-//! pooler that the client did not notice may send a request to the backend of another client. This
-//! backend would then carry out a statement of that client. So this stream puts 128 random bits
-//! before each name. A backend that does not know the name refuses the request and does nothing.
+//! Every instance of the driver names its statements `s0`, `s1` and so on. If an undetected pooler
+//! routed a request to another client's backend, it would execute that client's statement. With 128
+//! random bits before each name, that backend rejects the request instead, with no effect.
 
 use std::io;
 use std::pin::Pin;
@@ -13,18 +12,17 @@ use futures::future::{BoxFuture, FutureExt as _};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 
-/// The code in the message that asks for TLS. The message comes before the login.
+/// The code of the `SSLRequest` message, which precedes the login.
 const ASKS_FOR_TLS: [u8; 4] = 80_877_103_u32.to_be_bytes();
 
-/// A stream to the server below the driver, without encryption.
+/// Rewrites the driver's plaintext messages to the server.
 pub(super) struct Names<S> {
     stream: S,
     prefix: String,
-    /// Whether the first message of the login was sent. Only later messages begin with their type.
+    /// Whether the startup message was sent. Only later messages begin with a type byte.
     began: bool,
-    /// The beginning of a message that is not complete.
     partial: Vec<u8>,
-    /// Complete messages that the stream has not taken yet.
+    /// Complete messages that have not been written yet.
     ready: Vec<u8>,
 }
 
@@ -33,7 +31,7 @@ impl<S> Names<S> {
         Self { stream, prefix, began: false, partial: Vec::new(), ready: Vec::new() }
     }
 
-    /// Takes bytes of the driver, and makes all complete messages ready.
+    /// Buffers bytes from the driver, and rewrites all complete messages.
     fn take(&mut self, bytes: &[u8]) {
         self.partial.extend_from_slice(bytes);
         let mut rest = self.partial.as_slice();
@@ -57,20 +55,19 @@ impl<S> Names<S> {
     }
 }
 
-/// The length of the first message, if all of it is there.
+/// The length of the first message, if it is complete.
 fn length(bytes: &[u8], has_type: bool) -> Option<usize> {
     let (_, rest) = bytes.split_at_checked(usize::from(has_type))?;
     let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
     (rest.len() >= length).then_some(usize::from(has_type) + length)
 }
 
-/// Where the name of a prepared statement begins in a message. `None` if the message has no such
-/// name, or the empty one.
+/// The offset of the statement name in a message, or `None` if it is absent or empty.
 fn name(message: &[u8]) -> Option<usize> {
     const BODY: usize = 5;
     let at = match (message[0], message.get(BODY)?) {
-        // Parse begins with the name. Bind has the name of a portal before it, Describe and Close
-        // have the kind of the name.
+        // Parse starts with the name. It follows the portal name in Bind, and a kind byte in
+        // Describe and Close.
         (b'P', _) => BODY,
         (b'B', _) => BODY + message[BODY..].iter().position(|byte| *byte == 0)? + 1,
         (b'D' | b'C', b'S') => BODY + 1,
@@ -100,7 +97,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Names<S> {
     ) -> Poll<io::Result<usize>> {
         ready!(self.poll_send(context))?;
         self.take(bytes);
-        // The stream may take the rest later. Then `poll_flush` sends it.
+        // `poll_flush` sends whatever the stream does not accept now.
         if let Poll::Ready(Err(error)) = self.poll_send(context) {
             return Poll::Ready(Err(error));
         }
@@ -134,7 +131,7 @@ impl<S: TlsStream + Unpin> TlsStream for Names<S> {
     }
 }
 
-/// Begins TLS below the names, because they cannot be found in encrypted messages.
+/// Inserts TLS underneath [`Names`], which needs to see plaintext.
 pub(super) struct BelowNames<T>(pub(super) T);
 
 impl<S, T> TlsConnect<Names<S>> for BelowNames<T>

@@ -1,4 +1,4 @@
-//! The parameters of the statements.
+//! Typed statement parameters whose values stay out of the driver's log.
 
 use std::error::Error;
 use std::fmt;
@@ -10,8 +10,8 @@ use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, to_sql_checked};
 
 use super::failure::{Failure, FailureExt as _};
 
-/// A value that can be a parameter, and says its type. Without the type, the driver would ask the
-/// server for it in a round trip of its own, and would write the values to its log.
+/// A parameter with an explicit type. Without one, the driver would spend a round trip looking it
+/// up, and would log the values.
 pub(super) trait Param: Sync {
     fn typed(&self) -> (&(dyn ToSql + Sync), Type);
 }
@@ -42,8 +42,8 @@ types! {
     Vec<Id> => UUID_ARRAY,
 }
 
-/// A parameter in the format of the server. So it can outlive its value. Its `Debug` shows nothing,
-/// because the driver writes the parameters of prepared statements to its log.
+/// A parameter in wire format, which can outlive its value. `Debug` hides the contents, because the
+/// driver logs the parameters of prepared statements.
 pub(super) struct Encoded(Option<BytesMut>);
 
 impl fmt::Debug for Encoded {
@@ -77,7 +77,7 @@ impl ToSql for Encoded {
     to_sql_checked!();
 }
 
-/// An id in the format of PostgreSQL's `uuid`: 16 bytes. Its `Debug` shows nothing.
+/// An id encoded as a PostgreSQL `uuid`. `Debug` hides its value.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Id(pub(super) ClaimId);
 
@@ -104,7 +104,6 @@ impl<'a> FromSql<'a> for Id {
     }
 }
 
-/// A time as the functions take it.
 pub(super) fn in_micros(time: Duration) -> i64 {
     i64::try_from(time.as_micros()).unwrap_or(i64::MAX)
 }

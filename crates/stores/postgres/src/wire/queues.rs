@@ -1,5 +1,5 @@
-//! Queues for statements that wait for the same lock on the server. One of them waits there, and
-//! the others wait in this process.
+//! Queues statements that need the same database lock, so that only one blocks on the server and
+//! the rest wait in this process.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,29 +9,25 @@ use tokio::sync::OwnedMutexGuard;
 
 type StatementQueue = Arc<tokio::sync::Mutex<()>>;
 
-/// A queue for each key or session with waiting statements.
 #[derive(Debug, Default)]
 pub(super) struct StatementQueues(Mutex<HashMap<String, StatementQueue>>);
 
 impl StatementQueues {
-    /// Whether a statement is already waiting for this subject. Then another statement would only
-    /// wait too.
+    /// Whether a statement is already blocked on this subject, so that another would block too.
     pub(super) fn is_busy(&self, subject: &str) -> bool {
         self.0.lock().contains_key(subject)
     }
 
-    /// Waits for its turn. The turn ends when the value is dropped.
+    /// Waits for the caller's turn, which lasts until the returned guard is dropped.
     pub(super) async fn turn<'a>(&'a self, subject: &'a str) -> StatementTurn<'a> {
         let queue = self.0.lock().entry(subject.to_owned()).or_default().clone();
-        // This value exists before the wait. If the wait is dropped, the value removes an empty
-        // queue.
+        // Create the guard before waiting, so that cancellation also removes an empty queue.
         let mut turn = StatementTurn { queues: self, subject, asking: None };
         turn.asking = Some(queue.lock_owned().await);
         turn
     }
 }
 
-/// See [`StatementQueues::turn`].
 #[derive(Debug)]
 pub(super) struct StatementTurn<'a> {
     queues: &'a StatementQueues,
@@ -43,7 +39,7 @@ impl Drop for StatementTurn<'_> {
     fn drop(&mut self) {
         let mut queues = self.queues.0.lock();
         self.asking = None;
-        // Each other member of the queue has a reference to it.
+        // Every other waiter holds a reference to the queue.
         if queues.get(self.subject).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(self.subject);
         }

@@ -1,4 +1,4 @@
-//! Puts back the sessions that the server forgot in a crash, before any other request.
+//! Restores the sessions that the server lost in a crash, before any other request is sent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,11 +11,12 @@ use super::lane::Lane;
 use super::params::{Id, Param};
 use crate::holds::{ForgottenSession, Holds};
 
-/// The life of a server (`life.sql`). A crash ends it, and another server has another one.
+/// Identifies a server incarnation (a "life" in `life.sql`). It changes after a crash, and differs
+/// between servers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ServerLife(Option<Arc<str>>);
 
-/// The life of a server, and how long its quarantine still lasts.
+/// A server incarnation and its remaining quarantine.
 pub(super) type LifeReading = (ServerLife, Duration);
 
 pub(super) async fn read_life(lane: &Lane) -> Result<LifeReading, Failure> {
@@ -23,7 +24,6 @@ pub(super) async fn read_life(lane: &Lane) -> Result<LifeReading, Failure> {
     Ok(rows.first().and_then(|row| life_in(row.get(0)?)).unwrap_or_default())
 }
 
-/// The query whose one value [`life_in`] reads.
 pub(super) fn life_sql(lane: &Lane) -> String {
     format!(
         "SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint::text \
@@ -34,13 +34,13 @@ pub(super) fn life_sql(lane: &Lane) -> String {
 
 pub(super) fn life_in(text: &str) -> Option<LifeReading> {
     let (left, life) = text.split_once(' ')?;
-    // After the end, the number is negative.
+    // The number is negative once the quarantine is over.
     let left = Duration::from_micros(left.parse().unwrap_or_default());
     Some((ServerLife(Some(Arc::from(life))), left))
 }
 
-/// Puts back the sessions of `holds`, if the server may have forgotten them. Returns the life of
-/// the server, and first writes it to `latest`.
+/// Stores the server's incarnation in `latest`, then restores the sessions in `holds` if the server
+/// may have lost them. Returns the incarnation.
 pub(super) async fn put_back(
     lane: &Lane,
     (life, quarantine): LifeReading,

@@ -1,4 +1,4 @@
-//! The statements over records.
+//! Statements that read and write records, including rate limits.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::params::{Id, Param, in_micros};
 use super::told::{get, micros, record_in};
 use crate::holds::SessionUuid;
 
-/// The sequence never reaches the greatest number, so no record has that version.
+/// Saturates safely: the sequence never reaches `i64::MAX`, so no record has that version.
 pub(super) fn number_of(version: Version) -> i64 {
     i64::try_from(version.get()).unwrap_or(i64::MAX)
 }
@@ -33,7 +33,7 @@ impl Wire {
             Provided::Unchanged(version) => (version.map(number_of), None, None),
             Provided::Held(session, Claim { id, .. }) => match SessionUuid::of(session) {
                 Some(session) => (None, Some(Id(session.0)), Some(Id(*id))),
-                // The session was not opened in this store, so it holds nothing.
+                // Another store's session holds nothing here.
                 None => return Ok(false),
             },
         };
@@ -44,14 +44,14 @@ impl Wire {
         get(&self.row(key.as_str(), sql, &params).await?, 0)
     }
 
-    /// Writes a record and releases its hold. All revisions of the functions can do this.
+    /// Writes a record and releases its hold. Works with every revision of the functions.
     pub(in super::super) async fn seal(
         &self,
         session: SessionUuid,
         claim: &Claim,
         record: &Record,
     ) -> Result<bool, Failure> {
-        // The answer to an earlier copy of this request may have been lost.
+        // The `ELSE` branch recognizes an earlier attempt whose response was lost.
         let sql = "SELECT CASE WHEN leasehold.write($3, $4, $5, NULL, $1, $2) \
                    THEN leasehold.leave($1, $2, $3) IS NOT NULL \
                    ELSE ((leasehold.read($3)).value OPERATOR(pg_catalog.=) $4) IS TRUE END";

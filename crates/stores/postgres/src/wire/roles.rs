@@ -1,14 +1,14 @@
-//! Logins that rotate, and the lasting role that they share: their *service role*.
+//! Finds the *service role*: a permanent role that rotating logins share, and that owns the schema.
 
 use super::failure::Failure;
 use super::lane::Lane;
 
-/// The roles that have all rights of the login, so that their code gains nothing by running with
-/// these rights. Membership alone is not enough, because an administrator is often a member of a
-/// weaker role. `SET ROLE` is no protection either, because a function can reset it.
+/// Selects the roles that have all of the login's privileges, so that their code gains nothing by
+/// running as the login. Membership is not enough, because an administrator is often a member of a
+/// weaker role. Nor is `SET ROLE`, because a function can reset it.
 ///
-/// `pg_shdepend` lists what a role owns or was granted, in all databases. AWS Secrets Manager
-/// alternates between `NAME` and `NAME_clone`, so what the clone has is meant for both.
+/// `pg_shdepend` lists what a role owns or was granted, across all databases. AWS Secrets Manager
+/// alternates between `NAME` and `NAME_clone`, so the clone's privileges are meant for both.
 pub(super) const EQUALS: &str = "SELECT r.rolname FROM pg_roles me \
      JOIN pg_auth_members m ON m.member = me.oid JOIN pg_roles r ON r.oid = m.roleid \
      JOIN pg_database here ON here.datname = current_database() \
@@ -23,27 +23,27 @@ pub(super) const EQUALS: &str = "SELECT r.rolname FROM pg_roles me \
                  AND NOT EXISTS (SELECT FROM pg_class c WHERE c.relpersistence = 't' \
                      AND (d.dbid, d.classid, d.objid) = (here.oid, c.tableoid, c.oid))))";
 
-/// The role in the option `owner`, or else the role that this handle has trusted with this user. A
-/// new connection goes on trusting it after a migration, as an open connection does.
+/// The `owner` option, or else the role that this handle has already trusted for this user. New
+/// connections thus keep trusting that role after a migration, as open connections do.
 fn owner(lane: &Lane) -> Option<String> {
     let trusted = lane.config.trusted.lock().clone();
     let trusted = trusted.filter(|(user, _)| user == lane.user.as_deref().unwrap_or_default());
     lane.config.owner.clone().or_else(|| trusted.map(|(_, role)| role))
 }
 
-/// The [`owner`] as an expression, or the empty name, which no role has. The bytes are numbers,
-/// because a name may contain any quote.
+/// An SQL expression for the [`owner`], or for the empty name, which matches no role. It is
+/// hex-encoded because a name may contain any quote character.
 pub(super) fn named_owner(lane: &Lane) -> String {
     let bytes = owner(lane).unwrap_or_default().into_bytes().into_iter();
     let hex = bytes.map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
     format!("convert_from(decode('{hex}', 'hex'), 'UTF8')")
 }
 
-/// Looks for the service role, and lets the connection act as it if the login does not inherit its
-/// rights. Otherwise returns the role, as SQL needs it, if it should own new tables.
+/// Finds the service role, and switches to it if the login does not inherit its privileges.
+/// Otherwise returns its quoted name if it should own new tables.
 ///
-/// Without the option `owner`, the user of the URL keeps its tables for itself. It may get rights of
-/// its own later, and would then refuse the tables of its group.
+/// Without the `owner` option, a user named in the URL owns its tables itself. It may later be
+/// granted its own privileges, and would then distrust tables owned by its group.
 pub(super) async fn join_service(lane: &mut Lane) -> Result<Option<String>, Failure> {
     let config = &lane.config;
     let (named, name) = (config.owner.is_some(), config.schema_name());
@@ -73,7 +73,7 @@ pub(super) async fn join_service(lane: &mut Lane) -> Result<Option<String>, Fail
     Ok(owning)
 }
 
-/// The name of a role that both the role `o.owner` and the login belong to, or NULL.
+/// Selects a role that both `o.owner` and the login belong to, or NULL.
 pub(super) const COMMON: &str = "SELECT min(r.rolname::text) FROM pg_auth_members m \
      JOIN pg_roles r ON r.oid = m.roleid \
      WHERE m.member = o.owner AND NOT starts_with(r.rolname, 'pg_') \

@@ -11,10 +11,10 @@ use super::login::SHORT_WAIT;
 use super::reclaim::{LifeReading, life_in, life_sql, read_life};
 use super::{roles, shortcuts, tables};
 
-/// How often the first waiter asks again if it cannot be woken.
+/// The first waiter's polling interval when notifications are unavailable.
 pub(crate) const POLL: Duration = Duration::from_millis(200);
 
-/// The oldest version with all functions that are used, in the format of `server_version_num`.
+/// The oldest supported `server_version_num`.
 const OLDEST: i32 = 120_000;
 const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
@@ -22,8 +22,8 @@ const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recove
      current_setting('default_transaction_read_only'), \
      (SELECT min(extname::text) FROM pg_extension WHERE extname IN ('bdr', 'pgactive', 'spock'))";
 
-/// Connects to one server, and checks that it can keep the promises of the store. Returns the
-/// connection for sessions and notifications, and the life of the server.
+/// Connects to one server and checks that it can provide the store's guarantees. Returns the
+/// control connection and the server's incarnation.
 pub(super) async fn establish(
     dialer: &Dialer,
     account: Account,
@@ -36,7 +36,7 @@ pub(super) async fn establish(
     };
     if let Some(reading) = in_one_request(&control, &dialer.inbox.channel).await? {
         control.has_groups = true;
-        // The first request of a session does not need them.
+        // A session's first request does not need the prepared statements.
         control.prepare_later(shortcuts::of(&control.config.schema, true));
         return Ok((control, reading));
     }
@@ -59,15 +59,15 @@ pub(super) async fn establish(
     Ok((control, reading))
 }
 
-/// The checks and the steps of [`establish`] for the usual case: a good server without a pooler,
-/// and present tables of trusted owners. `None`, without an effect, for any other case. The single
-/// steps then find out what is wrong, or make the tables.
+/// Performs [`establish`] in one round trip for the common case: a suitable server, no pooler, and
+/// current tables with trusted owners. Otherwise does nothing and returns `None`, and the
+/// individual steps then diagnose the problem or create the tables.
 async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading>, Failure> {
     if lane.pooled {
         return Ok(None);
     }
     let (tables, life) = (tables::prepare_if_current(lane), life_sql(lane));
-    // An `EXCEPTION` clause would give the row of a new life the id of a subtransaction.
+    // An `EXCEPTION` clause would give a new `life` row a subtransaction's id.
     let sql = format!(
         "DO $$ BEGIN PERFORM set_config('lh.life', '', true); \
          IF NOT EXISTS (SELECT FROM ({SERVER}) \
@@ -85,7 +85,7 @@ async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading
     }
 }
 
-/// Prepares the statements of locks. A pooler would give them to others.
+/// Prepares the lock statements, unless a pooler would share them with other clients.
 pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     if lane.pooled {
         return Ok(());
@@ -96,8 +96,8 @@ pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     futures::future::try_join_all(each).await.map(drop)
 }
 
-/// Checks that the server can keep the promises of the store. Returns whether the backend belongs
-/// to this connection.
+/// Checks that the server can provide the store's guarantees. Returns whether the backend is
+/// dedicated to this connection.
 async fn check_server(lane: &Lane) -> Result<bool, Failure> {
     let rows = lane.look(SERVER).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;

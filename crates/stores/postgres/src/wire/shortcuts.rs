@@ -1,40 +1,39 @@
-//! The statements that are prepared on a connection without a pooler. Some of them take the place of
-//! the calls of functions for a lock that nobody else wants.
+//! The statements prepared on direct connections. Some replace a function call with a fast path for
+//! uncontended locks.
 
 use tokio_postgres::types::Type;
 
-/// The calls of the functions, which are used behind a pooler.
+/// The plain function calls, which are sent as they are behind a pooler.
 pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
-/// The same for a key that was in use, for which the attempt of a short way would be wasted.
+/// Variants for a recently contended key, where trying the fast path would be wasted.
 pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6), \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text)";
 pub(super) const HAND_OVER: &str =
     "SELECT coalesce(leasehold.hand_over($1, $2, $3), leasehold.leave($1, $2, $3))";
 pub(super) const AWAIT_TURN: &str = "SELECT leasehold.await_turn($1, $2, $3)";
-/// The calls for a claim that begins and ends with its session.
+/// Variants for single-claim sessions.
 pub(super) const ENTER_SOLE: &str =
     "SELECT leasehold.enter_sole($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 pub(super) const LEAVE_SOLE: &str = "SELECT leasehold.leave($1, $2, $3), leasehold.close($1)";
-/// The calls of a group commit.
+/// Variants for group commit.
 pub(super) const ENTER_GROUP: &str = "SELECT served, drawn, known, contents, versions \
      FROM leasehold.enter_group($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
 pub(super) const LEAVE_GROUP: &str = "SELECT leasehold.leave_group($1, $2, $3, $4, $5, $6)";
-/// The same for one idempotency key whose hold is not durable.
+/// Variants for one idempotency key with a non-durable hold.
 pub(super) const ENTER_ID: &str =
     "SELECT * FROM leasehold.enter_group($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
 pub(super) const LEAVE_ID: &str = "SELECT * FROM leasehold.leave_group($1, $2, $3, $4, $5, $6)";
 
-/// A statement that is prepared for each connection.
 pub(super) struct Shortcut {
-    /// The call of a function that does the same, with the same parameters and the same answer.
+    /// The equivalent function call, with the same parameters and result.
     pub(super) call: &'static str,
     pub(super) sql: String,
     pub(super) types: Vec<Type>,
 }
 
-/// The statements to enter a line, to wait there, and to leave it.
+/// The statements that join, wait in and leave a queue.
 pub(super) fn of(schema: &str, has_groups: bool) -> Vec<Shortcut> {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];

@@ -1,4 +1,4 @@
-//! Makes the tables, or upgrades those of an earlier release, before a connection is used.
+//! Checks the schema's owners, and creates or upgrades its tables, before a connection is used.
 
 use std::time::Duration;
 
@@ -14,43 +14,41 @@ use super::failure::{Failure, FailureExt as _};
 use super::lane::Lane;
 use super::roles::{COMMON, EQUALS, named_owner};
 
-/// The version of the tables that this build reads and writes. The SQL files have it too.
+/// The table version that this build uses. Keep it in sync with the SQL files.
 const VERSION: i32 = 6;
 /// The versions of earlier releases (upgrade.sql).
 const RELEASED: [i32; 2] = [3, 1];
-/// The revision of the functions, which `leasehold.ready` has in its text. A revision keeps all
-/// functions of its version with their arguments, so all clients work beside each other.
+/// The revision of the functions, as written in the source of `leasehold.ready`. Revisions preserve
+/// every function signature within a version, so all clients interoperate.
 const REVISION: i32 = 6;
-/// A function that only this version has. A dump of single tables has no functions.
+/// A function that only this version has. A dump of individual tables omits functions.
 const NEWEST_FUNCTION: &str = "await_turn";
 
-/// How long an upgrade waits for a table. The clients of the old version wait behind it. But the
-/// server needs a second to end a deadlock with one of them.
+/// An upgrade's lock timeout. It is short because old clients queue behind the upgrade, but exceeds
+/// the second that the server needs to break a deadlock with one of them.
 const TABLE_WAIT: Duration = Duration::from_millis(1500);
 
-/// The publication that sends the changes of all tables of this database to subscribers. A
-/// subscriber that lacks a table stops. Every role may read this.
+/// Finds a publication that replicates all tables in this database. Replication stops on a
+/// subscriber that lacks a table. Needs no special privileges.
 pub(super) const PUBLICATION: &str = "SELECT pubname FROM pg_publication WHERE puballtables \
      AND EXISTS (SELECT FROM pg_replication_slots \
          WHERE slot_type = 'logical' AND database = current_database()) ORDER BY pubname LIMIT 1";
 
-/// The contents of a schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Contents {
-    /// There are no tables of leasehold.
     Nothing,
-    /// The functions or the row with the version are missing.
+    /// The functions or the version row are missing.
     Incomplete,
     Older(i32),
-    /// The tables are current, and the functions are of an earlier revision.
+    /// The tables are current, but the functions are from an earlier revision.
     Unrevised,
     Current,
 }
 
-/// Makes or upgrades the tables if necessary. If several clients do this at the same time, only one
-/// of them changes anything. New tables belong to the role `service`, if there is one.
+/// Creates or upgrades the tables if necessary. If clients race, only one changes anything. New
+/// tables are owned by `service`, if set.
 ///
-/// Returns whether the role can call the functions of group commits.
+/// Returns whether the role can call the group commit functions.
 pub(super) async fn prepare(lane: &Lane, service: Option<&str>) -> Result<bool, Failure> {
     let schema = lane.config.schema.as_str();
     let exists = check_owners(lane).await?;
@@ -63,8 +61,8 @@ pub(super) async fn prepare(lane: &Lane, service: Option<&str>) -> Result<bool, 
             Contents::Nothing if exists => acting,
             Contents::Nothing => {
                 check_subscribers(lane, service.or(lane.role.as_deref())).await?;
-                // Without `IF NOT EXISTS`, because a schema that another role makes at this moment
-                // must be checked first.
+                // No `IF NOT EXISTS`: a schema that another role creates concurrently must have its
+                // owner checked first.
                 format!("CREATE SCHEMA {schema}{owned}; {acting}")
             }
             Contents::Older(version) => {
@@ -94,7 +92,7 @@ pub(super) async fn prepare(lane: &Lane, service: Option<&str>) -> Result<bool, 
         Contents::Unrevised => revise(lane).await?,
         _ => return Err(damaged(lane, "the SQL that creates them left them incomplete")),
     }
-    // The new connection may lead to another server, which may have lost the last commits.
+    // The new connection may be to a different server, which may have lost the last commits.
     let has_groups = has_groups_sql(schema);
     let sql = format!(
         "SELECT {schema}.begin_life(); SELECT {schema}.raise_fences(); SELECT {has_groups}"
@@ -102,7 +100,7 @@ pub(super) async fn prepare(lane: &Lane, service: Option<&str>) -> Result<bool, 
     Ok(insist(lane, &sql).await?.last().and_then(|row| row.get(0)) == Some("t"))
 }
 
-/// The condition that the role can call the functions of group commits. NULL if they are missing.
+/// An SQL condition: the role can call the group commit functions. NULL if they are missing.
 fn has_groups_sql(schema: &str) -> String {
     format!(
         "has_function_privilege(to_regproc('{schema}.enter_group'), 'EXECUTE') \
@@ -110,7 +108,7 @@ fn has_groups_sql(schema: &str) -> String {
     )
 }
 
-/// Replaces the functions of an earlier revision. A role that may not do this goes on with them.
+/// Replaces functions from an earlier revision. A role that cannot do so keeps using them.
 async fn revise(lane: &Lane) -> Result<(), Failure> {
     let schema = lane.config.schema.as_str();
     let sql = format!(
@@ -142,8 +140,8 @@ async fn revise(lane: &Lane) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The condition that the functions have this revision or a later one. An earlier release may have
-/// put its own functions back, so the number is in the text of a function.
+/// An SQL condition: the functions are at least this revision. The number is read from a function's
+/// source, because an earlier release may have reinstalled its own functions.
 fn is_revised_sql(schema: &str) -> String {
     format!(
         "EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc('{schema}.ready') \
@@ -151,9 +149,9 @@ fn is_revised_sql(schema: &str) -> String {
     )
 }
 
-/// [`prepare`] for tables that need no change, as statements of a `DO` block. They leave the block
-/// otherwise. The server looks at a statement only when it gets there, so nothing of the schema is
-/// used before its owners were checked.
+/// The equivalent of [`prepare`] for up-to-date tables, as statements for a `DO` block that return
+/// early in any other case. The server only resolves a statement when it reaches it, so nothing in
+/// the schema is used before its owners are checked.
 pub(super) fn prepare_if_current(lane: &Lane) -> String {
     let (schema, contents) = (&lane.config.schema, contents_sql(lane));
     let has_groups = has_groups_sql(schema);
@@ -168,8 +166,8 @@ pub(super) fn prepare_if_current(lane: &Lane) -> String {
     )
 }
 
-/// SQL that waits for the upgrade of another client, and then fails as if it had made a table
-/// twice.
+/// SQL that waits for a concurrent upgrade, and raises `duplicate_table` if the tables are then
+/// current.
 fn unless_done(schema: &str) -> String {
     format!(
         "LOCK TABLE {schema}.state IN SHARE UPDATE EXCLUSIVE MODE; \
@@ -181,9 +179,9 @@ fn unless_done(schema: &str) -> String {
     )
 }
 
-/// Some tables are logged, so a publication of all tables contains them. Their first change would
-/// stop the subscribers, and the publisher's disk would fill up. With an existing schema, somebody
-/// has asked for the tables.
+/// Fails if a publication of all tables would include leasehold's logged tables. Their first change
+/// would stall the subscribers and fill the publisher's disk. Callers skip this if the schema
+/// exists, since that is an explicit request for the tables.
 async fn check_subscribers(lane: &Lane, service: Option<&str>) -> Result<(), Failure> {
     let rows = insist(lane, PUBLICATION).await?;
     let Some(publication) = rows.first().and_then(|row| row.get(0)) else { return Ok(()) };
@@ -198,7 +196,7 @@ async fn check_subscribers(lane: &Lane, service: Option<&str>) -> Result<(), Fai
     Err(Failure::new(ErrorKind::Unsupported, detail))
 }
 
-/// Fails if an operator has to upgrade. This locks nothing, so the old clients notice nothing.
+/// Fails if an operator must perform the upgrade. Takes no locks, so old clients are unaffected.
 async fn check_upgrade(lane: &Lane, older: i32) -> Result<(), Failure> {
     let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
     let sql = format!(
@@ -242,7 +240,7 @@ fn outdated(lane: &Lane, older: i32) -> String {
     )
 }
 
-/// Explains why an upgrade failed. It is one transaction, so the old tables are whole.
+/// Explains a failed upgrade. It is one transaction, so the old tables are intact.
 fn unfinished(lane: &Lane, older: i32, failure: Failure) -> Failure {
     let why = if failure.is_locked() {
         "another transaction, possibly a dump, has locked a table. Try again after it finishes"
@@ -258,9 +256,9 @@ fn unfinished(lane: &Lane, older: i32, failure: Failure) -> Failure {
     Failure { detail: format!("{}. The upgrade failed: {why}", outdated(lane, older)), ..failure }
 }
 
-/// Repeats a statement while another transaction is in the way, for as long as a request may take.
-/// An upgrade is in the way of reads too. Every new connection needs the rows that the statement
-/// locks. So its commit waits for no standby, also behind a pooler.
+/// Runs SQL, retrying after lock timeouts until the request timeout. Even reads block during an
+/// upgrade. The commit never waits for a standby, even behind a pooler, because every new
+/// connection needs the rows that it locks.
 async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
     let sql = format!("SET LOCAL synchronous_commit = off; {sql}");
     let give_up = clock::now() + lane.config.request_timeout;
@@ -272,10 +270,11 @@ async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> 
     }
 }
 
-/// Makes sure that no other role's code runs with the rights of this client. The owner of a
-/// function decides what a call does, and the owner of a table decides what a write does. So does
-/// the owner of a trigger's function, because `GRANT ALL` on a table includes the right to make
-/// triggers. Returns whether the schema exists.
+/// Ensures that no other role's code runs with this client's privileges, and returns whether the
+/// schema exists.
+///
+/// A function's owner controls what a call does, and a table's owner controls what a write does. So
+/// does the owner of a trigger function, since `GRANT ALL` on a table allows creating triggers.
 async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
     let sql = format!(
         "SELECT who, current_user, what, is_trusted OR who IN ({EQUALS}), \
@@ -323,7 +322,7 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
     Ok(!rows.is_empty())
 }
 
-/// Looks into the schema. Fails for tables that this build must leave alone.
+/// Classifies the schema's contents. Fails for tables that this build must not touch.
 async fn contents(lane: &Lane) -> Result<Contents, Failure> {
     let schema = lane.config.schema.as_str();
     let rows = insist(lane, &contents_sql(lane)).await?;
@@ -343,8 +342,8 @@ async fn contents(lane: &Lane) -> Result<Contents, Failure> {
     }
     let mut found = written_version(lane).await?;
     if found.is_none() && has_functions {
-        // Somebody emptied the tables, or restored a dump without rows. The function writes the row
-        // of its own version.
+        // The tables were emptied, or restored from a schema-only dump. The function writes the row
+        // for its own version.
         insist(lane, &format!("SELECT {schema}.begin_life()")).await?;
         found = written_version(lane).await?;
     }
@@ -381,8 +380,8 @@ fn damaged(lane: &Lane, why: &str) -> Failure {
     Failure::new(ErrorKind::Corrupt, detail)
 }
 
-/// A row for each owner of something in the schema: its id, its name, one of its things, and
-/// whether it is trusted whatever the rights of the login are.
+/// Selects one row per owner in the schema: its id, its name, one object that it owns, and whether
+/// it is trusted regardless of the login's privileges.
 fn owners_sql(lane: &Lane) -> String {
     let (name, named) = (lane.config.schema_name(), named_owner(lane));
     format!(
@@ -406,12 +405,12 @@ fn owners_sql(lane: &Lane) -> String {
     )
 }
 
-/// One row: whether the schema has the table `state`, the functions, the newest function and the
-/// present revision, and the name of any table.
+/// Selects whether the schema has the `state` table, the functions, the newest function and the
+/// current revision, followed by the name of any table.
 fn contents_sql(lane: &Lane) -> String {
     let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
     let is_revised = is_revised_sql(schema);
-    // An application may have a table with the name `state` too.
+    // Check a column, because an application may also have a table named `state`.
     format!(
         "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
                  AND attname = 'fence_base'), \

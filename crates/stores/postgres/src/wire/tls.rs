@@ -1,16 +1,15 @@
-//! TLS with the meaning of libpq's `sslmode`.
+//! Builds the driver's TLS configuration from libpq's `sslmode`.
 
 use leasehold_store::tls::{self, Failure};
 use rustls::ClientConfig;
 
 use super::super::config::{SslOptions, TlsMode};
 
-/// The TLS settings for the driver.
 pub(super) fn client_config(tls: &SslOptions) -> Result<ClientConfig, Failure> {
     let provider = tls::provider();
     let by_authority = || tls::verifier(tls.ca.as_deref(), "sslrootcert", &provider);
     let verifier = match tls.mode {
-        // Channel binding needs the proof that the server has the key of its certificate.
+        // Channel binding still needs proof that the server has its certificate's private key.
         TlsMode::Disable | TlsMode::Allow | TlsMode::Prefer | TlsMode::Require => {
             tls::any_certificate()
         }

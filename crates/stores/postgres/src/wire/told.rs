@@ -1,5 +1,5 @@
-//! Reads the server's answers. Those about the line of a key are JSON, because a row with many
-//! columns costs the server more than a grant.
+//! Parses the server's responses. Those about a key's queue are JSON, because building a wide row
+//! costs the server more than the grant itself.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use tokio_postgres::types::FromSql;
 
 use super::failure::{Failure, FailureExt as _};
 
-/// The answer to a claim, or to several claims (`H` is a list of fences then).
+/// The response to a claim. For several claims, `H` is a list of fencing tokens.
 #[derive(Deserialize)]
 pub(super) struct Told<H> {
     pub(super) outcome: String,
@@ -22,27 +22,24 @@ pub(super) struct Told<H> {
     /// Whether the claim ahead has a doorbell.
     #[serde(default)]
     pub(super) rings: bool,
-    /// The index of the claim that is refused.
+    /// The index of the rejected claim.
     pub(super) which: Option<usize>,
     holder: Option<Someone>,
-    /// How much longer the quarantine lasts.
+    /// The remaining quarantine.
     pause: Option<i64>,
-    /// The limit with which the claim disagrees.
+    /// The key's limit, if it differs from the claim's.
     key_limit: Option<i64>,
 }
 
-/// The beginning of a line.
 #[derive(Deserialize)]
 pub(super) struct ToldLine {
-    /// How many claims hold in all, dead or alive.
+    /// The total number of holders, including expired ones.
     holders: usize,
-    /// How many claims wait in all, dead or alive.
+    /// The total number of waiters, including expired ones.
     waiters: usize,
-    /// The first holders and the first waiters. `None` if there are none.
     parties: Option<Vec<Someone>>,
 }
 
-/// A holder or a waiting claim.
 #[derive(Deserialize)]
 struct Someone {
     id: String,
@@ -55,7 +52,6 @@ struct Someone {
     key_limit: i64,
 }
 
-/// Reads the JSON in the first column of a row.
 pub(super) fn read<T: DeserializeOwned>(row: &Row) -> Result<T, Failure> {
     serde_json::from_str(get(row, 0)?).map_err(|_| Failure::strange_answer())
 }
@@ -65,14 +61,12 @@ pub(super) fn written(value: &[u8], version: i64) -> Result<Written, Failure> {
     Ok(Written { value: value.into(), version: Version::new(version) })
 }
 
-/// The record whose value and version are the second and the third column.
 pub(super) fn record_in(row: &Row) -> Result<Option<Written>, Failure> {
     let found = get::<Option<&[u8]>>(row, 1)?.zip(get::<Option<i64>>(row, 2)?);
     found.map(|(value, version)| written(value, version)).transpose()
 }
 
 impl<H> Told<H> {
-    /// Why the claim may not enter.
     pub(super) fn refusal(&self) -> Result<NoEntry, Failure> {
         match self.outcome.as_str() {
             "ended" => Ok(NoEntry::NoSession),
@@ -97,13 +91,13 @@ impl<H> Told<H> {
 }
 
 impl ToldLine {
-    /// The answer to the question for `most` claims of each side.
+    /// Converts the response to a query for up to `most` holders and `most` waiters.
     pub(super) fn head(self, most: usize) -> Result<LineHead, Failure> {
         let parties = self.parties.unwrap_or_default().into_iter().map(Someone::party);
         let parties = parties.collect::<Result<Vec<_>, _>>()?;
         let (holders, waiters) = parties.into_iter().partition(|party| party.fence.is_some());
         let line = Line::new(holders, waiters);
-        // With fewer claims than wanted, the others are dead.
+        // If fewer claims were returned than requested, the rest have expired.
         let others = |all: usize, shown: &[Party]| {
             if shown.len() < most { 0 } else { all.saturating_sub(shown.len()) }
         };
@@ -115,7 +109,7 @@ impl ToldLine {
 
 impl Someone {
     fn party(self) -> Result<Party, Failure> {
-        // A text for people that cannot be read must not make the line unusable.
+        // An invalid owner or note must not make the queue unusable.
         let note = |text: &str| Note::new(text).unwrap_or_default();
         let mut party = Party::new(count(self.units), count(self.key_limit));
         party.claim = Some(uuid(&self.id).ok_or_else(Failure::strange_answer)?);
@@ -143,7 +137,6 @@ fn count(number: i64) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
 
-/// An id in PostgreSQL's format, with dashes.
 pub(super) fn uuid(text: &str) -> Option<ClaimId> {
     ClaimId::from_hex(&text.replace('-', ""))
 }
@@ -155,7 +148,7 @@ mod tests {
 
     use super::*;
 
-    /// The answer of a function with any values in its columns.
+    /// Generates a response with arbitrary values in its fields.
     fn answer() -> impl Strategy<Value = String> {
         const TEXTS: [&str; 4] = ["outcome", "id", "owner", "note"];
         const NUMBERS: &str = "held rank lapses which pause fence age remaining units key_limit";
@@ -181,7 +174,7 @@ mod tests {
         })
     }
 
-    /// Once, nobody could wait behind such a claim.
+    /// Such a claim must not prevent others from queueing behind it.
     #[test]
     fn a_note_that_is_too_long_does_not_close_a_line() {
         let long = "x".repeat(Note::MAX_BYTES + 1);

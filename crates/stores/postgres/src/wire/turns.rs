@@ -1,9 +1,9 @@
-//! One request at a time on a connection that goes through a pooler.
+//! Serializes the requests on a connection that goes through a pooler.
 //!
-//! PgBouncer (1.18) takes the backend away when it has answered a request. If a part of the next
-//! request has arrived by then, the rest goes to another backend, which then carries out the last
-//! statement of another client. So the next request is sent only when the answer has ended, and the
-//! requests here are tasks that wait for this end even if their callers give up.
+//! PgBouncer (1.18) unassigns the backend after each response. If part of the next request has
+//! already arrived, the rest goes to another backend, which then executes another client's last
+//! statement. Each request therefore waits for the previous response to complete. Requests run as
+//! tasks, so that they do this even if their callers cancel.
 
 use std::pin::pin;
 
@@ -13,16 +13,15 @@ use tokio_postgres::{Client, Error, SimpleQueryMessage};
 
 use super::drive::Ends;
 
-/// Begins a transaction that may hold the lock of a key between two messages of its client. If the
-/// client stands still then, the server ends the transaction.
+/// Begins a transaction that may hold a key's lock between two client messages. The server aborts
+/// it if the client stalls.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; \
      SET LOCAL idle_in_transaction_session_timeout = '2s'";
 
-/// The answer to one request.
 pub(super) struct Answer<T> {
     pub(super) outcome: Result<Vec<T>, Error>,
-    /// Whether it was read to its end. An error is not the end, and the server may send it long
-    /// before it is ready for the next request.
+    /// Whether the whole response was read. The server may send an error long before it is ready
+    /// for the next request.
     pub(super) has_ended: bool,
 }
 
@@ -46,13 +45,12 @@ impl<T> Answer<T> {
     }
 }
 
-/// Sends SQL without parameters.
 pub(super) async fn send(client: &Client, sql: &str) -> Answer<SimpleQueryMessage> {
     Answer::of(client.simple_query_raw(sql).await).await
 }
 
-/// Carries out a request in a transaction at READ COMMITTED, whatever the default of the server is.
-/// `first` is SQL that runs before the request.
+/// Runs `first` and then `request` in a READ COMMITTED transaction, overriding the server's
+/// default.
 pub(super) async fn at_read_committed<T>(
     client: &Client,
     first: &str,
@@ -66,7 +64,7 @@ pub(super) async fn at_read_committed<T>(
     if !answer.has_ended {
         return answer;
     }
-    // After a refusal, this rolls back.
+    // After an error, this rolls back.
     let committed = send(client, "COMMIT").await;
     let outcome = match (answer.outcome, committed.outcome) {
         (Ok(_), Err(error)) => Err(error),
@@ -75,8 +73,8 @@ pub(super) async fn at_read_committed<T>(
     Answer { outcome, has_ended: committed.has_ended }
 }
 
-/// A request whose answer has not ended. If this is dropped, for example with its runtime, the
-/// connection ends, because nobody knows when the next request may be sent.
+/// Guards a request until its response is complete. Dropping it early, as when its runtime shuts
+/// down, closes the connection, because it is unknown when the next request may be sent.
 pub(super) struct Unanswered {
     ends: Option<Ends>,
     _turn: OwnedMutexGuard<()>,
@@ -87,7 +85,6 @@ impl Unanswered {
         Self { ends: Some(ends), _turn: turn }
     }
 
-    /// The answer has ended, and the next request may be sent.
     pub(super) fn ended(mut self) {
         self.ends = None;
     }
