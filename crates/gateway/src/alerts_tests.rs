@@ -1,5 +1,5 @@
-//! The alerts and panels of `docs/prometheus`, against the metrics that gateways produce. The
-//! gateways run for twenty minutes of a simulated clock, and are scraped once a minute.
+//! Tests the alerts and panels in `docs/prometheus` against real gateway metrics. The gateways run
+//! for 20 simulated minutes and are scraped once a minute.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -27,7 +27,7 @@ use crate::routes::router;
 const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/prometheus");
 const MINUTES: usize = 20;
 
-/// Three gateways of one store. They share a recorder, which adds their metrics up.
+/// Three gateways on one store, whose shared recorder sums their metrics.
 struct Fleet {
     store: Chaos,
     gateways: [Arc<Gateway>; 3],
@@ -59,7 +59,6 @@ impl Fleet {
         serde_json::from_str(&self.send(at, request).await).unwrap()
     }
 
-    /// Takes a lock, and returns the body for its renewal and its release.
     async fn take(&self, at: usize, key: &str) -> Value {
         let grant = self.post(at, &format!("locks/{key}/acquire"), json!({})).await;
         assert!(grant["token"].is_string(), "{grant}");
@@ -76,7 +75,6 @@ fn recorder() -> PrometheusRecorder {
     PrometheusBuilder::new().set_buckets(&leasehold::metrics::BUCKETS).unwrap().build_recorder()
 }
 
-/// The pages of `/metrics` while callers do `scene`.
 fn scrape(recorder: &PrometheusRecorder, scene: impl AsyncFnOnce(&Fleet)) -> Vec<String> {
     let runtime = Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     let running = async {
@@ -100,7 +98,7 @@ fn scrape(recorder: &PrometheusRecorder, scene: impl AsyncFnOnce(&Fleet)) -> Vec
     metrics::with_local_recorder(recorder, || runtime.block_on(running))
 }
 
-/// The series of these pages for `promtool`. Version 3 stores a bound such as `1` as `1.0`.
+/// Converts scrapes to `promtool` series. Prometheus 3 stores a bucket bound of `1` as `1.0`.
 fn series(pages: &[String], version: u8) -> Vec<Value> {
     let mut all = BTreeMap::<String, Vec<&str>>::new();
     for (minute, page) in pages.iter().enumerate() {
@@ -119,7 +117,7 @@ fn series(pages: &[String], version: u8) -> Vec<Value> {
     each.map(|(name, values)| json!({ "series": name, "values": values.join(" ") })).collect()
 }
 
-/// Fails unless each expression has a result at the end, with Prometheus 2 and 3.
+/// Asserts that each expression finally has a result, on Prometheus 2 and 3.
 fn expect_results(pages: &[String], expressions: &[String]) {
     let checks = expressions.iter().map(|expression| {
         json!({
@@ -135,7 +133,6 @@ fn expect_results(pages: &[String], expressions: &[String]) {
     });
     let file = tempfile::NamedTempFile::new().unwrap();
     let rules = Path::new(DOCS).join("alerts.yml");
-    // JSON is YAML, too.
     std::fs::write(&file, json!({ "rule_files": [rules], "tests": tests }).to_string()).unwrap();
     let promtool = leasehold_testbed::require("promtool", "prometheus");
     let said = Command::new(promtool).args(["test", "rules"]).arg(file.path()).output().unwrap();
@@ -147,7 +144,7 @@ fn has_fired(labels: &str) -> String {
     format!("max_over_time(ALERTS{{alertstate=\"firing\",{labels}}}[{MINUTES}m])")
 }
 
-/// Holds of all lengths, whose requests go to one gateway after the other.
+/// Holds of varying lengths, whose requests rotate through the gateways.
 async fn all_is_well(fleet: &Fleet) {
     let mut at = 0;
     for renewals in (0..8).cycle() {
@@ -157,7 +154,7 @@ async fn all_is_well(fleet: &Fleet) {
             at += 1;
             assert!(fleet.post(at, "locks/k/renew", hold.clone()).await["left_ms"].is_u64());
         }
-        // Some holders use nearly all their time.
+        // Some holders use nearly their whole lease.
         pass(if renewals == 3 { 26 } else { 1 }).await;
         assert_eq!(fleet.post(at + 1, "locks/k/release", hold).await["held"], true);
         at += 2;
@@ -171,7 +168,7 @@ fn holds_that_move_between_gateways_raise_no_alert() {
     expect_results(&pages, &[format!("absent({})", has_fired("")), has_renewed]);
 }
 
-/// Each thing goes wrong about once a minute.
+/// Triggers each kind of failure about once a minute.
 async fn much_goes_wrong(fleet: &Fleet) {
     let limiter = fleet.gateways[0].client.limiter("api", "1/s", Away::Open).unwrap();
     for round in 0.. {
@@ -179,7 +176,7 @@ async fn much_goes_wrong(fleet: &Fleet) {
         let late = fleet.take(0, "late").await;
         pass(26).await;
         fleet.post(0, "locks/late/renew", late.clone()).await;
-        // The process stands still.
+        // Simulate a process pause.
         tokio::time::advance(Duration::from_secs(2)).await;
         pass(1).await;
         fleet.post(0, "locks/late/release", late).await;
@@ -201,7 +198,6 @@ async fn much_goes_wrong(fleet: &Fleet) {
     }
 }
 
-/// One job fails and is never begun again, and another one hangs.
 async fn jobs_go_wrong(fleet: &Fleet) {
     let wish = json!({ "every_ms": 60_000, "ttl_ms": 3_600_000 });
     fleet.post(1, "jobs/hangs/begin", wish.clone()).await;
@@ -210,7 +206,7 @@ async fn jobs_go_wrong(fleet: &Fleet) {
     fleet.post(1, "jobs/fails/end", end).await;
 }
 
-/// Waits for six minutes, in requests of 50 seconds.
+/// Waits six minutes for a lock, in 50-second requests.
 async fn waits_long(fleet: &Fleet) {
     loop {
         fleet.post(0, "locks/long/acquire", json!({ "ttl_ms": 360_000 })).await;
@@ -223,7 +219,7 @@ async fn waits_long(fleet: &Fleet) {
     }
 }
 
-/// Connects to a server that has just begun, and may have forgotten locks.
+/// Connects to a freshly started server, which may have lost locks.
 fn meet_a_quarantine(recorder: &PrometheusRecorder) {
     let server = Redis::start();
     let connecting = async {
@@ -244,7 +240,7 @@ fn each_alert_fires_and_each_panel_has_data() {
     let read = |name| std::fs::read_to_string(Path::new(DOCS).join(name)).unwrap();
     let rules = read("alerts.yml");
     let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
-    // These alerts exclude those of single jobs. `alerts_test.yml` has their tests.
+    // These alerts are mutually exclusive with the per-job ones. `alerts_test.yml` tests them.
     let alerts = alerts.filter(|name| !name.starts_with("LeaseholdJobs"));
     let mut expressions: Vec<_> =
         alerts.map(|name| has_fired(&format!("alertname=\"{name}\""))).collect();

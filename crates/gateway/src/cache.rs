@@ -1,8 +1,8 @@
-//! The last answers of the store. Callers share them for a moment, so that many open dashboards and
-//! probes cost the store as much as one.
+//! Briefly caches store queries, so that many dashboards and probes cost the store no more than
+//! one.
 //!
-//! Some questions take longer with each key of the store. While the store answers them, the gateway
-//! spends at most a tenth of the time on each of them, whoever asks.
+//! Some queries get slower with the number of keys. While the store is responding, each of them
+//! runs at most a tenth of the time, however many callers there are.
 
 pub(crate) mod feeds;
 pub(crate) mod leaders;
@@ -26,37 +26,30 @@ use crate::cache::scan::Scan;
 use crate::holds::sessions::Sessions;
 use crate::trouble::late;
 
-/// How long the list of keys is shared.
 const KEYS_COUNT: Duration = Duration::from_secs(1);
-/// How long a request for the keys with a prefix waits for its turn. Then the gateway lists all
-/// keys, which are the answer to every such request.
+/// How long a prefix query waits for its turn before falling back to a list of all keys, which
+/// serves every prefix.
 const TURN: Duration = Duration::from_secs(2);
-/// How long it counts that the store answered.
 const ANSWER_COUNTS: Duration = Duration::from_secs(1);
-/// How long the lines of all keys that somebody waits for are shared.
 const LINES_COUNT: Duration = Duration::from_secs(2);
-/// How long a caller waits for a new answer about all keys, if there is an answer from before.
+/// How long a caller waits for a slow query before falling back to a stale result.
 const SOON: Duration = Duration::from_secs(1);
-/// How long such an answer from before may stand in.
+/// The maximum age of that stale result.
 const STANDS_IN: Duration = Duration::from_mins(2);
-/// How long a question about all keys may take. Meanwhile, nobody can ask it again.
+/// The timeout for a query over all keys, which cannot be started again while it runs.
 const LONGEST: Duration = Duration::from_mins(1);
-/// How long the list of elections is shared. It takes the records of all keys.
+/// How long the election list is cached. Building it reads every key's record.
 const OFFICES_COUNT: Duration = Duration::from_secs(5);
-/// How long the list of jobs is shared.
 const JOBS_COUNT: Duration = Duration::from_secs(1);
-/// How long an examination is shared. It takes a lock of its own.
+/// How long a health check is cached. Running one acquires a test lock.
 const HEALTH_COUNTS: Duration = Duration::from_secs(30);
 
-/// The answers of the store that callers share.
 #[derive(Debug)]
 pub(crate) struct Cache {
-    /// With the client that asks the store.
     sessions: Arc<Sessions>,
     all_keys: LastAnswer<KeyList>,
-    /// The keys with a prefix. Dashboards must not wait for these lists.
+    /// Separate from `all_keys`, so that prefix queries do not delay dashboards.
     some_keys: LastAnswer<KeyList>,
-    /// The result of an examination, and when it began.
     health: LastAnswer<(Moment, Examination)>,
     offices: LastAnswer<OfficeKeys>,
     jobs: SlowAnswer<AllJobs>,
@@ -64,22 +57,21 @@ pub(crate) struct Cache {
     contention: SlowAnswer<Contention>,
     scan: SlowAnswer<Scan>,
     leaders: SlowAnswer<Leaders>,
-    /// When [`Self::answers`] asked the store, the last time that it got an answer.
+    /// When the last successful [`Self::answers`] query started.
     answered: Mutex<Option<Moment>>,
 }
 
-/// The keys that begin with `prefix` and that somebody holds or waits for.
+/// The keys under `prefix` that have a holder or a waiter.
 #[derive(Debug)]
 pub(crate) struct KeyList {
     prefix: String,
     pub(crate) keys: Vec<Key>,
 }
 
-/// The jobs of the store.
 #[derive(Debug)]
 pub(crate) struct AllJobs {
     pub(crate) list: Listing<JobStatus>,
-    /// When the gateway began to read them.
+    /// When the read started.
     asked: Moment,
 }
 
@@ -94,11 +86,10 @@ impl AllJobs {
     }
 }
 
-/// The keys of the elections that have a leader or candidates.
 #[derive(Debug)]
 pub(crate) struct OfficeKeys {
     pub(crate) keys: Vec<Key>,
-    /// Whether the records of all keys could be read in time.
+    /// Whether every key's record was read in time.
     pub(crate) are_complete: bool,
 }
 
@@ -119,10 +110,10 @@ impl Cache {
         }
     }
 
-    /// Fails if the store does not answer.
+    /// Checks that the store responds.
     pub(crate) async fn answers(&self) -> leasehold::Result<()> {
         let came = clock::now();
-        // Only one caller asks at a time. The others may share its answer.
+        // Only one caller queries at a time, and the others may reuse its result.
         let mut answered = self.answered.lock().await;
         if answered.is_some_and(|asked| came.since(asked) < ANSWER_COUNTS) {
             return Ok(());
@@ -136,8 +127,8 @@ impl Cache {
         Ok(())
     }
 
-    /// Fails if the store is away. A refusal is an answer: the user of the store may have rights
-    /// only to some keys.
+    /// Checks that the store is reachable. A permission error passes, because the store's user may
+    /// only have access to some keys.
     pub(crate) async fn is_there(&self) -> leasehold::Result<()> {
         match self.answers().await {
             Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
@@ -145,10 +136,10 @@ impl Cache {
         }
     }
 
-    /// The keys that somebody holds or waits for: at least those that begin with `prefix`. The user
-    /// of the store may have no right to list the others.
+    /// Lists the keys with a holder or a waiter. Only those under `prefix` are guaranteed to be
+    /// included, because the store's user may not be allowed to list the rest.
     pub(crate) async fn keys(&self, prefix: &str) -> leasehold::Result<Arc<KeyList>> {
-        // Dashboards keep this list fresh, and it has the keys of every prefix.
+        // Dashboards keep this list fresh, and it covers every prefix.
         if let Some(all) = self.all_keys.present(KEYS_COUNT) {
             return Ok(all);
         }
@@ -162,34 +153,33 @@ impl Cache {
         let turn = tokio::select! {
             biased;
             turn = self.some_keys.turn(KEYS_COUNT, has_them) => turn,
-            // If the store refuses to list all keys, only the turn is left.
+            // If listing all keys fails, keep waiting for the turn.
             Ok(all) = async { tokio::time::sleep(TURN).await; all.await } => return Ok(all),
         };
         turn.answer(list_keys(Arc::clone(store), prefix.to_owned())).await
     }
 
-    /// The lines of all keys that somebody waits for, for the search of a deadlock.
+    /// The queues of all contended keys, for deadlock detection.
     pub(crate) async fn lines(&self) -> leasehold::Result<Arc<WaitGraph>> {
         let store = Arc::clone(self.sessions.client.store());
         let reading = async move { WaitGraph::read(store.as_ref(), "", READING).await };
         self.lines.gather(LINES_COUNT, reading).await
     }
 
-    /// The callers that wait in the queues of their clients.
+    /// The callers that are queued inside their clients.
     pub(crate) async fn contention(&self) -> leasehold::Result<Arc<Contention>> {
         let store = Arc::clone(self.sessions.client.store());
         let reading = async move { Ok(Contention::read(store.as_ref()).await) };
         self.contention.gather(LINES_COUNT, reading).await
     }
 
-    /// The offices, and whether each has a leader.
     pub(crate) async fn leaders(&self) -> leasehold::Result<Arc<Leaders>> {
         let (keys, client) = (self.keys("").await?, self.sessions.client.clone());
         let finding = async move { Leaders::find(client, keys.keys.clone()).await };
         self.leaders.gather(LINES_COUNT, finding).await
     }
 
-    /// The beginnings of the lines of all keys.
+    /// The head of every key's queue.
     pub(crate) async fn scan(&self) -> leasehold::Result<Arc<Scan>> {
         let (keys, sessions) = (self.keys("").await?, Arc::clone(&self.sessions));
         let before = self.scan.before();
@@ -197,25 +187,24 @@ impl Cache {
         self.scan.gather(LINES_COUNT, taking).await
     }
 
-    /// The keys of the elections that have a leader or candidates.
     pub(crate) async fn offices(&self) -> leasehold::Result<Arc<OfficeKeys>> {
         let finding = find_offices(Arc::clone(self.sessions.client.store()));
         self.offices.gather(OFFICES_COUNT, finding).await
     }
 
-    /// All jobs, with their last runs.
     pub(crate) async fn jobs(&self) -> leasehold::Result<Arc<AllJobs>> {
         let client = self.sessions.client.clone();
         self.jobs.gather(JOBS_COUNT, async move { AllJobs::read(&client, "").await }).await
     }
 
-    /// At least the jobs with this prefix. They are read anew, unless they are many or `is_shared`.
+    /// Lists at least the jobs under `prefix`. Uses the cache only if `is_shared` is set or there
+    /// are many.
     pub(crate) async fn jobs_of(
         &self,
         prefix: &str,
         is_shared: bool,
     ) -> leasehold::Result<Arc<AllJobs>> {
-        /// More jobs than this are not read anew for each request.
+        /// The most jobs that are reread for every request.
         const FEW: usize = 2_000;
         let count = |jobs: Arc<AllJobs>| {
             jobs.list.found.iter().filter(|job| job.key.as_str().starts_with(prefix)).count()
@@ -226,7 +215,7 @@ impl Cache {
         AllJobs::read(&self.sessions.client, prefix).await.map(Arc::new)
     }
 
-    /// The result of an examination, and when it began.
+    /// The last health check, and when it started.
     pub(crate) async fn health(&self) -> leasehold::Result<Arc<(Moment, Examination)>> {
         let client = self.sessions.client.clone();
         let examining = async move { Ok::<_, Error>((clock::now(), client.examine("").await?)) };
@@ -254,14 +243,13 @@ async fn find_offices(store: Arc<dyn Store>) -> leasehold::Result<OfficeKeys> {
     Ok(OfficeKeys { keys: found.into_keys().collect(), are_complete })
 }
 
-/// An answer of the store, when the store was asked, and how long it took.
+/// A query's result, start time and duration.
 type Timed<T> = (Arc<T>, Moment, Duration);
 
-/// The last answer to a question that takes long.
 #[derive(Debug)]
 struct LastAnswer<T>(Arc<Mutex<Option<Timed<T>>>>);
 
-/// The answer to a question, or the right to ask it. Only one caller at a time has this right.
+/// Either a cached result or the exclusive right to run the query.
 #[derive(Debug)]
 enum Turn<T> {
     Answered(Arc<T>),
@@ -275,9 +263,9 @@ impl<T> Default for LastAnswer<T> {
 }
 
 impl<T: Send + Sync + 'static> LastAnswer<T> {
-    /// The answer to `ask`, or that of another caller. The other caller asked after this one came,
-    /// or less than `fresh` before. An answer counts for at least ten times as long as it took.
-    /// Until then nobody asks the store again.
+    /// Runs `ask`, unless another caller's query started less than `fresh` before this call, or
+    /// after it. A result stays cached for at least ten times its query's duration, and the store
+    /// is not queried again before then.
     async fn gather(
         &self,
         fresh: Duration,
@@ -286,8 +274,7 @@ impl<T: Send + Sync + 'static> LastAnswer<T> {
         self.turn(fresh, |_| true).await.answer(ask).await
     }
 
-    /// Waits until a caller of [`Self::gather`] has its answer or may ask the store. If the last
-    /// answer does not fit (`fits`) the question of the caller, the caller waits for its turn.
+    /// Waits for a cached result that satisfies `fits`, or for the right to run the query.
     async fn turn(&self, fresh: Duration, fits: impl Fn(&T) -> bool) -> Turn<T> {
         let came = clock::now();
         loop {
@@ -303,13 +290,13 @@ impl<T: Send + Sync + 'static> LastAnswer<T> {
             if rest.is_zero() {
                 return Turn::Asks(last);
             }
-            // Other callers can have the answer meanwhile.
+            // Let other callers use the cached result during the wait.
             drop(last);
             tokio::time::sleep(rest).await;
         }
     }
 
-    /// The last answer of [`Self::gather`], if it still counts and nobody asks at the moment.
+    /// The cached result, if it is fresh and no query is running.
     fn present(&self, fresh: Duration) -> Option<Arc<T>> {
         let last = self.0.try_lock().ok()?;
         let (answer, asked, took) = last.as_ref()?;
@@ -319,10 +306,10 @@ impl<T: Send + Sync + 'static> LastAnswer<T> {
 }
 
 impl<T: Send + Sync + 'static> Turn<T> {
-    /// The answer, which may be that to `ask`.
+    /// Returns the cached result, or runs `ask`.
     ///
-    /// The question goes on if its caller gives up. Otherwise the next caller would begin again,
-    /// and nobody would ever get an answer.
+    /// The query continues if its caller cancels. Otherwise each caller would restart it, and it
+    /// might never finish.
     async fn answer(
         self,
         ask: impl Future<Output = leasehold::Result<T>> + Send + 'static,
@@ -338,16 +325,16 @@ impl<T: Send + Sync + 'static> Turn<T> {
             *last = Some((Arc::clone(&answer), asked, clock::now().since(asked)));
             Ok::<_, Error>(answer)
         });
-        // The task only ends early with the gateway.
+        // The task is only aborted when the gateway shuts down.
         asking.await.unwrap_or_else(|_| Err(late()))
     }
 }
 
-/// The answer to a question that may take seconds. Meanwhile, callers get the answer from before.
+/// A cached query that may take seconds, and serves its stale result while it runs.
 #[derive(Debug)]
 struct SlowAnswer<T> {
     last: LastAnswer<T>,
-    /// The answer that a caller got last, and when. `last` is locked during a question.
+    /// The last result returned, and when. Stored separately because a query locks `last`.
     given: parking_lot::Mutex<Option<(Arc<T>, Moment)>>,
 }
 
@@ -363,7 +350,7 @@ impl<T: Send + Sync + 'static> SlowAnswer<T> {
         (clock::now().since(given) < STANDS_IN).then_some(answer)
     }
 
-    /// As [`LastAnswer::gather`], or the answer from before if that takes long.
+    /// Like [`LastAnswer::gather`], but returns the stale result if the query is slow.
     async fn gather(
         &self,
         fresh: Duration,
@@ -391,7 +378,6 @@ mod tests {
     use super::*;
     use crate::gateway::{Capacity, Gateway, Settings};
 
-    /// A store that can fail, and a gateway of it.
     fn start() -> (Chaos, Arc<Gateway>) {
         clock::simulate();
         let store = Chaos::new(Arc::new(Memory::new()));
@@ -399,7 +385,7 @@ mod tests {
         (store, Gateway::new(client, Settings::default(), Capacity::default()))
     }
 
-    /// With 20,000 keys, nobody ever got an answer.
+    /// With 20,000 keys, reading all of them would make every request time out.
     #[tokio::test(start_paused = true)]
     async fn keys_that_take_too_long_are_left_out() {
         let (store, gateway) = start();
@@ -414,14 +400,14 @@ mod tests {
         let found = gateway.cache.lines().await.unwrap();
         assert_eq!((found.lines.len(), found.are_complete), (1, false));
 
-        // A round of the scan goes on with the key that the last round left out.
+        // The next scan round continues with the key that this one skips.
         store.once(Call::Inspect, Fault::Freeze);
         let first = gateway.cache.scan().await.unwrap();
         assert_eq!((first.sightings.len(), first.is_complete), (1, false));
         let reads = store.count(Call::Inspect);
         assert!(Arc::ptr_eq(&first, &gateway.cache.scan().await.unwrap()));
         assert_eq!(store.count(Call::Inspect), reads, "callers share it");
-        // sleep: the store has had its rest.
+        // sleep: the store may be queried again.
         tokio::time::sleep(Duration::from_mins(1)).await;
         assert!(gateway.cache.scan().await.unwrap().is_complete);
 
@@ -435,7 +421,7 @@ mod tests {
         assert_eq!((found.keys.len(), found.are_complete), (1, false));
     }
 
-    /// Once, each prefix took a list of its own, although a dashboard had just listed all keys.
+    /// A prefix query must reuse the full list that a dashboard has just fetched.
     #[tokio::test(start_paused = true)]
     async fn the_list_of_all_keys_answers_for_each_prefix() {
         let (store, gateway) = start();
@@ -443,14 +429,13 @@ mod tests {
             gateway.cache.keys(prefix).await.unwrap();
         }
         assert_eq!(store.count(Call::Keys), 1);
-        // sleep: the list does not count any more.
+        // sleep: the cached list expires.
         tokio::time::sleep(KEYS_COUNT).await;
         gateway.cache.keys("a").await.unwrap();
         assert_eq!(store.count(Call::Keys), 2);
     }
 
-    /// After a list that took three seconds, a request with another prefix had to wait for half a
-    /// minute, and got an error after ten seconds.
+    /// A 3-second listing blocks the next one for 30 seconds, but requests time out after 10.
     #[tokio::test(start_paused = true)]
     async fn a_slow_list_does_not_fail_requests_with_other_prefixes() {
         let (store, gateway) = start();
@@ -483,14 +468,14 @@ mod tests {
         assert!(failed.is_err() && answered.is_ok(), "{failed:?}, {answered:?}");
         ask().await.unwrap();
         assert_eq!(store.count(Call::Inspect), 2);
-        // sleep: the answer does not count any more.
+        // sleep: the cached result expires.
         tokio::time::sleep(ANSWER_COUNTS).await;
         ask().await.unwrap();
         assert_eq!(store.count(Call::Inspect), 3);
     }
 
-    /// While a server was away, an examination took longer than its caller waited. The next caller
-    /// then began another examination, and nobody ever got a result.
+    /// With a server down, a health check can outlast its caller. If the next caller restarted it,
+    /// it would never finish.
     #[tokio::test(start_paused = true)]
     async fn a_long_examination_goes_on_without_its_caller() {
         let (store, gateway) = start();
@@ -501,12 +486,12 @@ mod tests {
         assert_eq!(store.count(Call::Examine), 1);
     }
 
-    /// Callers with different prefixes made the gateway list the keys all the time.
+    /// Callers with different prefixes must not keep the gateway listing keys continuously.
     #[tokio::test(start_paused = true)]
     async fn different_questions_take_a_tenth_of_the_time() {
         const SECOND: Duration = Duration::from_secs(1);
         async fn ask(question: u32) -> leasehold::Result<u32> {
-            // sleep: the answer takes a second.
+            // sleep: the query takes a second.
             tokio::time::sleep(SECOND).await;
             Ok(question)
         }

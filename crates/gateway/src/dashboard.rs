@@ -1,11 +1,11 @@
-//! The dashboard: files for a browser, which asks the same interface as every other client.
+//! Serves the dashboard's static files. It uses the same HTTP API as any other client.
 
 use axum::Router;
 use axum::http::{HeaderName, header};
 use axum::routing::get;
 
-/// The files by their paths. They name each other without a `/` at the beginning, so the dashboard
-/// also works below a path of a proxy.
+/// The files by path. They use relative links, so the dashboard also works under a proxy's path
+/// prefix.
 const FILES: [(&str, &str, &str); 15] = [
     ("/", "text/html; charset=utf-8", include_str!("dashboard/index.html")),
     ("/dashboard/style.css", "text/css; charset=utf-8", include_str!("dashboard/style.css")),
@@ -26,8 +26,8 @@ const FILES: [(&str, &str, &str); 15] = [
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// Keys, owners and notes are texts of strangers. So the browser runs only the files above, sends
-/// requests only to the gateway, and shows the dashboard in no frame of another site.
+/// Keys, owners and notes are untrusted input. The browser may therefore only run the files above
+/// and contact the gateway, and other sites may not frame the dashboard.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
                       connect-src 'self'; base-uri 'none'; form-action 'none'; \
                       frame-ancestors 'none'";
@@ -36,7 +36,7 @@ const HEADERS: [(HeaderName, &str); 4] = [
     (header::CONTENT_SECURITY_POLICY, POLICY),
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (header::REFERRER_POLICY, "no-referrer"),
-    // The files change with the program.
+    // The files change with each release.
     (header::CACHE_CONTROL, "no-cache"),
 ];
 

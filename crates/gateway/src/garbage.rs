@@ -1,4 +1,4 @@
-//! Requests that no client of ours would send. Each gets an answer that is not the gateway's fault.
+//! Fuzzes the API with malformed requests, none of which may cause an internal server error.
 
 use std::net::SocketAddr;
 
@@ -49,7 +49,6 @@ fn body(fields: Vec<String>) -> impl Strategy<Value = Vec<u8>> {
     ]
 }
 
-/// The description of the interface.
 fn description() -> Value {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let api = runtime.expect("a runtime").block_on(async {
@@ -79,7 +78,7 @@ fn with_key(path: String) -> impl Strategy<Value = String> {
     select(keys).prop_map(move |key| path.replace("{key}", key).replace("{store}", key))
 }
 
-/// The names of the fields of a schema, and of the objects in its arrays.
+/// A schema's field names, including those of objects in its arrays.
 fn fields(schema: &Value, api: &Value) -> Vec<String> {
     let schema = match schema["$ref"].as_str() {
         Some(place) => api.pointer(place.trim_start_matches('#')).expect("the schema"),
@@ -91,8 +90,8 @@ fn fields(schema: &Value, api: &Value) -> Vec<String> {
         .collect()
 }
 
-/// A path with a key in it, and a body with the fields that this path knows. A body with another
-/// field is refused before the gateway looks at the values.
+/// Generates a path and a body with that path's fields. An unknown field would be rejected before
+/// any value is examined.
 fn path_and_body() -> impl Strategy<Value = (String, Vec<u8>)> {
     let (api, no_body) = (description(), || vec!["other".to_owned()]);
     let described = api["paths"].as_object().expect("the paths").iter().map(|(path, methods)| {
@@ -109,7 +108,7 @@ fn method() -> impl Strategy<Value = Method> {
     select(vec![Method::POST, Method::POST, Method::POST, Method::GET, Method::PUT, Method::DELETE])
 }
 
-/// Once, `acquire?ttl_ms=5` took the lock with the TTL of the gateway.
+/// `acquire?ttl_ms=5` must not silently use the default TTL.
 #[test]
 fn an_unknown_parameter_is_refused_on_each_path() {
     let api = description();
@@ -118,7 +117,7 @@ fn an_unknown_parameter_is_refused_on_each_path() {
     runtime.expect("a runtime").block_on(async {
         let client = Client::open("memory:").expect("a client");
         let mut router = router(&Gateway::new(client, Settings::default(), Capacity::default()));
-        // The paths of Dapr begin with another version.
+        // Skips Dapr's paths, which have a different version prefix.
         for (path, methods) in paths.iter().filter(|(path, _)| path.starts_with("/v1/")) {
             for method in methods.as_object().expect("the methods").keys() {
                 let path = format!("{}?other=1", path.replace("{key}", "k"));
@@ -140,7 +139,7 @@ proptest! {
     fn whatever_a_client_sends_gets_an_answer(
         requests in proptest::collection::vec((method(), path_and_body()), 1..10),
     ) {
-        // Waits end at once, because the clock is paused and goes on when nothing else does.
+        // Waits finish immediately, because the paused clock advances when idle.
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         runtime.enable_all().start_paused(true);
         runtime.build().expect("a runtime").block_on(async {
@@ -149,7 +148,7 @@ proptest! {
             let mut router = router(&Gateway::new(client, Settings::default(), Capacity::default()));
             for (method, (path, body)) in requests {
                 let request = Request::builder().method(&method).uri(&path);
-                // A client cannot send such a path either.
+                // A real client cannot send such a path either.
                 let Ok(mut request) =
                     request.header("content-type", "application/json").body(Body::from(body.clone()))
                 else {

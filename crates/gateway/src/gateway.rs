@@ -1,4 +1,4 @@
-//! The settings of a gateway, and the state that its requests share.
+//! The gateway's settings and shared request state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,28 +22,27 @@ use crate::request::access::{Access, Caller};
 use crate::request::admission::AdmissionLimit;
 use crate::trouble::{StoreTrouble, soon};
 
-/// The settings of a gateway.
+/// Settings for a gateway.
 #[derive(Debug)]
 pub struct Settings {
-    /// The tokens that it accepts. Without them it serves this machine only.
+    /// The accepted access tokens. Without them, the gateway only serves the local machine.
     pub access: Option<Access>,
-    /// How many requests may wait for a lock.
+    /// The maximum number of requests waiting for locks.
     pub most_waiting: usize,
-    /// How many requests of one caller may wait for a lock. A caller is the owner of a token, or an
-    /// address.
+    /// The maximum number of waiting requests per caller. A caller is identified by its token's
+    /// name, or else its IP address.
     pub most_waiting_each: usize,
-    /// The longest wait of a request. It is shorter than the time-out of a proxy.
+    /// The longest time that one request may wait. Keep it below any proxy's timeout.
     pub longest_wait: Duration,
-    /// The recorder of this process, whose metrics are served at `/metrics`.
+    /// The process's metrics recorder, served at `/metrics`.
     pub metrics: Option<PrometheusHandle>,
-    /// The keys that the metrics distinguish: see [`ClientBuilder::metric_keys`]. The client of
-    /// [`serve`] needs them too.
+    /// The keys that get their own metric labels. See [`ClientBuilder::metric_keys`], and also set
+    /// them on the client passed to [`serve`].
     ///
     /// [`serve`]: crate::serve
     /// [`ClientBuilder::metric_keys`]: leasehold::ClientBuilder::metric_keys
     pub metric_keys: Vec<String>,
-    /// The properties that the store must have for the holds of callers: see
-    /// [`ClientBuilder::demand`].
+    /// The store properties required for callers' holds. See [`ClientBuilder::demand`].
     ///
     /// [`ClientBuilder::demand`]: leasehold::ClientBuilder::demand
     pub demand: Properties,
@@ -55,7 +54,7 @@ impl Default for Settings {
             access: None,
             most_waiting: 10_000,
             most_waiting_each: 1_000,
-            // Many proxies cut a connection that is silent for a minute.
+            // Many proxies close a connection after a minute of silence.
             longest_wait: Duration::from_secs(50),
             metrics: None,
             metric_keys: Vec::new(),
@@ -64,12 +63,12 @@ impl Default for Settings {
     }
 }
 
-/// The bounds of a gateway on the claims of its callers.
+/// Limits on the claims that a gateway tracks.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct Capacity {
-    /// How many holds and places in line it looks after. Beyond this number it refuses new claims,
-    /// and still renews and releases.
+    /// The maximum number of holds and queue positions. At the limit, the gateway rejects new
+    /// claims but still accepts renewals and releases.
     pub most_holds: usize,
 }
 
@@ -79,13 +78,12 @@ impl Default for Capacity {
     }
 }
 
-/// The state that the requests share.
 pub(crate) struct Gateway {
-    /// For everything that does not depend on a caller's TTL.
+    /// The client for operations that do not depend on a caller's TTL.
     pub(crate) client: Client,
     pub(crate) settings: Settings,
     pub(crate) admission: Arc<AdmissionLimit>,
-    /// Cancelled when the gateway was asked to end.
+    /// Cancelled when shutdown starts.
     pub(crate) closing: CancellationToken,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) cache: Cache,
@@ -117,7 +115,7 @@ impl Gateway {
         })
     }
 
-    /// Waits for an answer of the store, but not for ever. The log learns of trouble.
+    /// Awaits a store request with a timeout, and logs store failures.
     pub(crate) async fn ask<T>(
         &self,
         answer: impl Future<Output = leasehold::Result<T>>,
@@ -127,20 +125,19 @@ impl Gateway {
         answer
     }
 
-    /// Claims a lock if it is free, and if the gateway has room for the claim.
     pub(crate) async fn try_claim(&self, client: &Client, lock: &Lock) -> Result<Claimed, Problem> {
-        // Each function that takes a future keeps room for a copy of it.
+        // Boxed, because every async function that takes a future stores its own copy.
         self.sessions.claim(self.ask(Box::pin(client.try_claim(lock)))).await
     }
 
-    /// Fails if the store does not answer the gateway. The log learns why.
+    /// Checks that the store responds, and logs the cause if it does not.
     pub(crate) async fn reach_store(&self) -> leasehold::Result<()> {
         let answer = soon(self.cache.answers()).await;
         self.trouble.note_own(&answer);
         answer
     }
 
-    /// A client with the TTL and the name that the caller wants. It shares the connections.
+    /// Returns a client with the caller's TTL and owner name, which shares the store's connections.
     pub(crate) fn client_for(
         &self,
         caller: &Caller,

@@ -1,4 +1,4 @@
-//! The claims that the gateway looks after for its callers.
+//! Tracks the claims that the gateway makes for its callers.
 
 pub(crate) mod clients;
 pub(crate) mod leases;

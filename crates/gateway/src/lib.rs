@@ -1,9 +1,9 @@
-//! The HTTP gateway of leasehold, for programs that are not written in Rust. `leasehold serve` runs
-//! it, and `docs/http.md` is its manual.
+//! The HTTP gateway behind `leasehold serve`, which provides locks to applications in any language.
+//! See `docs/http.md` for its manual.
 //!
-//! The gateway keeps nothing that a client needs. A hold is a detached claim in the store, and its
-//! token has everything that a gateway must know. So several gateways can serve one store, and any
-//! of them answers for any hold.
+//! The gateway keeps no state that clients depend on. A hold is a detached claim in the store, and
+//! its token contains everything that a gateway needs. Several gateways can therefore share one
+//! store, and any of them can serve any hold.
 
 mod cache;
 mod dashboard;

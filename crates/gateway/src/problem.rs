@@ -1,4 +1,4 @@
-//! Errors as problem details for HTTP (RFC 9457).
+//! Error responses in the RFC 9457 problem details format.
 
 use std::time::Duration;
 
@@ -13,7 +13,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa::openapi::{Content, HeaderBuilder, Object, OpenApi, Ref, RefOr, ResponseBuilder, Type};
 
-/// The path of the page that explains the problems.
 pub(crate) const PAGE: &str = "/problems";
 
 /// The body of every error response (`application/problem+json`).
@@ -50,16 +49,16 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
-    /// A problem. `detail` says what is wrong and what to do.
+    /// `detail` should say what failed and what to do.
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         let (status, page, title) = kind.parts();
-        // These pass by themselves, in a short time.
+        // These resolve themselves quickly.
         let passes = [Kind::TooManyWaiting, Kind::Overloaded, Kind::Closing, Kind::StoreAway];
         Self {
             kind: page,
             title,
             status,
-            // The detail may repeat a long input of the caller.
+            // Truncated, because the detail may quote long input from the caller.
             detail: leasehold::input::message(&detail.into()).into(),
             reason: None,
             holder: None,
@@ -69,7 +68,6 @@ impl Problem {
         }
     }
 
-    /// Puts `reason` before the detail, if the problem is a mistake of the caller.
     pub(crate) fn if_invalid(self, reason: &str) -> Self {
         if !self.is(Kind::Invalid) {
             return self;
@@ -94,7 +92,7 @@ impl Problem {
     }
 }
 
-/// Adds to the description that every request can fail, and that each failure is a [`Problem`].
+/// Adds a [`Problem`] error response to every operation in the `OpenAPI` document.
 pub(crate) fn describe(api: &mut OpenApi) {
     let body = RefOr::T(Content::new(Some(Ref::from_schema_name(Problem::name()))));
     let seconds = HeaderBuilder::new().schema(Some(Object::with_type(Type::Integer)));
@@ -122,7 +120,7 @@ impl From<ForeignHolder<'_>> for Problem {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        // The sentence has the causes, and neither passwords nor tokens.
+        // The debug format includes the causes, but no passwords or tokens.
         let problem = Self::new(ErrorCodes::of(&error).gateway, format!("{error:?}"));
         let quarantine = error.quarantine().map(|_| "quarantine");
         let corrupt = (error.kind() == ErrorKind::Corrupt).then_some("corrupt");
@@ -152,7 +150,7 @@ impl IntoResponse for Problem {
     }
 }
 
-/// The page that explains the problems. Its source has only headings, paragraphs and code.
+/// Renders `problems.md`, which may only use headings, paragraphs and inline code.
 pub(crate) async fn explain() -> Html<String> {
     let source = include_str!("../problems.md").replace('&', "&amp;").replace('<', "&lt;");
     let blocks = source.split("\n\n").map(|block| match block.split_once(' ') {

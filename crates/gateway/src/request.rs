@@ -1,4 +1,4 @@
-//! The checks before a route: who asks, what was asked, and how many may wait.
+//! Authentication, input parsing and admission control for requests.
 
 pub(crate) mod access;
 pub(crate) mod admission;

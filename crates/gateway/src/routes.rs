@@ -1,4 +1,4 @@
-//! The paths of the gateway, and their description for `/openapi.json`.
+//! Builds the router and its `OpenAPI` document.
 
 mod dapr;
 mod elections;
@@ -76,7 +76,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .routes(routes!(jobs::end))
         .routes(routes!(pauses::pause))
         .routes(routes!(pauses::resume))
-        // The paths below have parameters, or ignore them as Dapr does.
+        // The routes below take query parameters, or ignore them as Dapr does.
         .route_layer(middleware::from_fn(input::refuse_query))
         .routes(routes!(operator::list))
         .routes(routes!(operator::inspect))
@@ -91,7 +91,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
     problem::describe(&mut api);
     let bearer = SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).build());
     api.components.get_or_insert_default().add_security_scheme("token", bearer);
-    // Without tokens of its own, the gateway also answers a client that has none.
+    // A gateway without tokens also accepts unauthenticated requests.
     let no_token = gateway.settings.access.is_none().then(SecurityRequirement::default);
     let token = SecurityRequirement::new("token", [""; 0]);
     api.security = Some([token].into_iter().chain(no_token).collect());
@@ -103,7 +103,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .route("/readyz", get(ready))
         .route("/metrics", get(metrics::show))
         .route("/v1.0/metadata", get(dapr::metadata))
-        // A proxy may have changed the path, so the answers show it.
+        // These errors quote the path, because a proxy may have rewritten it.
         .fallback(async |uri: Uri| {
             let detail = format!(
                 "unknown path `{}`. See /openapi.json. If the key contains `/`, encode it as %2F \
@@ -122,14 +122,14 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .with_state(Arc::clone(gateway))
 }
 
-/// A cache between the gateway and its callers could name a leader that does not lead any more.
+/// Disables HTTP caching, which could report a former leader as current.
 fn uncached(mut response: Response) -> Response {
     let no_store = HeaderValue::from_static("no-store");
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(no_store);
     response
 }
 
-/// Whether the store answers. Everybody may ask, so the answer does not name the store.
+/// Reports whether the store responds. This route is public, so it does not name the store.
 async fn ready(State(gateway): State<Arc<Gateway>>) -> Result<&'static str, Problem> {
     let answer = gateway.reach_store().await;
     answer.map(|()| "the store answers\n").map_err(|_| {

@@ -1,4 +1,4 @@
-//! The life of a gateway: it listens, serves, and ends.
+//! Starts a gateway, runs its background tasks and shuts it down gracefully.
 
 use std::io;
 use std::net::SocketAddr;
@@ -17,27 +17,27 @@ use crate::routes::{metrics, router};
 use crate::transport::connections;
 use crate::transport::tls::Tls;
 
-/// How long requests may take to end after the gateway was asked to end.
+/// How long requests have to finish during shutdown.
 const FINISH: Duration = Duration::from_secs(10);
 
-/// The further choices for a gateway: see [`serve_with`].
+/// Additional options for [`serve_with`].
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
-    /// The bounds on the claims of its callers.
+    /// Limits on the claims that the gateway tracks.
     pub capacity: Capacity,
-    /// With this, it speaks HTTPS, and refuses requests without TLS.
+    /// If set, the gateway serves HTTPS and rejects plain HTTP.
     pub tls: Option<Tls>,
-    /// Gets an event for each grant and each release.
+    /// If set, receives an event for every grant and release.
     pub hold_log: Option<HoldEvents>,
 }
 
-/// Listens at `address`.
+/// Binds a listener to `address`.
 ///
 /// # Errors
 ///
-/// [`io::ErrorKind::PermissionDenied`] for an address that other machines can reach, unless the
-/// settings have tokens. Otherwise the error of the system.
+/// Returns [`io::ErrorKind::PermissionDenied`] for a non-loopback address if `settings` has no
+/// access tokens, or the operating system's error if binding fails.
 pub async fn listen(address: SocketAddr, settings: &Settings) -> io::Result<TcpListener> {
     if settings.access.is_none() && !address.ip().to_canonical().is_loopback() {
         let detail = format!(
@@ -49,9 +49,11 @@ pub async fn listen(address: SocketAddr, settings: &Settings) -> io::Result<TcpL
     connections::bind(address).await
 }
 
-/// Serves until `stop` is ready. Then requests that wait are told to go to another gateway, and the
-/// others may end. No hold ends with the gateway. The holds of callers go into the history if
-/// `client` [keeps one](leasehold::ClientBuilder::history).
+/// Runs the gateway until `stop` resolves.
+///
+/// During shutdown, waiting requests are told to retry at another gateway, and other requests get
+/// time to finish. Stopping the gateway does not release any holds. Callers' holds are recorded if
+/// `client` has [history](leasehold::ClientBuilder::history) enabled.
 pub async fn serve(
     listener: TcpListener,
     client: Client,
@@ -61,7 +63,7 @@ pub async fn serve(
     serve_with(listener, client, settings, Options::default(), stop).await;
 }
 
-/// The same as [`serve`], with further choices.
+/// Runs the gateway like [`serve`], with additional options.
 pub async fn serve_with(
     listener: TcpListener,
     client: Client,
@@ -75,7 +77,7 @@ pub async fn serve_with(
         gateway.sessions.log.begin(events);
     }
     let asking = Arc::clone(&gateway);
-    // Otherwise nobody would hear of a wrong password before the first request.
+    // Log problems such as a wrong password now, instead of on the first request.
     tokio::spawn(async move { asking.reach_store().await });
     let closing = gateway.closing.clone();
     let stopping = async move {

@@ -1,7 +1,7 @@
-//! A candidate for one office, which tells the program beside it whether it leads.
+//! An election candidate that tells a neighboring application over HTTP whether it is the leader.
 //!
-//! An answer that says yes is a small lease. The caller acts on it for its `valid_ms`, so the
-//! sidecar keeps the office until each answer has expired.
+//! Each positive response is a short lease: the application may act on it for `valid_ms`. The
+//! sidecar therefore only resigns after all such responses have expired.
 
 use std::io;
 use std::net::SocketAddr;
@@ -22,12 +22,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::transport::connections;
 
-/// How long an answer is valid unless the caller asks for another time. It delays a resignation.
+/// The default validity of a response, which also delays a resignation.
 const VALID_MS: u64 = 1_000;
-/// How long the store may take to name the leader, and how long callers share its answer.
+/// Both the timeout for looking up the leader, and how long the result is cached.
 const LOOK: Duration = Duration::from_millis(800);
 
-/// A candidate that answers over HTTP. `leasehold elect --listen` is made of it.
+/// An election candidate that reports its status over HTTP, as `leasehold elect --listen` does.
 #[derive(Debug, Clone)]
 pub struct Sidecar(Arc<Candidate>);
 
@@ -36,7 +36,6 @@ struct Candidate {
     election: Election,
     owner: String,
     office: Mutex<Option<HeldOffice>>,
-    /// The leader that the store named last, and when.
     seen: tokio::sync::Mutex<Option<(Moment, Option<Leadership>)>>,
 }
 
@@ -44,7 +43,7 @@ struct Candidate {
 struct HeldOffice {
     leader: Leader,
     note: String,
-    /// The end of the last valid answer.
+    /// When the last positive response expires.
     promised: Moment,
 }
 
@@ -53,7 +52,7 @@ struct Question {
     valid_ms: Option<u64>,
 }
 
-/// The content of an answer that says yes.
+/// A positive response.
 struct Promise {
     fence: u64,
     valid_ms: u64,
@@ -61,7 +60,7 @@ struct Promise {
 }
 
 impl Sidecar {
-    /// A candidate for the office `name`, which does not campaign yet.
+    /// Creates a candidate for the election `name`, without starting to campaign.
     pub fn new(client: &Client, name: Key) -> Result<Self> {
         Ok(Self(Arc::new(Candidate {
             election: client.election(name)?,
@@ -71,7 +70,7 @@ impl Sidecar {
         })))
     }
 
-    /// Waits until this candidate leads, as [`Election::campaign`] does, and returns its term.
+    /// Waits until this candidate is the leader, and returns its term. See [`Election::campaign`].
     pub async fn campaign(&self, note: &str) -> Result<Fence> {
         let leader = self.0.election.campaign(note).await?;
         let (fence, note) = (leader.term(), note.to_owned());
@@ -79,7 +78,7 @@ impl Sidecar {
         Ok(fence)
     }
 
-    /// Resolves when this candidate does not lead any more. Cancel safe.
+    /// Resolves when this candidate is no longer the leader. Cancel safe.
     pub async fn lost(&self) {
         let loss = self.0.office.lock().as_ref().map(|office| office.leader.cancellation());
         if let Some(loss) = loss {
@@ -87,8 +86,8 @@ impl Sidecar {
         }
     }
 
-    /// Answers no from now on, and leaves the office when the earlier answers have expired.
-    /// Dropping the future leaves the office at once.
+    /// Stops reporting leadership, and resigns once all earlier responses have expired. Dropping
+    /// the future resigns immediately.
     pub async fn resign(&self) {
         let Some(HeldOffice { leader, promised, .. }) = self.0.office.lock().take() else { return };
         tokio::time::sleep(promised.since(clock::now())).await;
@@ -97,12 +96,12 @@ impl Sidecar {
         }
     }
 
-    /// Listens at `address`. `[::]` stands for all addresses, also on a machine without IPv6.
+    /// Binds a listener to `address`. `[::]` means all addresses, even on a machine without IPv6.
     pub async fn listen(address: SocketAddr) -> io::Result<TcpListener> {
         connections::bind(address).await
     }
 
-    /// Answers requests until the future is dropped.
+    /// Serves requests until the future is dropped.
     pub async fn serve(&self, listener: TcpListener) {
         let unknown = (StatusCode::NOT_FOUND, "valid paths are /, /fence and /healthz\n");
         let app = Router::new()
@@ -116,8 +115,8 @@ impl Sidecar {
 }
 
 impl Candidate {
-    /// Reads the clock for each request. After a pause of the process, a request may come before
-    /// the signal of the loss.
+    /// Builds a positive response if this is the leader. Checks the clock every time, because after
+    /// a process pause a request may arrive before the loss signal.
     fn promise(&self, question: &Question) -> Option<Promise> {
         let mut office = self.office.lock();
         let office = office.as_mut().filter(|office| office.leader.check().is_ok())?;
@@ -127,7 +126,7 @@ impl Candidate {
         Some(Promise { fence: office.leader.term().get(), valid_ms, note: office.note.clone() })
     }
 
-    /// The leader, if the store names another one in time.
+    /// The leader, if it is another candidate and the store responds in time.
     async fn other_leader(&self) -> Option<Leadership> {
         let mut seen = self.seen.lock().await;
         if seen.as_ref().is_none_or(|(at, _)| clock::now().since(*at) > LOOK) {

@@ -1,4 +1,4 @@
-//! The connections of the callers, with or without TLS.
+//! Accepts HTTP and HTTPS connections.
 
 pub(crate) mod connections;
 pub(crate) mod tls;

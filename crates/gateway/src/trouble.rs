@@ -1,5 +1,4 @@
-//! A store in trouble: a wait for it has a limit, and the log learns when the store begins to fail
-//! and when it answers again.
+//! Timeouts for store requests, and logging of when a store outage starts and ends.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,16 +9,16 @@ use parking_lot::Mutex;
 
 use crate::problem::Kind;
 
-/// How long there must be no failure before an answer ends the trouble. One damaged record would
-/// otherwise fill the log.
+/// The failure-free time required before a recovery is logged. Otherwise one corrupt record would
+/// flood the log.
 const QUIET: Duration = Duration::from_secs(10);
 
-/// The failures that the log was told of, each with the last time.
+/// The kinds of failure already logged, and when each last occurred.
 #[derive(Debug, Default)]
 pub(crate) struct StoreTrouble(Mutex<HashMap<Kind, Moment>>);
 
 impl StoreTrouble {
-    /// Notes the answer of the store to a caller. Errors of most kinds are the caller's.
+    /// Records the result of a caller's request, ignoring errors that are the caller's fault.
     pub(crate) fn note<T>(&self, answer: &leasehold::Result<T>) {
         let is_of_the_store = |error: &Error| {
             [Kind::StoreAway, Kind::StoreFailed].contains(&ErrorCodes::of(error).gateway)
@@ -29,7 +28,7 @@ impl StoreTrouble {
         }
     }
 
-    /// Notes the answer to a question of the gateway itself. Each error is then of the store.
+    /// Records the result of the gateway's own request, where every error is the store's.
     pub(crate) fn note_own<T>(&self, answer: &leasehold::Result<T>) {
         let now = clock::now();
         match answer {
@@ -53,7 +52,7 @@ impl StoreTrouble {
     }
 }
 
-/// Waits for an answer of the store, but not for ever.
+/// Awaits a store request with a timeout.
 pub(crate) async fn soon<T>(
     answer: impl Future<Output = leasehold::Result<T>>,
 ) -> leasehold::Result<T> {

@@ -1,5 +1,5 @@
-//! Streams of events that clients share. One task asks the store for all of them, so many clients
-//! that follow an office cost the store as much as one.
+//! Shared event streams. One task polls the store for each key or election, however many clients
+//! subscribe to it.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,21 +17,20 @@ use crate::problem::Problem;
 use crate::trouble::StoreTrouble;
 use crate::trouble::soon;
 
-/// How many reports a client may be behind. Then its stream ends, and it connects again.
+/// How many reports a client may lag before its stream is closed and it must reconnect.
 const BEHIND: usize = 256;
 
-/// A key or an office that clients follow.
+/// A key or election that clients can subscribe to.
 pub(crate) trait Followed: Send + 'static {
-    /// The time between two looks, unless a client comes.
+    /// The polling interval. A new subscriber triggers an immediate poll.
     fn pause(&self) -> Duration;
 
-    /// The key.
     fn key(&self) -> &Key;
 
-    /// Asks the store. Returns the events since the last look. The future may be dropped.
+    /// Polls the store for the events since the last poll. The future may be cancelled.
     fn look(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send;
 
-    /// The events that tell the state at the last look.
+    /// Events that describe the state at the last poll.
     fn state(&self) -> Vec<Event>;
 }
 
@@ -53,10 +52,8 @@ impl Followed for Watch {
     }
 }
 
-/// An event, as JSON.
 type Text = Arc<str>;
 
-/// The feeds that clients follow, by the names of their subjects.
 #[derive(Debug)]
 pub(crate) struct Feeds {
     feeds: Mutex<HashMap<String, Feed>>,
@@ -66,48 +63,44 @@ pub(crate) struct Feeds {
 #[derive(Debug)]
 struct Feed {
     reports: broadcast::Sender<Arc<FeedReport>>,
-    /// Tells the task of the feed that a client came.
     came: Arc<Notify>,
-    /// How many looks have begun.
+    /// The number of polls started.
     looks: u64,
-    /// The look that the last client waits for.
+    /// The poll that the newest subscriber is waiting for.
     awaited: u64,
 }
 
-/// The result of a look, for all clients.
+/// The result of a poll, broadcast to all subscribers.
 #[derive(Debug)]
 struct FeedReport {
-    /// The number of the look.
     look: u64,
-    /// The events, or the trouble.
+    /// The events, or an error event.
     told: Result<FeedEvents, Text>,
 }
 
 #[derive(Debug)]
 struct FeedEvents {
-    /// The events since the last look.
     news: Vec<Text>,
-    /// The events that tell the present state, if a new client waits for them.
+    /// The current state, if a new subscriber needs it.
     state: Vec<Text>,
 }
 
-/// Texts and numbers can always be written as JSON.
+/// Serializing strings and numbers cannot fail.
 fn text(event: &impl Serialize) -> Text {
     serde_json::to_string(event).unwrap_or_default().into()
 }
 
-/// A client of a feed.
 #[derive(Debug)]
 struct Follower {
     reports: broadcast::Receiver<Arc<FeedReport>>,
-    /// The first look that began after this client came. It tells the client the state. An earlier
-    /// look may be older than an answer that the client already has. `None` once the state is told.
+    /// The first poll started after subscribing, or `None` once the initial state was sent. An
+    /// earlier poll could be older than a response that the client has already seen.
     first: Option<u64>,
     in_trouble: bool,
 }
 
 impl Follower {
-    /// The next events, perhaps none. `None` if the client was too slow.
+    /// The next events, possibly none. Returns `None` if the client lagged too far.
     async fn next(&mut self) -> Option<Vec<Text>> {
         let report = self.reports.recv().await.ok()?;
         Some(match (&report.told, self.first) {
@@ -130,9 +123,8 @@ impl Feeds {
         Self { feeds: Mutex::default(), trouble }
     }
 
-    /// The state of a subject, and then its changes. The state is not older than this call.
-    /// `followed` asks the store if nobody follows the subject yet. The stream ends if this client
-    /// is too slow.
+    /// Streams a subject's state, no older than this call, and then its changes. `followed` is only
+    /// used if the subject has no feed yet. The stream closes if the client lags too far.
     pub(crate) fn follow<F: Followed>(
         self: &Arc<Self>,
         subject: String,
@@ -153,7 +145,6 @@ impl Feeds {
         stream::unfold(reader, next).flat_map(stream::iter)
     }
 
-    /// Looks for all clients of a feed, until none is left.
     async fn keep<F: Followed>(
         self: Arc<Self>,
         subject: String,
@@ -161,7 +152,7 @@ impl Feeds {
         came: Arc<Notify>,
         mut followed: F,
     ) {
-        // The last look whose events were sent. All clients that came before it know the state.
+        // The last poll that was broadcast. All earlier subscribers have the state.
         let mut told = 0;
         loop {
             tokio::select! {
@@ -188,20 +179,20 @@ impl Feeds {
                 Ok(news) if news.is_empty() && !is_awaited => continue,
                 Ok(news) => {
                     told = look;
-                    // A slow client keeps up to `BEHIND` reports, and the state of a long line
-                    // takes megabytes.
+                    // Omit the state if possible. For a long queue it takes megabytes, and a slow
+                    // client retains up to `BEHIND` reports.
                     let state = if is_awaited { followed.state() } else { Vec::new() };
                     let events = [news, state];
                     let [news, state] = events.map(|events| events.iter().map(text).collect());
                     Ok(FeedEvents { news, state })
                 }
                 Err(error) => {
-                    // The clients that came meanwhile do not know the state.
+                    // Recent subscribers still need the state.
                     told = 0;
                     Err(text(&Event::trouble(followed.key(), json!(Problem::from(error)))))
                 }
             };
-            // Without clients, the feed ends next.
+            // Without subscribers, the next iteration exits.
             let _ = reports.send(Arc::new(FeedReport { look, told: report }));
         }
     }
@@ -215,10 +206,10 @@ mod tests {
 
     use super::*;
 
-    /// The answer to a look: the name of an event, or nothing new.
+    /// A poll's result: an event name, or `None` for no change.
     type Answer = leasehold::Result<Option<&'static str>>;
 
-    /// A subject whose looks the test answers.
+    /// A subject whose poll results the test supplies.
     struct Script {
         key: Key,
         began: UnboundedSender<()>,
@@ -270,7 +261,7 @@ mod tests {
         feeds.follow("k".to_owned(), script).boxed()
     }
 
-    /// The client was told of a leader, although it had seen before that the leader had resigned.
+    /// A client that has seen a leader resign must not then be told that it still leads.
     #[tokio::test]
     async fn a_new_client_is_told_no_state_from_before_it_came() {
         let feeds = Arc::new(Feeds::new(Arc::default()));
@@ -281,7 +272,7 @@ mod tests {
         for _ in 0..2 {
             began.recv().await.unwrap();
         }
-        // The second look has begun, so its answer may be old.
+        // The second poll has already started, so its result may be stale.
         let mut second = follow(&feeds, script().2);
         for event in ["leads", "vacant"] {
             answer.send(Ok(Some(event))).unwrap();
@@ -290,7 +281,7 @@ mod tests {
         assert_eq!(name(&mut second).await.as_deref(), Some("vacant"));
     }
 
-    /// Once, each change in a line of 10,000 waiters made 10,000 more events for nobody.
+    /// A change in a queue of 10,000 waiters must not generate 10,000 unused events.
     #[tokio::test]
     async fn only_a_report_for_a_new_client_has_the_state() {
         let feeds = Arc::new(Feeds::new(Arc::default()));
@@ -314,7 +305,7 @@ mod tests {
         answer.send(Ok(Some("held"))).unwrap();
         assert_eq!(name(&mut first).await.as_deref(), Some("held"));
         let mut second = follow(&feeds, script().2);
-        // One of these looks may have begun before the second client came.
+        // One of these polls may have started before the second client subscribed.
         for _ in 0..2 {
             answer.send(Ok(None)).unwrap();
         }

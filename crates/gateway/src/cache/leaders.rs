@@ -1,4 +1,4 @@
-//! Finds the offices, and whether each of them has a leader.
+//! Finds the store's elections, and whether each has a leader.
 
 use std::collections::BTreeMap;
 
@@ -6,17 +6,15 @@ use leasehold::{Client, Error, Gap, Key, Listing};
 
 use crate::cache::reading::{is_office, read_in_time};
 
-/// In a store with more keys than this, only the keys with waiters are searched for offices.
+/// Above this many keys, only keys with waiters are checked for elections.
 const FEW: usize = 1_000;
 
-/// The offices that the store lists, and those among the keys in use.
+/// The elections that the store lists, plus those found among the keys in use.
 #[derive(Debug)]
 pub(crate) struct Leaders {
-    /// Whether each office has a leader.
     pub(crate) is_led: BTreeMap<Key, bool>,
-    /// Whether all of them could be read in time.
     pub(crate) are_complete: bool,
-    /// Why the list of the store may lack offices.
+    /// Why the store's election list may be incomplete.
     pub(crate) gaps: Vec<Gap>,
 }
 

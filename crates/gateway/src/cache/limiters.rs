@@ -1,43 +1,41 @@
-//! The limiters of the last requests, and how many permits they gave.
+//! Caches recently used rate limiters and counts their permits.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use leasehold::{Key, Limiter, Moment, Quota, clock};
 
-/// How long a limiter is kept after a request, at least.
+/// The minimum time that an idle limiter is kept.
 const KEEP: Duration = Duration::from_secs(10);
-/// How long the permits of a rate are counted after a request, at least.
+/// The minimum time that an idle rate limit's counts are kept.
 const COUNT: Duration = Duration::from_mins(10);
-/// How many rates are kept of each of two spans of time.
+/// The maximum entries per generation.
 const MOST: usize = 10_000;
 
-/// The limiters of the last requests, and their permits.
 #[derive(Debug, Default)]
 pub(crate) struct RecentLimiters {
-    /// A limiter knows the last answer of the store, whether the store is away, and what it warned
-    /// of. All this ends with the last copy of the limiter.
+    /// Keeps each limiter's state alive between requests: the store's last response, whether it is
+    /// unreachable, and which warnings were logged.
     limiters: RecentRates<Limiter>,
     permits: RecentRates<PermitCounts>,
 }
 
-/// The permits that callers of this gateway got and did not get.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct PermitCounts {
     pub(crate) taken: u64,
     pub(crate) refused: u64,
 }
 
-/// The rates that were used last, each with a value.
+/// A two-generation cache, keyed by rate limit.
 #[derive(Debug)]
 struct RecentRates<T> {
     present: HashMap<RateName, T>,
     before: HashMap<RateName, T>,
-    /// When `present` began.
+    /// When the `present` generation started.
     since: Moment,
 }
 
-/// Callers may give a key several rates by mistake.
+/// Includes the quota, because callers may mistakenly use one key with several rates.
 pub(crate) type RateName = (Key, Quota);
 
 impl<T> Default for RecentRates<T> {
@@ -47,8 +45,7 @@ impl<T> Default for RecentRates<T> {
 }
 
 impl<T> RecentRates<T> {
-    /// The value of a rate that is used now. The value is kept for `span` at least, unless there
-    /// are very many rates.
+    /// Gets or inserts a value, and keeps it for at least `span` unless the cache overflows.
     fn used(
         &mut self,
         rate: RateName,
@@ -69,7 +66,6 @@ impl RecentLimiters {
         self.limiters.used(name_of(limiter), clock::now(), KEEP, || limiter.clone());
     }
 
-    /// Counts the permits of a request.
     pub(crate) fn count(&mut self, limiter: &Limiter, permits: u32, are_taken: bool) {
         let rate = name_of(limiter);
         let counts = self.permits.used(rate, clock::now(), COUNT, PermitCounts::default);
@@ -77,7 +73,6 @@ impl RecentLimiters {
         *count += u64::from(permits);
     }
 
-    /// The rates with their permits, in any order.
     pub(crate) fn counted(&self) -> Vec<(RateName, PermitCounts)> {
         let all = self.permits.before.iter().chain(&self.permits.present);
         all.map(|(rate, counts)| (rate.clone(), *counts)).collect()

@@ -1,4 +1,4 @@
-//! Waits for permits that are longer than one request.
+//! Keeps a wait for permits alive across several HTTP requests.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,10 +9,11 @@ use futures::future::BoxFuture;
 use leasehold::{Decision, Key, Moment, Quota, clock};
 use parking_lot::Mutex;
 
-/// How long a wait keeps its turn without a request. Its permits must be spent soon.
+/// How long a wait keeps its position between requests. Short, because its permits must be used
+/// promptly.
 const KEEP: Duration = Duration::from_secs(1);
 
-/// The caller, the rate and the permits. Equal requests may go on with each other's waits.
+/// The caller, key, quota and permit count. Identical requests may resume each other's waits.
 pub(crate) type WaitName = (String, Key, Quota, u32);
 
 pub(crate) type RateWait = BoxFuture<'static, leasehold::Result<Decision>>;
@@ -23,7 +24,6 @@ struct ParkedWait {
     wait: RateWait,
 }
 
-/// The waits whose callers are about to ask again.
 #[derive(Default)]
 pub(crate) struct RateWaits {
     parked: Mutex<HashMap<WaitName, Vec<ParkedWait>>>,

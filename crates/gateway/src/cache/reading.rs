@@ -1,4 +1,4 @@
-//! Reads many keys of the store at the same time.
+//! Reads many keys concurrently, within a time budget.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -9,13 +9,11 @@ use leasehold::Key;
 use leasehold::store::Store;
 use leasehold_operations::record_of;
 
-/// How many keys are read at the same time.
 pub(crate) const AT_ONCE: usize = 32;
-/// How long all keys of the store are read. The callers then get a part of them.
+/// The time budget for reading all keys, after which callers get a partial result.
 pub(crate) const READING: Duration = Duration::from_secs(5);
 
-/// Reads as many of these keys as it can in time, in their order, and says whether these were all.
-/// `read` returns its key with the result.
+/// Reads the keys in order until the budget runs out, and reports whether it read them all.
 pub(crate) async fn read_in_time<T, R>(
     mut keys: Vec<Key>,
     read: impl Fn(Key) -> R,
@@ -29,7 +27,7 @@ where
     let reading = stream::iter(keys).map(move |key: Key| {
         let reading = read(key);
         async move {
-            // An embedded store answers without a wait, and renewals need this thread too.
+            // An embedded store never yields, and renewals need this thread too.
             tokio::task::yield_now().await;
             reading.await
         }
@@ -41,8 +39,8 @@ where
     Ok((found, are_all))
 }
 
-/// The lines or rates that could be read, or the error if there are none. Servers that are away may
-/// hide some of the keys. The others are shown all the same.
+/// Collects the successful reads, and fails only if all of them failed. An unreachable server must
+/// not hide the keys on other servers.
 pub(crate) async fn known<T>(
     lines: impl Stream<Item = leasehold::Result<T>>,
 ) -> leasehold::Result<Vec<T>> {
@@ -51,7 +49,6 @@ pub(crate) async fn known<T>(
     lines.into_iter().filter(|line| line.is_ok() || !is_known).collect()
 }
 
-/// Whether the record of a key is that of an election.
 pub(crate) async fn is_office(store: &Arc<dyn Store>, key: &Key) -> leasehold::Result<bool> {
     let record = record_of(store, key).await?;
     let kind = record.as_ref().and_then(|record| record["leasehold"].as_str());

@@ -1,7 +1,7 @@
-//! A look at the lines of all keys, to sort them, to search them, and to find late renewals.
+//! Scans every key's queue, for sorting, searching and finding late renewals.
 //!
-//! A round reads for a few seconds only, and begins with the keys that were read longest ago. The
-//! other keys keep their last sighting. So a few rounds cover a store of any size.
+//! Each round reads for a few seconds, starting with the stalest keys. The rest keep their previous
+//! snapshot, so successive rounds cover a store of any size.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,30 +13,30 @@ use crate::cache::reading::read_in_time;
 use crate::holds::leases;
 use crate::holds::sessions::Sessions;
 
-/// How many holders and how many waiters of each key are read.
+/// The maximum holders, and waiters, to read per key.
 const PARTIES: usize = 32;
 
-/// The beginning of a line, at some moment.
+/// A snapshot of the head of a key's queue.
 #[derive(Debug)]
 pub(crate) struct Sighting {
     pub(crate) line: Line,
-    /// How many holders the key has, including those that `line` omits.
+    /// The total number of holders, including those omitted from `line`.
     pub(crate) holders: usize,
     pub(crate) at: Moment,
-    /// The first holder whose renewal was late, and its lease.
+    /// The first holder with a late renewal, and its lease.
     pub(crate) late: Option<(Party, Duration)>,
 }
 
-/// The last sighting of each key that somebody holds or waits for.
+/// The latest snapshot of each key in use.
 #[derive(Debug)]
 pub(crate) struct Scan {
     pub(crate) sightings: BTreeMap<Key, Arc<Sighting>>,
-    /// Whether each key has a sighting, and no look of the last round failed.
+    /// Whether every key has a snapshot and no read failed in the last round.
     pub(crate) is_complete: bool,
 }
 
 impl Scan {
-    /// Makes a round over these keys. `before` is the result of the last round.
+    /// Runs one round, building on the previous round's result in `before`.
     pub(crate) async fn take(
         sessions: Arc<Sessions>,
         mut keys: Vec<Key>,
@@ -46,7 +46,7 @@ impl Scan {
         keys.sort_by_cached_key(|key| old(key).map(|sighting| sighting.at));
         let read = move |key: Key| {
             let sessions = Arc::clone(&sessions);
-            // A server that is away must not hide the keys of the others.
+            // An unreachable server must not hide the keys on other servers.
             async move { Ok((key.clone(), sight(&sessions, &key).await.ok())) }
         };
         let (mut new, _) = read_in_time(keys.clone(), read).await?;
@@ -59,7 +59,6 @@ impl Scan {
         Ok(Self { is_complete: sightings.len() == count && !has_failed, sightings })
     }
 
-    /// The age of the oldest sighting.
     pub(crate) fn age(&self) -> Duration {
         let oldest = self.sightings.values().map(|sighting| sighting.at).min();
         oldest.map_or(Duration::ZERO, |oldest| clock::now().since(oldest))

@@ -1,4 +1,4 @@
-//! The clients of the library that claim for callers. They share the connections of the store.
+//! Caches one library client per owner and TTL. They all share the store's connections.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -6,10 +6,9 @@ use std::time::Duration;
 use leasehold::Client;
 use parking_lot::Mutex;
 
-/// How many clients are kept. A caller may give each request another owner.
+/// Bounds the cache, because every request may name a different owner.
 const MOST: usize = 256;
 
-/// The clients of the last requests, by their owner and their TTL.
 #[derive(Debug, Default)]
 pub(crate) struct RecentClients(Mutex<HashMap<(String, Duration), Client>>);
 

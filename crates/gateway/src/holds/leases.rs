@@ -1,7 +1,7 @@
-//! Whether the renewal of a hold is late.
+//! Detects late renewals.
 //!
-//! No store tells the TTL of a hold, but each renewal brings the time left back to it. So the
-//! gateway keeps the longest time left that it has seen of each hold.
+//! Stores do not report a hold's TTL, but each renewal resets its remaining time to the TTL. The
+//! gateway therefore estimates it as the longest remaining time that it has seen.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,26 +10,26 @@ use leasehold::store::ClaimId;
 use leasehold::{Moment, Party, clock};
 use parking_lot::Mutex;
 
-/// The note of the holds of Dapr. Other holds cannot be ended by the name of their owner.
+/// The note that marks Dapr holds. Only these can be released by owner name.
 pub(crate) const DAPR: &str = "dapr";
-/// So many holds are remembered without a look for those that ended.
+/// Expired entries are not pruned below this size.
 const FEW: usize = 1024;
 
-/// The leases of the holds that the gateway has granted, renewed or looked at.
+/// The estimated TTLs of holds that the gateway has granted, renewed or inspected.
 #[derive(Debug, Default)]
 pub(crate) struct Leases(Mutex<SeenLeases>);
 
 #[derive(Debug, Default)]
 struct SeenLeases {
-    /// The longest time left of each hold, and when its entry may go.
+    /// Each hold's longest remaining time, and when its entry expires.
     longest: HashMap<ClaimId, (Duration, Moment)>,
-    /// How many entries were left after the last removal.
+    /// The number of entries after the last pruning.
     kept: usize,
 }
 
 impl Leases {
-    /// Notes a holder as the store has just shown it, and returns its longest lease. `ttl` is the
-    /// TTL of the hold, if the gateway has its token.
+    /// Records a freshly read holder and returns its estimated TTL. `ttl` is the actual TTL, if the
+    /// gateway has the hold's token.
     pub(crate) fn note(&self, holder: &Party, ttl: Option<Duration>) -> Option<Duration> {
         let (claim, left) = (holder.claim?, holder.left?);
         let (mut seen, now) = (self.0.lock(), clock::now());
@@ -44,14 +44,14 @@ impl Leases {
     }
 }
 
-/// Whether a holder with this lease should have renewed it. A client renews when two thirds are
-/// left. Nobody renews a hold of Dapr, or a freeze.
+/// Whether a holder's renewal is overdue. Clients renew with two thirds of the lease left. Dapr
+/// holds and freezes are never renewed.
 pub(crate) fn is_late(holder: &Party, lease: Duration) -> bool {
     let is_renewed = holder.note.as_str() != DAPR && !holder.is_freeze();
     is_renewed && holder.left.is_some_and(|left| left < lease / 3)
 }
 
-/// A holder with its lease, as the answers show it.
+/// Converts a holder and its lease for a response.
 pub(crate) fn shown(holder: &Party, lease: Option<Duration>) -> leasehold_json::Party {
     let party = leasehold_json::Party::shown(holder);
     match lease {

@@ -1,7 +1,7 @@
-//! The log of the holds: an event for each grant and each release.
+//! The hold log, which records every grant and release.
 //!
-//! The events wait in a queue for a reader on another thread. A reader that stands still loses
-//! events, and holds up no request.
+//! Events are queued for a reader on another thread. A stalled reader loses events, but never
+//! blocks a request.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, OnceLock};
@@ -14,10 +14,9 @@ use parking_lot::{Condvar, Mutex};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-/// How many events wait for a reader that stands still.
 const MOST: usize = 16_384;
 
-/// The paths by which a hold was taken or ended.
+/// The API through which a hold was acquired or released.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum HoldKind {
@@ -27,7 +26,8 @@ pub(crate) enum HoldKind {
     Dapr,
 }
 
-/// An entry of the log, to be written as JSON. `docs/http.md` lists its fields. It has no token.
+/// A hold log entry, to be serialized as JSON. It never contains a token. `docs/http.md` lists its
+/// fields.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct HoldEvent {
     time: String,
@@ -57,7 +57,8 @@ pub struct HoldEvent {
 }
 
 impl HoldEvent {
-    /// An event about a hold. The id of a claim is enough to end the hold, so the log has a hash.
+    /// Creates an event for a hold. The claim id is hashed, because it is enough to release the
+    /// hold.
     fn about(key: &Key, claim: &ClaimId) -> Self {
         let hash = Sha256::digest(claim.as_bytes());
         let short = hash.iter().take(8).fold(0_u64, |short, byte| (short << 8) | u64::from(*byte));
@@ -65,8 +66,10 @@ impl HoldEvent {
     }
 }
 
-/// The events of a gateway, in their order. Give a clone to the gateway
-/// ([`Options::hold_log`](crate::Options::hold_log)), and read them on a thread of your own.
+/// An ordered queue of a gateway's hold events.
+///
+/// Pass a clone in [`Options::hold_log`](crate::Options::hold_log), and read the events on your own
+/// thread.
 #[derive(Debug, Clone, Default)]
 pub struct HoldEvents(Arc<(Mutex<EventQueue>, Condvar)>);
 
@@ -77,7 +80,8 @@ struct EventQueue {
 }
 
 impl HoldEvents {
-    /// Waits for the next event. Returns `None` when the gateway has ended and no event is left.
+    /// Blocks until the next event. Returns `None` once the gateway has stopped and the queue is
+    /// empty.
     #[must_use]
     pub fn wait(&self) -> Option<HoldEvent> {
         let (queue, changed) = &*self.0;
@@ -103,11 +107,11 @@ impl HoldEvents {
     }
 }
 
-/// The log of a gateway. It does nothing until it has a reader.
+/// The writing side of the hold log. It does nothing until it has a reader.
 #[derive(Debug, Default)]
 pub(crate) struct HoldLog {
     events: OnceLock<HoldEvents>,
-    /// The grants of this gateway, with their moments. A token tells neither fence nor owner.
+    /// This gateway's grants and their times, because a token reveals neither fence nor owner.
     grants: Mutex<HashMap<ClaimId, (HoldEvent, Moment)>>,
 }
 
@@ -116,7 +120,6 @@ impl HoldLog {
         let _ = self.events.set(events);
     }
 
-    /// Tells the reader that no more events come.
     pub(crate) fn end(&self) {
         if let Some(HoldEvents(shared)) = self.events.get() {
             shared.0.lock().has_ended = true;
@@ -124,7 +127,7 @@ impl HoldLog {
         }
     }
 
-    /// Logs a claim if it holds. The repeated request of a place is the same grant.
+    /// Logs a claim if it was granted. A repeated request for the same claim is logged only once.
     pub(crate) fn claimed(
         &self,
         kind: HoldKind,
@@ -148,7 +151,7 @@ impl HoldLog {
         }
     }
 
-    /// Logs the release of a hold, which another gateway may have granted.
+    /// Logs a release. Another gateway may have granted the hold.
     pub(crate) fn released(&self, kind: HoldKind, caller: &str, key: &Key, claim: &ClaimId) {
         let Some(events) = self.events.get() else { return };
         let unknown = || HoldEvent { kind: Some(kind), ..HoldEvent::about(key, claim) };
@@ -156,7 +159,6 @@ impl HoldLog {
         events.push("release", HoldEvent { caller: Some(caller.to_owned()), ..event });
     }
 
-    /// Logs that an operator ended the hold of any client.
     pub(crate) fn broke(&self, caller: &str, key: &Key, holder: &Party, reason: &str) {
         let (Some(events), Some(claim)) = (self.events.get(), &holder.claim) else { return };
         let event = HoldEvent {
@@ -170,14 +172,14 @@ impl HoldLog {
         events.push("break", event);
     }
 
-    /// Logs the end of a grant of this gateway that no caller asked for. `name` is the event.
+    /// Logs the event `name` when one of this gateway's grants ends without a caller's request.
     pub(crate) fn ended_alone(&self, name: &'static str, claim: &ClaimId) {
         if let (Some(events), Some(event)) = (self.events.get(), self.ended(claim)) {
             events.push(name, HoldEvent { caller: None, ..event });
         }
     }
 
-    /// Forgets a grant of this gateway, and returns its event with the length of the hold.
+    /// Forgets one of this gateway's grants, and returns its event with the hold's duration.
     pub(crate) fn ended(&self, claim: &ClaimId) -> Option<HoldEvent> {
         let (grant, began) = self.grants.lock().remove(claim)?;
         Some(HoldEvent { held_ms: Some(millis(clock::now().since(began))), ..grant })

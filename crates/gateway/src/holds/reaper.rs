@@ -1,9 +1,10 @@
-//! Finds the claims that ended elsewhere, and ends their sessions.
+//! Finds claims that expired or were released elsewhere, and closes their sessions.
 //!
-//! A session is ended only after the store has said that it lacks the claim. The question is sent
-//! after the claim had entered, every store answers it from its latest data, and a claim that ended
-//! never comes back. During a quarantine the store may have forgotten the claim, so its answer
-//! proves nothing. The sweep releases no hold, because only the holder knows when it has stopped.
+//! A session is only closed after the store reports that its claim is gone. That is safe because
+//! the query is sent after the claim was made, every store responds from its latest data, and a
+//! finished claim never returns. During a quarantine, the store may have lost the claim, so its
+//! response proves nothing. The sweep never releases a hold, because only the holder knows when its
+//! work has stopped.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,28 +19,26 @@ use tokio::task::JoinSet;
 use crate::holds::sessions::{PATIENCE, Sessions};
 use crate::trouble::soon;
 
-/// How often the claims are looked through for those whose look is due.
+/// How often to look for claims that are due for a check.
 const TICK: Duration = Duration::from_millis(50);
-/// How often the gateway notes whether it stood still.
+/// How often to check whether the process was paused.
 const PULSE: Duration = Duration::from_millis(250);
 
-/// The claims to look at, by their keys.
 type DueClaims = HashMap<Key, Vec<Grant>>;
 
-/// A sweep of all claims.
 struct WholeSweep {
     number: u64,
     began: Moment,
     claims: Vec<ClaimId>,
 }
 
-/// Looks after the claims of a gateway. Never ends.
+/// Runs the reaper and its related background work. Never returns.
 pub(crate) async fn sweep(sessions: &Arc<Sessions>) {
     tokio::join!(make_rounds(sessions), stay_connected(sessions), feel_pulse(sessions));
 }
 
 async fn make_rounds(sessions: &Arc<Sessions>) {
-    // A round that takes long goes on beside the next rounds.
+    // A slow round keeps running alongside later ones.
     let mut rounds = JoinSet::new();
     loop {
         let is_idle = {
@@ -67,7 +66,7 @@ async fn make_rounds(sessions: &Arc<Sessions>) {
     }
 }
 
-/// Chooses the claims for a round: all, or those whose look is due.
+/// Selects a round's claims: all of them, or only those that are due.
 fn choose(sessions: &Sessions) -> (DueClaims, Option<WholeSweep>) {
     let (mut state, now) = (sessions.state.lock(), clock::now());
     let is_whole = std::mem::take(&mut state.is_sweep_wanted) || sessions.growth(&state) >= 1;
@@ -86,19 +85,20 @@ fn choose(sessions: &Sessions) -> (DueClaims, Option<WholeSweep>) {
     (due, whole)
 }
 
-/// Notes the result of a sweep of all claims, and lets the new claims go on that wait for it.
+/// Records a full sweep's result, and wakes the new claims that are waiting for it.
 fn finish(sessions: &Sessions, whole: &WholeSweep, read: usize) {
     let (mut state, now) = (sessions.state.lock(), clock::now());
     let living = whole.claims.iter().filter(|claim| state.claims.contains_key(claim)).count();
     (state.living, state.read) = (living, read);
-    // Refused callers ask again and again. Their sweeps get a tenth of the time.
+    // Rejected callers keep retrying, so limit their sweeps to a tenth of the time.
     let rest = (now.since(whole.began) * 10).max(TICK);
     state.full_until = sessions.is_full(&state, living).then_some(now + rest);
     drop(state);
     sessions.swept.send_replace(whole.number);
 }
 
-/// Looks at claims, and ends the sessions of those that are gone. Returns how many parties it read.
+/// Checks claims and closes the sessions of those that are gone. Returns the number of queue
+/// entries read.
 async fn look_at_all(sessions: &Sessions, due: DueClaims) -> usize {
     let looks = stream::iter(due).map(|(key, claims)| look(sessions, key, claims));
     let looks: Vec<_> = looks.buffer_unordered(sessions.few).collect().await;
@@ -108,8 +108,8 @@ async fn look_at_all(sessions: &Sessions, due: DueClaims) -> usize {
     read
 }
 
-/// Reads one line for all its claims, because there may be thousands. Returns how many parties it
-/// has, and the claims that are gone.
+/// Reads a key's queue once for all its claims, which may number thousands. Returns the queue's
+/// length and the claims that are gone.
 async fn look(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, Vec<Grant>) {
     let (store, asked) = (sessions.client.store(), clock::now());
     let mut line = soon(store.head(&key, sessions.few)).await;
@@ -117,7 +117,7 @@ async fn look(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, 
         let mut parties = head.line.holders.iter().chain(&head.line.waiters);
         !parties.any(|party| party.claim.as_ref() == Some(grant.claim_id()))
     };
-    // Only the whole line proves that a claim is gone.
+    // Only the full queue proves that a claim is gone.
     if line.as_ref().is_ok_and(|head| {
         head.more_holders + head.more_waiters > 0
             && claims.iter().any(|grant| is_missing(head, grant))
@@ -150,14 +150,14 @@ async fn look(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, 
     (living.map_or(0, |living| living.len()), claims)
 }
 
-/// Lets the handle of the store forget a claim that is gone, and ends its session.
+/// Removes a finished claim from the store handle, and closes its session.
 async fn end(sessions: &Sessions, grant: Grant) {
     let (client, claim) = (&sessions.client, grant.claim_id());
     let known = sessions.state.lock().claims.get(claim).map(|it| (it.may_end, it.has_waited));
     let Some((may_end, has_waited)) = known else { return };
     let ending = async {
-        // The handle remembers a place until it is told. With a lease for each claim, it also
-        // remembers a hold.
+        // The handle tracks a queue position until told otherwise. On stores with per-claim leases,
+        // it also tracks holds.
         if has_waited || sessions.has_mere_names() {
             let _ = client.forget_claim(&grant).await;
         }
@@ -173,15 +173,15 @@ async fn end(sessions: &Sessions, grant: Grant) {
     }
 }
 
-/// Keeps a session without claims at a store that connects each session. The store uses its
-/// connection for all questions. Otherwise each of them needs a new connection, and a server that
-/// has enough of them refuses the sweep and `/readyz`.
+/// Keeps an empty session open on stores that use a connection per session, so that queries can
+/// reuse it. Otherwise each query would need a new connection, and a server at its connection limit
+/// would reject the sweep and `/readyz`.
 async fn stay_connected(sessions: &Sessions) {
     let store = sessions.client.store();
     if !store.guarantees().connects_sessions {
         return;
     }
-    // ZooKeeper grants sessions of up to twenty ticks. The first attempt may only find the tick.
+    // ZooKeeper allows sessions of up to 20 ticks. The first attempt may only discover the tick.
     let ttl = || (store.guarantees().lapse_delay * 10).max(store.guarantees().min_ttl);
     loop {
         let terms = Terms { ttl: ttl(), owner: Note::default(), detached: false };
@@ -198,7 +198,7 @@ async fn stay_connected(sessions: &Sessions) {
     }
 }
 
-/// Records how long the gateway stands still while it has claims. Their renewals wait meanwhile.
+/// Measures process pauses while the gateway has claims, since they delay renewals.
 async fn feel_pulse(sessions: &Sessions) {
     loop {
         let due = clock::now() + PULSE;

@@ -1,4 +1,4 @@
-//! Tests of `reaper.rs` and `sessions.rs`, on a simulated clock.
+//! Tests for `reaper.rs` and `sessions.rs`, on a simulated clock.
 
 use std::future::{pending, ready};
 
@@ -9,7 +9,6 @@ use leasehold_contract::chaos::{Call, Chaos, Fault};
 
 use super::*;
 
-/// A store that can fail, a client of it, and the sessions of this client.
 fn start() -> (Chaos, Client, Arc<Sessions>) {
     clock::simulate();
     let store = Chaos::new(Arc::new(Memory::new()));
@@ -21,7 +20,6 @@ fn sessions_of(client: Client) -> Arc<Sessions> {
     Sessions::new(client, DetachedMetrics::new([""; 0]), usize::MAX)
 }
 
-/// A hold that the gateway remembers.
 async fn remembered(sessions: &Sessions) -> Grant {
     let mutex = sessions.client.mutex("k").unwrap();
     let claimed = sessions.claim(sessions.client.try_claim(&mutex)).await.unwrap();
@@ -29,7 +27,7 @@ async fn remembered(sessions: &Sessions) -> Grant {
     grant
 }
 
-/// The gateway once remembered such a claim again, and ended its session a second time.
+/// Tracking the claim again would close its session twice.
 #[tokio::test(start_paused = true)]
 async fn a_claim_that_ends_during_a_look_stays_forgotten() {
     let (store, client, sessions) = start();
@@ -44,8 +42,7 @@ async fn a_claim_that_ends_during_a_look_stays_forgotten() {
     assert!(sessions.state.lock().claims.is_empty());
 }
 
-/// Once, the handle of the store remembered such a session for ever. Some stores keep a task or
-/// a watch for each session.
+/// Otherwise the store handle would leak the session, and on some stores its task or watch.
 #[tokio::test(start_paused = true)]
 async fn a_session_that_could_not_be_ended_is_ended_later() {
     let (store, client, sessions) = start();
@@ -59,8 +56,7 @@ async fn a_session_that_could_not_be_ended_is_ended_later() {
     assert!(sessions.state.lock().claims.is_empty());
 }
 
-/// Once, the handle of the store remembered such a claim for ever, and over etcd it also kept a
-/// watch.
+/// Otherwise the store handle would leak the claim, and on etcd its watch.
 #[tokio::test(start_paused = true)]
 async fn a_place_whose_caller_hung_up_is_forgotten() {
     let (store, client, sessions) = start();
@@ -76,8 +72,8 @@ async fn a_place_whose_caller_hung_up_is_forgotten() {
     assert_eq!(store.count(Call::Close), 1, "the session may be of a stranger");
 }
 
-/// A caller goes on with its claim here, and releases it at another gateway. Once, the claim
-/// then joined the line again, and kept others out until the end of its lease.
+/// A caller resumes its claim here while releasing it at another gateway. If the claim rejoined the
+/// queue, it would block others until its lease expired.
 #[tokio::test(start_paused = true)]
 async fn a_claim_that_is_released_while_it_goes_on_stays_ended() {
     let (store, client, sessions) = start();
@@ -95,7 +91,7 @@ async fn a_claim_that_is_released_while_it_goes_on_stays_ended() {
     assert!(mutex.try_lock().await.unwrap().is_some(), "it is free");
 }
 
-/// Once, another renewal came before each question for the place.
+/// Resuming a wait must not cost an extra renewal.
 #[tokio::test(start_paused = true)]
 async fn a_place_that_goes_on_is_renewed_only_when_it_is_due() {
     let (store, client, sessions) = start();
@@ -112,7 +108,7 @@ async fn a_place_that_goes_on_is_renewed_only_when_it_is_due() {
     assert_eq!([Call::Enter, Call::Renew].map(|call| store.count(call)), [4, 1]);
 }
 
-/// Once, each claim that had ended cost a look at the whole line of its key.
+/// Finished claims must not each cost a read of the whole queue.
 #[tokio::test(start_paused = true)]
 async fn one_look_at_a_line_is_for_all_its_claims() {
     let (store, client, sessions) = start();
@@ -127,8 +123,8 @@ async fn one_look_at_a_line_is_for_all_its_claims() {
     assert!(looks < 20, "{looks} looks for 200 claims");
 }
 
-/// Takes 3,000 locks in each second, and releases them as another gateway would. Returns the
-/// greatest number of claims that the gateway knew.
+/// Acquires 3,000 locks per second and releases them as another gateway would. Returns the peak
+/// number of tracked claims.
 async fn churn(store: &Chaos, sessions: &Arc<Sessions>, answer_takes: Duration) -> usize {
     let client = &sessions.client;
     let locking = async {
@@ -140,7 +136,7 @@ async fn churn(store: &Chaos, sessions: &Arc<Sessions>, answer_takes: Duration) 
             client.release(&grant).await.unwrap();
             most = most.max(sessions.state.lock().claims.len());
             if number % 3 == 0 {
-                // sleep: this makes the rate.
+                // sleep: this sets the rate.
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         }
@@ -149,7 +145,7 @@ async fn churn(store: &Chaos, sessions: &Arc<Sessions>, answer_takes: Duration) 
     store.always(Call::Inspect, Fault::HoldReply);
     let answering = async {
         loop {
-            // sleep: the time of an answer.
+            // sleep: the store's response time.
             tokio::time::sleep(answer_takes).await;
             store.let_go();
         }
@@ -161,7 +157,7 @@ async fn churn(store: &Chaos, sessions: &Arc<Sessions>, answer_takes: Duration) 
     }
 }
 
-/// Once, the gateway kept each such claim for a TTL, and then looked at one after the other.
+/// The gateway must not keep each such claim for a TTL and then check them one by one.
 #[tokio::test(start_paused = true)]
 async fn claims_that_end_elsewhere_are_few_at_any_rate() {
     for answer_takes in [2, 200].map(Duration::from_millis) {
@@ -188,8 +184,8 @@ async fn a_renewal_gives_no_right_to_end_the_session() {
     assert_eq!(client.store().inspect(stays.key()).await.unwrap().holders.len(), 1);
 }
 
-/// The server forgets a hold that this gateway has renewed, and the process that took the hold puts
-/// it back. Once, the sweep took the hold for ended and released it.
+/// The server loses a hold that this gateway renewed, and the process that acquired it restores it.
+/// The sweep must not treat the hold as finished and release it.
 #[tokio::test]
 async fn a_hold_that_a_quarantine_hides_has_not_ended() {
     let server = leasehold_testbed::Redis::start();
@@ -203,7 +199,7 @@ async fn a_hold_that_a_quarantine_hides_has_not_ended() {
     look_at_all(&sessions, [(grant.key().clone(), vec![grant.clone()])].into()).await;
     assert_eq!(sessions.state.lock().claims.len(), 1, "its holder may still act");
 
-    // Even a look that is wrong ends no hold.
+    // Even a mistaken check must not release the hold.
     server.cli(&["SET", "k", &grant.claim_id().to_hex()]);
     end(&sessions, grant).await;
     assert_eq!(server.cli(&["EXISTS", "k"]), "1");

@@ -1,9 +1,10 @@
-//! The claims that this gateway knows. Each has a session, for which the handle of the store keeps
-//! a subscription, a watch or a connection, and the server a row or a lease.
+//! Tracks this gateway's claims. Each has a session, which costs the store handle a subscription,
+//! watch or connection, and the server a row or lease.
 //!
-//! A claim may end at another gateway, or lapse, and nobody tells this gateway. So `reaper.rs` looks
-//! at all claims whenever their number has grown by half. New claims wait if the sweep falls
-//! behind. So the gateway knows at most about twice as many claims as there are, at any rate.
+//! The gateway is not notified when a claim expires or is released at another gateway. `reaper.rs`
+//! therefore sweeps all claims whenever their number has grown by half, and new claims wait if it
+//! falls behind. At any request rate, this keeps the tracked claims below about twice the live
+//! ones.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -21,56 +22,53 @@ use crate::holds::tracked::TrackedClaim;
 use crate::problem::{Kind, Problem};
 use crate::trouble::soon;
 
-/// How long anybody waits for a sweep. A server that hangs must not hold up the keys of the others.
+/// How long to wait for a sweep. A hung server must not delay the keys on other servers.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
-/// How many claims that ended here are remembered, at least.
+/// The minimum number of finished claims to remember.
 const RECENT: usize = 4096;
 
-/// The causes of losses in the metrics.
+/// Metric labels for the causes of a lost hold.
 const LAPSED: &str = "not renewed in time";
 const REFUSED: &str = "it had ended before its renewal";
 
-/// The claims that this gateway knows.
 #[derive(Debug)]
 pub(crate) struct Sessions {
     pub(crate) client: Client,
     pub(crate) metrics: DetachedMetrics,
     pub(crate) log: HoldLog,
     leases: Leases,
-    /// The greatest number of holds and places.
     most: usize,
-    /// So many claims that ended cost little, and so many are looked at together.
+    /// The number of finished claims that is cheap to keep, and the reaper's concurrency.
     pub(crate) few: usize,
     pub(crate) state: Mutex<SessionsState>,
-    /// Wakes the sweep.
     pub(crate) wake: Notify,
-    /// How many sweeps of all claims have ended.
+    /// The number of full sweeps completed.
     pub(crate) swept: watch::Sender<u64>,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct SessionsState {
     pub(crate) claims: HashMap<ClaimId, TrackedClaim>,
-    /// How many new claims ask the store now.
+    /// The number of new claims in flight to the store.
     asking: usize,
-    /// How many claims were left by the last sweep of all, or fewer if they ended here since.
+    /// The number of claims that survived the last full sweep, lowered as claims finish here.
     pub(crate) living: usize,
-    /// How many parties that sweep read. Lines may be long with the claims of others.
+    /// The number of queue entries that this sweep read, including other clients' claims.
     pub(crate) read: usize,
-    /// How many sweeps of all claims have begun.
+    /// The number of full sweeps started.
     pub(crate) sweeps: u64,
-    /// Whether the sweep found no claims, and sleeps until it is woken.
+    /// Whether the reaper has no claims and is sleeping until woken.
     pub(crate) is_sweep_idle: bool,
-    /// Whether a request waits for such a sweep.
+    /// Whether a request is waiting for a full sweep.
     pub(crate) is_sweep_wanted: bool,
-    /// Until then a full gateway refuses without a sweep, because the last one made no room.
+    /// Until then, a full gateway rejects claims without a sweep, since the last one freed nothing.
     pub(crate) full_until: Option<Moment>,
-    /// The claims that were released or counted as lost, newer and older ones.
+    /// Two generations of claims that were released or counted as lost.
     ended: [HashSet<ClaimId>; 2],
 }
 
 impl SessionsState {
-    /// Notes the end of a claim. Returns `false` if it was noted before.
+    /// Records that a claim has finished. Returns `false` if that was already recorded.
     fn note_end(&mut self, claim: &ClaimId) -> bool {
         let [newer, older] = &mut self.ended;
         if newer.len() >= RECENT {
@@ -86,7 +84,6 @@ impl SessionsState {
     }
 }
 
-/// The room for a new claim.
 pub(crate) struct Admission<'a>(&'a Sessions);
 
 impl Drop for Admission<'_> {
@@ -97,26 +94,25 @@ impl Drop for Admission<'_> {
 
 impl Sessions {
     pub(crate) fn new(client: Client, metrics: DetachedMetrics, most: usize) -> Arc<Self> {
-        // ZooKeeper allows 60 connections from one address by default.
+        // By default, ZooKeeper allows 60 connections per address.
         let few = if client.store().guarantees().connects_sessions { 6 } else { 256 };
         let (state, wake, swept) = (Mutex::default(), Notify::new(), watch::Sender::new(0));
         let (log, leases) = (HoldLog::default(), Leases::default());
         Arc::new(Self { client, metrics, log, leases, most, few, state, wake, swept })
     }
 
-    /// By how many steps the claims have grown since the last sweep of all. The cost of a sweep is
-    /// in proportion to a step, so each new claim pays for a fixed part.
+    /// The growth in claims since the last full sweep, in steps. A step is proportional to a
+    /// sweep's cost, so the amortized cost per claim is constant.
     pub(crate) fn growth(&self, state: &SessionsState) -> usize {
         let step = self.few.max(state.living.max(state.read) / 2);
         state.claims.len().saturating_sub(state.living) / step
     }
 
-    /// Whether there is no room beside this number of known claims.
     pub(crate) const fn is_full(&self, state: &SessionsState, known: usize) -> bool {
         known + state.asking >= self.most
     }
 
-    /// Makes a new claim by `claiming` if there is room for it, and remembers it.
+    /// Runs `claiming` if there is capacity, and tracks the resulting claim.
     pub(crate) async fn claim(
         &self,
         claiming: impl Future<Output = leasehold::Result<Claimed>>,
@@ -127,7 +123,7 @@ impl Sessions {
         Ok(claimed)
     }
 
-    /// Makes room for a new claim, for as long as the result lives.
+    /// Reserves capacity for a new claim until the result is dropped.
     pub(crate) async fn admit(&self) -> Result<Admission<'_>, Problem> {
         if let Some(sweep) = self.sweep_to_wait_for() {
             let mut swept = self.swept.subscribe();
@@ -147,7 +143,7 @@ impl Sessions {
         Ok(Admission(self))
     }
 
-    /// Asks for a sweep if a new claim has to wait for it, and returns its number.
+    /// If a new claim must wait for a sweep, requests one and returns its number.
     fn sweep_to_wait_for(&self) -> Option<u64> {
         let mut state = self.state.lock();
         let may_make_room = self.is_full(&state, state.claims.len())
@@ -159,7 +155,6 @@ impl Sessions {
         })
     }
 
-    /// Changes the knowledge about a claim, which may be new here.
     fn change<T>(
         &self,
         grant: &Grant,
@@ -175,7 +170,7 @@ impl Sessions {
         changed
     }
 
-    /// Remembers the answer to a claim. `is_new` says whether this gateway opened its session.
+    /// Records the result of a claim. `is_new` is true if this gateway opened its session.
     pub(crate) fn remember(&self, claimed: &Claimed, is_new: bool) {
         let (Claimed::Held(grant, until) | Claimed::Waiting(grant, until, _)) = claimed else {
             return;
@@ -191,11 +186,11 @@ impl Sessions {
         });
     }
 
-    /// Notes that a caller goes on with a place. The place may be from another gateway, and the
-    /// caller may hang up. The handle of the store then knows the claim, but nobody gets an answer
-    /// that this gateway could remember.
+    /// Tracks a queue position before its wait resumes. It may come from another gateway, and if
+    /// the caller disconnects, the store handle would have a claim for which no result is ever
+    /// recorded.
     ///
-    /// Returns the place, with the beginning of its wait if this gateway knows it.
+    /// Returns the position, including the start of its wait if this gateway knows it.
     pub(crate) fn go_on(&self, place: Grant) -> Grant {
         let known = self.change(&place, self.has_mere_names(), |known, _| {
             known.has_waited = true;
@@ -204,7 +199,7 @@ impl Sessions {
         if known.token() == place.token() { known } else { place }
     }
 
-    /// The grant of a token, with its note if this gateway has made it.
+    /// Adds the note to a grant parsed from a token, if this gateway made the grant.
     pub(crate) fn as_granted(&self, read: Grant) -> Grant {
         let known = self.state.lock().claims.get(read.claim_id()).map(|known| known.grant.clone());
         known
@@ -212,20 +207,20 @@ impl Sessions {
             .unwrap_or(read)
     }
 
-    /// The longest lease that the gateway knows of a holder that the store has just shown.
+    /// The estimated TTL of a freshly read holder.
     pub(crate) fn lease_of(&self, holder: &leasehold::Party) -> Option<Duration> {
         let ttl = self.state.lock().claims.get(&holder.claim?).map(|known| known.grant.ttl());
         self.leases.note(holder, ttl)
     }
 
-    /// With a lease for each claim, the end of a session concerns no claim of another process.
+    /// Whether the store has per-claim leases, so that closing a session cannot affect another
+    /// process's claims.
     pub(crate) fn has_mere_names(&self) -> bool {
         self.client.store().guarantees().lease == LeaseScope::Claim
     }
 
-    /// Notes a renewal, after which the holder may act until `deadline`.
     pub(crate) fn renewed(&self, grant: &Grant, deadline: Moment) {
-        // The token of an early version does not tell its TTL.
+        // Tokens from early versions do not include the TTL.
         if grant.acts_for().is_zero() {
             return;
         }
@@ -239,7 +234,6 @@ impl Sessions {
         }
     }
 
-    /// Counts the loss of a hold whose renewal was refused.
     pub(crate) fn refused(&self, grant: &Grant) {
         let mut state = self.state.lock();
         let known = state.claims.get(grant.claim_id());
@@ -249,7 +243,7 @@ impl Sessions {
         }
     }
 
-    /// Notes that the store did not have a claim when it was `asked`.
+    /// Records that the store no longer had a claim at the time `asked`.
     pub(crate) fn gone(&self, claim: &ClaimId, asked: Moment) {
         let mut state = self.state.lock();
         let Some(known) = state.claims.get_mut(claim) else { return };
@@ -268,7 +262,7 @@ impl Sessions {
         }
     }
 
-    /// Ends the session of a claim that ended here, in the background.
+    /// Closes the session of a claim that finished here, in the background.
     pub(crate) fn end(self: &Arc<Self>, claim: &ClaimId) {
         let mut state = self.state.lock();
         state.note_end(claim);
@@ -277,8 +271,8 @@ impl Sessions {
             let sessions = Arc::clone(self);
             tokio::spawn(async move {
                 if soon(sessions.client.end(&grant)).await.is_err() {
-                    // The session lapses, but the handle of the store remembers it. So the sweep
-                    // ends it once the store answers again.
+                    // The session will expire, but the store handle still tracks it. Let the reaper
+                    // close it once the store recovers.
                     sessions.change(&grant, true, |_, _| ());
                 }
             });
@@ -286,8 +280,7 @@ impl Sessions {
     }
 }
 
-/// Records that nobody works on the run of a hold. The run would otherwise count as one whose
-/// runner died.
+/// Marks a job's run as abandoned. Otherwise it would be recorded as a crash.
 async fn give_up_run(client: &Client, grant: &Grant) {
     if let (Ok(lock), Some(fence)) = (client.mutex(grant.key().clone()), grant.fence()) {
         let ending = Job::end_detached(&lock, grant, fence, None, None);
@@ -297,12 +290,12 @@ async fn give_up_run(client: &Client, grant: &Grant) {
     }
 }
 
-/// A new claim that its owner does not know yet. Dropping this ends the claim, because nobody else
-/// would: the caller hung up, or a later step failed.
+/// Guards a new claim whose token the caller has not received. If the caller disconnects or a later
+/// step fails, dropping this releases the claim, which no one else could do.
 pub(crate) struct Unanswered<'a> {
     sessions: &'a Arc<Sessions>,
     grant: Option<Grant>,
-    /// Whether the claim may have the run of a job.
+    /// Whether the claim may have started a job's run.
     pub(crate) has_run: bool,
 }
 
@@ -311,7 +304,7 @@ impl<'a> Unanswered<'a> {
         Self { sessions, grant: Some(grant.clone()), has_run: false }
     }
 
-    /// The owner gets the token now.
+    /// Disarms the guard, because the caller is about to receive the token.
     pub(crate) fn answered(mut self) {
         self.grant = None;
     }

@@ -1,4 +1,4 @@
-//! Bearer tokens: who may do what, and with which keys.
+//! Authenticates bearer tokens, and checks their permissions on keys.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -21,13 +21,13 @@ use toml::Spanned;
 
 use crate::problem::{Kind, Problem};
 
-/// How often the file is read again.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// How many reasons an answer gives for an incomplete list.
+/// The maximum reasons that a response lists for an incomplete result.
 const MOST_GAPS: usize = 5;
 
-/// The tokens that a gateway accepts. They come from a file, which is read again when it changes.
+/// The access tokens that a gateway accepts. They are loaded from a file, and reloaded when it
+/// changes.
 #[derive(Debug)]
 pub struct Access {
     path: PathBuf,
@@ -47,21 +47,20 @@ struct Contents {
     token: Vec<Token>,
 }
 
-/// A token of the file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Token {
-    /// The name of its owner, for others to read.
+    /// The owner's name, which other users can see.
     name: String,
     sha256: Spanned<Hash>,
     allow: Vec<Scope>,
 }
 
-/// Verbs that a token allows, and the keys.
+/// The permissions that a token has on a key prefix.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Scope {
-    /// The beginning of the keys. Without it, all keys.
+    /// Defaults to all keys.
     #[serde(default)]
     prefix: String,
     verbs: Vec<Verb>,
@@ -73,21 +72,19 @@ impl Scope {
     }
 }
 
-/// The verbs that a scope can have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Verb {
-    /// Take, renew, check and release locks. Lead, and run jobs.
+    /// Acquire, renew, check and release locks. Lead elections and run jobs.
     Acquire,
     /// See who holds a lock and who waits for it.
     Read,
-    /// End the hold of somebody else. Pause and resume a job.
+    /// Break another client's hold. Pause and resume jobs.
     Break,
-    /// Take permits of a rate.
+    /// Take permits from a rate limit.
     Limit,
 }
 
-/// The SHA-256 hash of a token.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
 struct Hash([u8; 32]);
@@ -104,7 +101,7 @@ impl TryFrom<String> for Hash {
         for (at, byte) in hash.iter_mut().enumerate() {
             *byte = u8::from_str_radix(&text[2 * at..2 * at + 2], 16).map_err(|_| WHAT)?;
         }
-        // `printf %s "$TOKEN" | sha256sum` gives this hash if nobody has set the variable.
+        // `printf %s "$TOKEN" | sha256sum` produces this hash if the variable is unset.
         if hash[..] == Sha256::digest("")[..] {
             return Err("this is the hash of an empty token, which anyone can guess");
         }
@@ -119,18 +116,18 @@ impl fmt::Debug for Hash {
 }
 
 impl Access {
-    /// Reads the file.
+    /// Loads the token file at `path`.
     ///
     /// # Errors
     ///
-    /// A sentence that says what is wrong with the file, and where.
+    /// Returns a message that locates the problem if the file is unreadable or invalid.
     pub fn open(path: &Path) -> Result<Self, String> {
         let file = TokenFile::read(path)?;
         Ok(Self { path: path.to_owned(), file: RwLock::new(file) })
     }
 
-    /// Reads the file again whenever it changes. A file that cannot be used changes nothing, and a
-    /// warning says why. Never ends.
+    /// Reloads the file whenever it changes. If it is unusable, logs a warning and keeps the
+    /// current tokens. Never returns.
     pub(crate) async fn follow(&self) {
         let mut complaint = None;
         loop {
@@ -153,7 +150,7 @@ impl Access {
         }
     }
 
-    /// The owner of a token. The time that this takes does not depend on the token.
+    /// Looks up a token in constant time.
     fn owner_of(&self, token: &str) -> Option<Arc<Token>> {
         let hash = Sha256::digest(token.as_bytes());
         let file = self.file.read();
@@ -171,7 +168,7 @@ impl TokenFile {
     fn read(path: &Path) -> Result<Self, String> {
         let text = leasehold::input::read_file(path)
             .map_err(|error| format!("{}: cannot read the tokens: {error}", shown(path)))?;
-        // A panic would end the task that reads the file again, and with it all revocations.
+        // This must not panic, which would stop the reload task and with it all revocations.
         let line_of = |at: usize| text.bytes().take(at).filter(|&byte| byte == b'\n').count() + 1;
         let Contents { token } = toml::from_str(&text).map_err(|error| {
             let line = line_of(error.span().map_or(0, |span| span.start));
@@ -182,7 +179,8 @@ impl TokenFile {
             format!("{}:{line}: {said}. See `leasehold serve --help`", shown(path))
         })?;
         if token.is_empty() {
-            // An editor or a full disk left the file empty. Without tokens, all holds would end.
+            // An editor or a full disk may have emptied the file. Without tokens, all holds would
+            // expire.
             return Err(format!("{} has no [[token]]", shown(path)));
         }
         let mut seen = HashMap::new();
@@ -202,9 +200,9 @@ impl TokenFile {
     }
 }
 
-/// An error about the file, without its values: somebody may have written a token there.
+/// Removes values from a parse error, because the file may contain a pasted token.
 fn without_values(message: &str) -> String {
-    // These names are from this program.
+    // These field names are ours.
     if message.starts_with("missing field ") {
         return message.to_owned();
     }
@@ -213,27 +211,25 @@ fn without_values(message: &str) -> String {
     if expected.is_empty() { said.to_owned() } else { format!("{said}, expected {expected}") }
 }
 
-/// The sender of a request.
 pub(crate) struct Caller {
-    /// The name of the token's owner. Without authentication, the address.
+    /// The token's name or, without authentication, the IP address.
     pub(crate) name: String,
     /// `None` without authentication.
     token: Option<Arc<Token>>,
 }
 
 impl Caller {
-    /// Whether the caller may do this with a key, and with all keys that begin with it.
+    /// Whether the caller has a permission on `key` and on all keys under that prefix.
     pub(crate) fn can(&self, verb: Verb, key: &str) -> bool {
         let Some(token) = &self.token else { return true };
         token.allow.iter().any(|scope| scope.allows(verb, key))
     }
 
-    /// The keys that the caller may read.
     pub(crate) fn readable<'a>(&self, keys: &'a [Key]) -> Vec<&'a Key> {
         keys.iter().filter(|key| self.can(Verb::Read, key.as_str())).collect()
     }
 
-    /// The reasons why a list of the keys with `prefix` is incomplete for the caller.
+    /// The reasons, visible to this caller, why a listing of `prefix` is incomplete.
     pub(crate) fn gaps(&self, gaps: &[Gap], prefix: &str) -> Vec<String> {
         let concerns =
             |key: &Key| key.as_str().starts_with(prefix) && self.can(Verb::Read, key.as_str());
@@ -241,12 +237,10 @@ impl Caller {
         gaps.take(MOST_GAPS).map(|gap| leasehold::input::message(&gap.reason)).collect()
     }
 
-    /// Refuses the request unless the caller may do this with all keys.
     pub(crate) fn must_everywhere(&self, verb: Verb) -> Result<(), Problem> {
         if self.can(verb, "") { Ok(()) } else { Err(self.refusal(verb, "all keys")) }
     }
 
-    /// Refuses the request unless the caller may do this with some keys.
     pub(crate) fn must_somewhere(&self, verb: Verb) -> Result<(), Problem> {
         let has_verb = |token: &Token| token.allow.iter().any(|scope| scope.verbs.contains(&verb));
         if self.token.as_deref().is_none_or(has_verb) {
@@ -256,7 +250,6 @@ impl Caller {
         }
     }
 
-    /// Refuses the request unless the caller may do this with the key.
     pub(crate) fn must(&self, verb: Verb, key: &Key) -> Result<(), Problem> {
         if self.can(verb, key.as_str()) {
             return Ok(());
@@ -264,9 +257,9 @@ impl Caller {
         Err(self.refusal(verb, &format!("{key:?}")))
     }
 
-    /// Refuses a rate on a key that the file gives to another token. A key has one record, so the
-    /// rate would make that token's job or election fail. A scope for all keys is not enough here:
-    /// the caller needs a scope with a prefix, or the right to lock the key.
+    /// Rejects a rate limit on a key that is assigned to another token. A key has one record, so
+    /// the rate limit would break that token's job or election. An all-keys scope is not enough
+    /// here: the caller needs a scope with a prefix, or permission to lock the key.
     pub(crate) fn must_spare_others(&self, access: &Access, key: &Key) -> Result<(), Problem> {
         let names = |token: &Token, verb| {
             token.allow.iter().any(|it| !it.prefix.is_empty() && it.allows(verb, key.as_str()))
@@ -282,7 +275,6 @@ impl Caller {
         Err(self.refusal(Verb::Limit, &keys))
     }
 
-    /// Refuses a request, and tells the log.
     fn refusal(&self, verb: Verb, keys: &str) -> Problem {
         let verb = format!("{verb:?}").to_lowercase();
         tracing::warn!(
@@ -299,7 +291,7 @@ impl Caller {
 }
 
 impl Caller {
-    /// The caller of a request. Without `access`, only callers on this machine are served.
+    /// Authenticates a request. Without `access`, only local callers are accepted.
     pub(crate) fn of(parts: &Parts, access: Option<&Access>) -> Result<Self, Problem> {
         let address = parts.extensions.get::<ConnectInfo<SocketAddr>>();
         let address = address.map_or_else(String::new, |address| address.0.ip().to_string());
@@ -312,10 +304,10 @@ impl Caller {
             let (scheme, token) = value.split_once(' ')?;
             scheme.eq_ignore_ascii_case("bearer").then_some(token.trim())
         });
-        // Clients of Dapr have a header of their own.
+        // Dapr clients use their own header.
         let token = token.or_else(|| parts.headers.get("dapr-api-token")?.to_str().ok());
         let Some(token) = token.and_then(|token| access.owner_of(token)) else {
-            // Everybody can make this message, so it is no warning.
+            // Not a warning, because anyone can trigger it.
             tracing::info!(%address, "rejected a request without a valid token");
             let detail = match token {
                 Some(_) => {
@@ -329,8 +321,8 @@ impl Caller {
     }
 }
 
-/// Accepts only requests that name this machine. Another site can give its own name the address
-/// 127.0.0.1, and its pages in a browser would then reach a gateway without authentication.
+/// Requires a local `Host` header. Otherwise a website could point its own name at 127.0.0.1 (DNS
+/// rebinding) and reach an unauthenticated gateway from a browser.
 fn check_host(headers: &HeaderMap) -> Result<(), Problem> {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     let Some(host) = host else { return Ok(()) };
@@ -355,7 +347,6 @@ mod tests {
 
     use super::*;
 
-    /// Pieces of a file with tokens.
     const PIECES: &[&str] = &[
         "[[token]]\n",
         "name = \"a\"\n",
@@ -383,7 +374,7 @@ mod tests {
             ..ProptestConfig::default()
         })]
 
-        /// Somebody may have written half of the file, or a token in place of its hash.
+        /// The file may be half written, or contain a token instead of its hash.
         #[test]
         fn any_file_of_tokens_can_be_read(
             parts in proptest::collection::vec(select(PIECES), 0..9),

@@ -1,4 +1,4 @@
-//! The requests that wait: how many there may be, in all and for each caller.
+//! Limits the number of waiting requests, in total and per caller.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -7,7 +7,6 @@ use parking_lot::Mutex;
 
 use crate::problem::{Kind, Problem};
 
-/// The requests that wait now.
 #[derive(Debug)]
 pub(crate) struct AdmissionLimit {
     most: usize,
@@ -15,7 +14,7 @@ pub(crate) struct AdmissionLimit {
     waiting: Mutex<HashMap<String, usize>>,
 }
 
-/// The right of one request to wait.
+/// A waiting request's slot, which is freed on drop.
 #[derive(Debug)]
 pub(crate) struct Seat {
     limit: Arc<AdmissionLimit>,
@@ -27,7 +26,6 @@ impl AdmissionLimit {
         Arc::new(Self { most, most_each, waiting: Mutex::default() })
     }
 
-    /// Lets another request wait, if there is room.
     pub(crate) fn join(self: &Arc<Self>, caller: &str) -> Result<Seat, Problem> {
         let mut waiting = self.waiting.lock();
         if waiting.values().sum::<usize>() >= self.most {

@@ -1,4 +1,4 @@
-//! The parts of a request: a key in the path, a query, and a JSON body.
+//! Extractors for a request's key, query parameters and JSON body.
 
 use std::time::Duration;
 
@@ -17,9 +17,9 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::problem::{Kind, Problem};
 
-/// The longest body of a request, in bytes.
+/// The maximum body size, in bytes.
 pub(crate) const LONGEST_BODY: usize = 256 * 1024;
-/// How long the body of a request may take.
+/// The timeout for reading a body.
 const BODY: Duration = Duration::from_secs(30);
 
 /// The key in the path. It is one percent-encoded segment: `jobs/42` is `jobs%2F42`.
@@ -44,9 +44,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Name {
     }
 }
 
-/// Checks a key of a client.
 pub(crate) fn key(text: &str) -> Result<Key, Problem> {
-    // The lists of jobs, of shards and others have such keys, and all callers depend on them.
+    // These keys store internal lists, such as of jobs and shards, that all callers depend on.
     if text.starts_with("leasehold:") || text == "leasehold.jobs" {
         let detail = "invalid key: `leasehold.jobs` and keys that start with `leasehold:` are \
                       reserved. Use a different key";
@@ -88,13 +87,11 @@ impl Parameters for Wanted {
                          or health), and the numbers `skip` and `most`";
 }
 
-/// The parameters that a path has behind its `?`.
 pub(crate) trait Parameters: DeserializeOwned {
-    /// Tells a caller with a wrong query which parameters there are.
+    /// The error message for an invalid query, which lists the valid parameters.
     const KNOWN: &str;
 }
 
-/// The query of a request.
 pub(crate) struct Params<T>(pub(crate) T);
 
 impl<T: Parameters, S: Send + Sync> FromRequestParts<S> for Params<T> {
@@ -106,8 +103,8 @@ impl<T: Parameters, S: Send + Sync> FromRequestParts<S> for Params<T> {
     }
 }
 
-/// Refuses the query of a request that has no parameters. Otherwise `acquire?ttl_ms=5` would take
-/// the lock with another TTL.
+/// Rejects a query string on routes that take none. Otherwise `acquire?ttl_ms=5` would silently use
+/// a different TTL.
 pub(crate) async fn refuse_query(request: Request, next: Next) -> Result<Response, Problem> {
     if request.uri().query().is_none_or(str::is_empty) {
         return Ok(next.run(request).await);
@@ -139,13 +136,12 @@ impl Lookup {
     const PAGE: usize = 50;
     const LONGEST_PAGE: usize = 200;
 
-    /// How many of the keys were searched for, and those to show.
+    /// Returns the number of matching keys, and the requested page of them.
     pub(crate) fn page(&self, keys: &[&Key]) -> (usize, Vec<Key>) {
         let found = self.found(keys);
         (found.len(), self.shown(&found))
     }
 
-    /// The keys that were searched for.
     pub(crate) fn found<'a>(&self, keys: &[&'a Key]) -> Vec<&'a Key> {
         let search = self.search.to_lowercase();
         let is_found = |key: &&&Key| {
@@ -155,10 +151,9 @@ impl Lookup {
         keys.iter().filter(is_found).copied().collect()
     }
 
-    /// The keys to show, of those that were searched for.
     pub(crate) fn shown(&self, found: &[&Key]) -> Vec<Key> {
         let most = self.most.unwrap_or(Self::PAGE).min(Self::LONGEST_PAGE);
-        // The futures own their keys: rustc cannot yet prove that borrowed ones outlive a stream.
+        // Cloned because rustc cannot yet prove that borrowed keys outlive the stream.
         found.iter().skip(self.skip).take(most).copied().cloned().collect()
     }
 }
@@ -206,7 +201,7 @@ pub(crate) enum LineOrder {
 }
 
 impl LinesWanted {
-    /// The part that needs only the keys.
+    /// The filters that only need key names.
     pub(crate) fn lookup(&self) -> Lookup {
         let (prefix, search) = (self.prefix.clone(), self.search.clone());
         Lookup { prefix, search, skip: self.skip, most: self.most }
@@ -232,10 +227,10 @@ impl Parameters for Extent {
     const KNOWN: &str = "the only valid parameter is `most`, which must be a single number";
 }
 
-/// The body of a request, as JSON.
+/// A JSON request body.
 ///
-/// A browser sends another site's request only with a content type of a form, or after it asked for
-/// permission. So this type also keeps other sites from a gateway without authentication.
+/// Requiring the JSON content type also protects an unauthenticated gateway from cross-site
+/// requests, because browsers only send form content types without a CORS preflight.
 pub(crate) struct Input<T>(pub(crate) T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Input<T> {
@@ -270,12 +265,12 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Input<T> {
     }
 }
 
-/// Reads a body, or says why it cannot be read, without a value of the body: it may be a token.
+/// Parses a body. Errors never quote a value, because it may be a token.
 fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     if body.trim_ascii().is_empty() {
         return Err("it is empty, but must be at least {}".to_owned());
     }
-    // serde would take the values of an array for the fields, in their order.
+    // serde would accept an array as the fields in order.
     if body.trim_ascii_start().starts_with(b"[") {
         return Err("expected a JSON object at line 1".to_owned());
     }
@@ -292,7 +287,7 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
         return Ok(read);
     }
     Err(match text.rsplit_once(", expected ") {
-        // The name of an unknown field may be a misplaced value.
+        // An unknown field's name may be a misplaced value.
         Some((said, expected)) if said.starts_with("invalid ") && path != "." => {
             format!("`{path}`: expected {}", in_words_of_json(expected))
         }
@@ -301,12 +296,12 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     })
 }
 
-/// Reads a body that has whole numbers like `30000.0`. In JSON this is the same number as `30000`,
-/// and some languages write it so.
+/// Parses a body with integers written as `30000.0`, which some languages produce and JSON
+/// considers equal to `30000`.
 fn read_whole_numbers<T: DeserializeOwned>(body: &[u8]) -> Option<T> {
     let mut fields: Map<String, Value> = serde_json::from_slice(body).ok()?;
     for value in fields.values_mut().filter(|value| value.is_f64()) {
-        // A whole number is shown without a fraction.
+        // `to_string` omits a zero fraction.
         let whole = value.as_f64().and_then(|number| number.to_string().parse::<i64>().ok());
         if let Some(whole) = whole {
             *value = whole.into();

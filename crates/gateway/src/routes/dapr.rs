@@ -1,5 +1,5 @@
-//! Dapr's lock API, for programs that use it over HTTP. Its locks have no token: the name of the
-//! owner ends them. So the gateway keeps nothing here either, and finds the hold in the store.
+//! Dapr's HTTP lock API. Its locks are released by owner name instead of a token, so the gateway
+//! stays stateless by looking the hold up in the store.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 
-/// The longest expiry, in seconds. With its drift margin it fits into the longest TTL, a day.
+/// The maximum expiry in seconds. With the drift margin, it fits in the maximum TTL of one day.
 const LONGEST: u32 = 77_759;
 
 /// A lock request in Dapr's format.
@@ -40,13 +40,13 @@ pub(crate) struct TryLock {
     expiry_in_seconds: u32,
 }
 
-/// Dapr reads the JSON of Protocol Buffers, in which a number may be a text.
+/// Dapr uses the Protocol Buffers JSON mapping, in which a number may be a string.
 fn expiry<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     let number = match Value::deserialize(from)? {
         Value::String(text) => text.parse::<f64>().ok(),
         other => other.as_f64(),
     };
-    // A whole number is shown without a fraction.
+    // `to_string` omits a zero fraction.
     let seconds = number.and_then(|number| number.to_string().parse().ok());
     seconds.filter(|seconds| (1..=LONGEST).contains(seconds)).ok_or_else(|| {
         D::Error::custom(format!("`expiryInSeconds` must be a whole number from 1 to {LONGEST}"))
@@ -77,15 +77,15 @@ pub(crate) async fn lock(
 ) -> Result<Json<Locked>, Problem> {
     let key = key(&store, &body.resource_id, &body.lock_owner)?;
     caller.must(Verb::Acquire, &key)?;
-    // A client of Dapr acts for the whole time that it asked for. So this time is without the drift
-    // margin, which is a tenth of the TTL.
+    // A Dapr client works for the full time that it requested, so add the drift margin, which is a
+    // tenth of the TTL.
     let acts_for = Duration::from_secs(body.expiry_in_seconds.into());
     let ttl = acts_for * 10 / 9 + Duration::from_millis(1);
     let ttl = ttl.max(gateway.client.store().guarantees().min_ttl);
     let client = gateway.client_for(&caller, Some(millis(ttl)), Some(&body.lock_owner))?;
     let lock = client.mutex(key)?.note(DAPR)?;
     let claimed = gateway.try_claim(&client, &lock).await.map_err(|problem| {
-        // A store has bounds of its own, and speaks of a TTL that the caller did not give.
+        // The store's error would mention a TTL that the caller never specified.
         let asked = body.expiry_in_seconds;
         problem.if_invalid(&format!("`expiryInSeconds` of {asked} needs a TTL of {ttl:.1?}"))
     })?;
@@ -129,7 +129,7 @@ pub(crate) async fn unlock(
     let key = key(&store, &body.resource_id, &body.lock_owner)?;
     caller.must(Verb::Acquire, &key)?;
     let store = gateway.client.store();
-    // Such a lock has one holder, and thousands may wait.
+    // A Dapr lock has one holder, but may have thousands of waiters.
     let holders = gateway.ask(store.head(&key, 1)).await?.line.holders;
     let is_own = |holder: &&leasehold::Party| {
         holder.owner.as_str() == body.lock_owner && holder.note.as_str() == DAPR
@@ -159,7 +159,7 @@ fn key(store: &Key, resource: &str, owner: &str) -> Result<Key, Problem> {
     input::key(&format!("{store}/{resource}"))
 }
 
-/// Clients of Dapr ask for this before their first request, and wait until there is an answer.
+/// Dapr clients wait for this endpoint to respond before their first request.
 pub(crate) async fn metadata() -> Json<Value> {
     Json(json!({ "id": "leasehold", "runtimeVersion": env!("CARGO_PKG_VERSION") }))
 }

@@ -1,4 +1,5 @@
-//! Elections: an office is a lock, whose holder also tells the observers.
+//! Routes for leader election. An election is a lock whose holder also announces itself to
+//! observers.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use crate::request::input::{Input, Lookup, Name, Params};
 use crate::routes::events;
 use crate::routes::locks::{self, Hold, Waiting, lost};
 
-/// The description of a [`LockRequest`] for an office.
+/// The `OpenAPI` schema for a [`LockRequest`] in an election.
 struct Campaign;
 
 impl PartialSchema for Campaign {
@@ -116,7 +117,7 @@ pub(crate) async fn resign(
 ) -> Result<Json<Ended>, Problem> {
     let grant = locks::hold(&caller, key.clone(), &body.token)?;
     if let Err(error) = gateway.ask(gateway.client.election(key)?.announce(&grant, true)).await {
-        // Observers then see a vacant office, or the next leader.
+        // Observers will still see a vacancy or the next leader.
         tracing::debug!(%error, "could not record the resignation");
     }
     locks::end(&gateway, &caller, HoldKind::Leader, &grant).await

@@ -1,4 +1,4 @@
-//! Server-sent events: the events of a key, and the bounds that all streams have.
+//! Server-sent events: the route for a key's changes, and the limits for all streams.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 use crate::request::input::Name;
 
-/// nginx would otherwise collect the events, and pass them on at the end of the stream.
+/// Stops nginx from buffering events until the stream closes.
 const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
-/// How long a stream lasts. Its token may have been taken out of the file meanwhile.
+/// The maximum duration of a stream, because its access token may have been revoked.
 const LONGEST: Duration = Duration::from_mins(10);
 
-/// Sends the events of a subject until the client hangs up or the gateway ends, but for ten minutes
-/// at most. A stream counts as a request that waits.
+/// Streams events until the client disconnects, the gateway shuts down or ten minutes pass. A
+/// stream uses a waiting request's slot.
 pub(crate) fn stream(
     gateway: &Gateway,
     caller: &Caller,

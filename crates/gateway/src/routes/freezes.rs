@@ -1,4 +1,4 @@
-//! An operator freezes a key, and ends the freeze.
+//! Routes for freezing and unfreezing a key.
 
 use std::sync::Arc;
 

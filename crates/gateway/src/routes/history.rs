@@ -1,4 +1,4 @@
-//! The past: the last holds and runs of a key, and the incidents of all keys.
+//! Routes for a key's recent holds and runs, and for incidents across all keys.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -78,7 +78,7 @@ pub(crate) async fn incidents(
         gateway.ask(gateway.client.reported_incidents()),
         tokio::time::timeout(ANSWER, gateway.cache.jobs_of("", false)),
     );
-    // The reported incidents are of use without the jobs, and a gap tells of this.
+    // The reported incidents are useful without the jobs, whose absence is reported as a gap.
     let jobs = jobs.ok().and_then(Result::ok);
     let all = reported?.with_jobs(jobs.as_ref().map(|jobs| &jobs.list));
     let usual = since.is_none().then_some(leasehold::Incidents::USUAL);

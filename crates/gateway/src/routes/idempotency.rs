@@ -1,4 +1,4 @@
-//! Idempotency keys: work that is done once for an id.
+//! Routes for idempotency keys, which run work once per id.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,7 +111,7 @@ pub(crate) async fn begin(
     };
     let delivery = delivery.map_err(|error| {
         id.count_refusal(&error);
-        // A caller needs the holder to recognize a request of its own whose response was lost.
+        // The holder lets a caller recognize its own request whose response was lost.
         let holder = holder.lock().take().filter(|_| error.kind() == ErrorKind::InProgress);
         Problem::from(error).held_by(holder)
     });

@@ -1,5 +1,5 @@
-//! The metrics of all jobs of the store. Each scrape reads them from the store, so they are there
-//! whether or not any host starts a job, and they end with `leasehold forget`.
+//! Prometheus metrics for all jobs. Each scrape reads them from the store, so they exist even if no
+//! host starts the job, until `leasehold forget` removes it.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -9,12 +9,12 @@ use leasehold::{JobHealth, JobStatus, Property, RunState};
 use crate::gateway::Gateway;
 use crate::request::access::{Caller, Verb};
 
-/// The greatest number of values of the label `key`.
+/// The maximum cardinality of the `key` label.
 const MOST_JOBS: usize = 500;
-/// How long a scrape waits for the jobs. Prometheus gives up after ten seconds by default.
+/// The timeout for reading the jobs. Prometheus's default scrape timeout is ten seconds.
 const PATIENCE: Duration = Duration::from_secs(4);
 
-/// The name of a gauge, its help, and its value for a job.
+/// A gauge's name, help string and value.
 type JobGauge = (&'static str, &'static str, fn(&JobStatus) -> Option<f64>);
 
 const GAUGES: [JobGauge; 6] = [
@@ -48,12 +48,12 @@ const GAUGES: [JobGauge; 6] = [
     }),
 ];
 
-/// The metrics in the text format of Prometheus. Nothing for a store without jobs.
+/// Renders the metrics in Prometheus's text format, unless the store does not support jobs.
 pub(crate) async fn read(gateway: &Gateway, caller: &Caller) -> String {
     if !gateway.client.store().guarantees().has(Property::Records) {
         return String::new();
     }
-    // The jobs may be from before the store went away.
+    // Also check the store, because the cached jobs may predate an outage.
     let cache = &gateway.cache;
     let reading = futures::future::try_join(cache.jobs(), cache.is_there());
     let jobs = tokio::time::timeout(PATIENCE, Box::pin(reading)).await.ok().and_then(Result::ok);
@@ -80,7 +80,7 @@ fn render(jobs: &[JobStatus], may_read: impl Fn(&JobStatus) -> bool) -> String {
         (format!("{{health=\"{}\"}}", health.as_str()), number(count))
     });
     gauge(&mut text, "jobs", "The number of jobs that the token may read, by health", counts);
-    // The jobs in trouble come first, so that the limit hides no alert. Versions come last.
+    // Unhealthy jobs go first, so that the limit hides no alert. Versioned jobs go last.
     shown.sort_by_cached_key(|job| (job.health(), job.last.period_begins.is_none()));
     let cut = shown.split_off(readable.min(MOST_JOBS));
     let help = "Jobs omitted because the token may not read them, or because there are too many";
@@ -101,7 +101,6 @@ fn labels(key: &str) -> String {
 }
 
 fn gauge(text: &mut String, name: &str, help: &str, of: impl IntoIterator<Item = (String, f64)>) {
-    // Writing to a `String` cannot fail.
     let _ = writeln!(text, "# HELP leasehold_{name} {help}\n# TYPE leasehold_{name} gauge");
     for (labels, value) in of {
         let _ = writeln!(text, "leasehold_{name}{labels} {value}");

@@ -1,4 +1,4 @@
-//! Jobs: runs that begin and end over HTTP, and the last runs of all jobs.
+//! Routes for starting and finishing job runs, and for listing jobs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,7 +48,7 @@ pub(crate) async fn list(
     caller: Caller,
     Params(Wanted { prefix, text, sort, skip, most }): Params<Wanted>,
 ) -> Result<Json<Jobs>, Problem> {
-    // Dashboards ask for this order again and again, and share the answer.
+    // Dashboards poll with this sort order, so it uses the cache.
     let all = gateway.ask(gateway.cache.jobs_of(&prefix, sort == JobOrder::Health)).await?;
     let text = text.to_lowercase();
     let is_wanted = |job: &&JobStatus| {
@@ -95,7 +95,7 @@ pub(crate) async fn begin(
         let times = gateway.ask(job.times()).await.ok().flatten();
         Json(JobAnswer::not_now(&job, begin, times))
     };
-    // The job may be due in a moment.
+    // The request may have to wait for the job to become due.
     let _seat = gateway.admission.join(&caller.name)?;
     loop {
         if let Some(settled) = look(&gateway, &job).await? {
@@ -109,7 +109,8 @@ pub(crate) async fn begin(
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
                 let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
-                // A migration of a released client waits for the end of a freeze only after this word.
+                // Migrations in released clients only wait out a freeze if the outcome is
+                // `running`.
                 let outcome = if body.migration { "running" } else { answer.outcome };
                 return Ok(Json(JobAnswer { outcome, holder, ..answer }));
             }
@@ -124,7 +125,7 @@ pub(crate) async fn begin(
                 unanswered.answered();
                 return Ok(Json(JobAnswer::turn(turn)));
             }
-            // Another client ran the job since the look, and its time comes again.
+            // Another client has run the job since the check, but it will soon be due again.
             Some(Begin::TooSoon(_)) => {}
             Some(settled) => {
                 drop(unanswered);
@@ -134,7 +135,7 @@ pub(crate) async fn begin(
     }
 }
 
-/// Waits until the job may be due. Returns the reason if it is not.
+/// Waits until the job may be due, or returns why it is not.
 async fn look(gateway: &Gateway, job: &leasehold::Job) -> Result<Option<Begin>, Problem> {
     let longest = gateway.settings.longest_wait;
     let looking = tokio::time::timeout(longest, job.look());
@@ -227,7 +228,7 @@ pub(crate) async fn end(
             gateway.sessions.log.released(HoldKind::Job, &caller.name, &key, grant.claim_id());
         }
         Ok(_) => {}
-        // The end is recorded. The TTL ends the hold.
+        // The result is recorded, and the hold will expire.
         Err(error) => tracing::debug!(%error, "could not release a job's lock"),
     }
     gateway.sessions.end(grant.claim_id());
@@ -245,7 +246,7 @@ mod tests {
 
     use crate::gateway::Gateway;
 
-    /// The gateway waited for the time of the job, and then cut off the request.
+    /// At shutdown, the waiting request must be sent to another gateway instead of being aborted.
     #[tokio::test(start_paused = true)]
     async fn a_gateway_that_ends_sends_a_job_away_that_is_due_soon() {
         clock::simulate();
@@ -269,7 +270,7 @@ mod tests {
         let (token, fence) = (&begun["turn"]["token"], &begun["turn"]["fence"]);
         let failed = json!({ "token": token, "fence": fence, "ok": false });
         assert_eq!(ask("end", &failed).await.0, StatusCode::OK);
-        // The job is due again after a pause.
+        // The job is due again after its retry delay.
         gateway.closing.cancel();
         let (status, problem) = ask("begin", &job).await;
         assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{problem}");

@@ -1,4 +1,4 @@
-//! Rates: the permits that all callers of a key share.
+//! Routes for rate limits, whose permits are shared by all callers of a key.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,6 @@ use crate::problem::{Kind, Problem, seconds};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, Name};
 
-/// How many rates are listed at most.
 const MOST_LISTED: usize = 200;
 
 /// Take permits from a rate limit
@@ -65,7 +64,7 @@ pub(crate) async fn take(
         None | Some(0) => limiter.try_acquire(permits).await?,
         Some(wait_ms) => Box::pin(wait(&gateway, &caller, &limiter, &body, wait_ms)).await?,
     };
-    // A wait that goes on is not refused yet.
+    // A wait that the caller will resume is not counted as denied.
     if decision.allowed || !decision.retry_after.is_zero() {
         gateway.limiters.lock().count(&limiter, permits, decision.allowed);
     }
@@ -91,7 +90,8 @@ pub(crate) async fn take(
     Ok(response)
 }
 
-/// Waits for permits. If the wait is longer than this request, the refusal says to ask again at once.
+/// Waits for permits. If the wait outlasts this request, the denial tells the caller to retry
+/// immediately.
 async fn wait(
     gateway: &Gateway,
     caller: &Caller,
@@ -123,7 +123,7 @@ async fn wait(
         decision = &mut waiting => return Ok(decision?),
         seen = interrupted => seen?,
     };
-    // The permits in the store belong to the waiters.
+    // The available permits are reserved for waiters.
     (refusal.allowed, refusal.remaining) = (false, 0);
     if total > longest {
         gateway.rate_waits.park(name, waiting);
@@ -178,7 +178,7 @@ pub(crate) async fn list(
 ) -> Result<Json<Rates>, Problem> {
     let mut counted = gateway.limiters.lock().counted();
     counted.retain(|((key, _), _)| caller.can(Verb::Read, key.as_str()));
-    // The rates of one key must not change places from one answer to the next.
+    // Keep the order stable when a key has several rates.
     counted.sort_by_cached_key(|((key, quota), _)| {
         (key.clone(), quota.rate().to_string(), quota.burst())
     });

@@ -1,4 +1,4 @@
-//! The requests of the dashboard: a page of lines, and the health of the store.
+//! The dashboard's routes for paginated queues and store health.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -21,7 +21,6 @@ use crate::request::access::{Caller, Verb};
 use crate::request::input::{LinesWanted, Params};
 use crate::routes::selection::{Selection, select};
 
-/// How many groups of keys are shown.
 const MOST_GROUPS: usize = 20;
 
 /// A page of keys with their queues.
@@ -52,7 +51,7 @@ pub(crate) struct KeyGroup {
     keys: usize,
 }
 
-/// The largest groups of the keys that begin with `prefix`.
+/// Groups the keys under `prefix` by their next path segment, and returns the largest groups.
 fn groups(keys: &[&Key], prefix: &str) -> Vec<KeyGroup> {
     let mut groups = BTreeMap::<&str, usize>::new();
     for key in keys {

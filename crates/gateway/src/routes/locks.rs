@@ -1,4 +1,4 @@
-//! Locks: take, renew, check and release.
+//! Routes for acquiring, renewing, checking and releasing locks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::request::input::{self, Input, Name};
 use crate::routes::nesting::Nesting;
 use crate::trouble::late;
 
-/// How long after the end of its wait a claim in line may answer.
+/// Extra time for a queued claim to return after its wait is over.
 const AFTERWARDS: Duration = Duration::from_secs(1);
 
 /// A request that is still waiting.
@@ -102,7 +102,7 @@ pub(crate) async fn acquire(
     take(&gateway, &caller, &key, &body, HoldKind::Lock).await
 }
 
-/// Answers a request for a lock, or for an office if `kind` says so.
+/// Handles a lock request or, depending on `kind`, an election campaign.
 pub(crate) async fn take(
     gateway: &Gateway,
     caller: &Caller,
@@ -125,9 +125,9 @@ pub(crate) async fn take(
     let claimed = claim(gateway, caller, &client, &lock, place, request.wait_ms, &nesting).await?;
     gateway.sessions.log.claimed(kind, &caller.name, owner, &claimed, note);
     if let (Some(office), Claimed::Held(grant, _)) = (&office, &claimed) {
-        // A caller with a place knows the claim already, and asks again.
+        // A caller with a queue position already has the token, and will retry.
         let unanswered = is_new.then(|| Unanswered::new(&gateway.sessions, grant));
-        // This is on the heap, so that the waiters for locks stay small.
+        // Boxed to keep the futures of lock waiters small.
         if !gateway.ask(Box::pin(office.announce(grant, false))).await? {
             return Err(lost(key));
         }
@@ -138,7 +138,6 @@ pub(crate) async fn take(
     answer(gateway, caller, key, claimed, began, &nesting)
 }
 
-/// Claims a lock, and waits for it if the caller wants this.
 async fn claim(
     gateway: &Gateway,
     caller: &Caller,
@@ -156,7 +155,7 @@ async fn claim(
     wait(gateway, caller, client, lock, place, (longest, &gateway.closing), nesting).await
 }
 
-/// Waits for a lock, until the time is over or the token is cancelled.
+/// Waits for a lock until `wait` elapses or `ended` is cancelled.
 pub(crate) async fn wait(
     gateway: &Gateway,
     caller: &Caller,
@@ -169,17 +168,17 @@ pub(crate) async fn wait(
     let wait = wait.min(gateway.settings.longest_wait);
     let is_new = place.is_none();
     let place = place.map(|place| gateway.sessions.go_on(place));
-    // Futures that are passed on are on the heap, because each function keeps room for a copy.
+    // Boxed, because every async function that takes a future stores its own copy.
     let patience = Box::pin(async {
         if wait.is_zero() {
-            return; // A timer would need a moment.
+            return; // Even a zero timer would add a delay.
         }
         tokio::select! {
             () = tokio::time::sleep(wait) => {}
             () = ended.cancelled() => {}
         }
     });
-    // A claim in line answers in time by itself. This is for a store that has not answered yet.
+    // A queued claim returns on time by itself. This timeout covers an unresponsive store.
     let limit = ANSWER.max(wait + AFTERWARDS);
     let mut gave_way = None;
     let claiming = Box::pin(async {
@@ -193,14 +192,13 @@ pub(crate) async fn wait(
     let claimed = if is_new {
         gateway.sessions.claim(claiming).await
     } else {
-        // A full gateway takes nobody's place away.
+        // Skip the capacity check, so that a full gateway never costs a caller its position.
         let claimed = claiming.await.map_err(Problem::from);
         claimed.inspect(|claimed| gateway.sessions.remember(claimed, false))
     };
     gave_way.map_or(claimed, Err)
 }
 
-/// The answer to a request that began at the moment `began`.
 fn answer(
     gateway: &Gateway,
     caller: &Caller,
@@ -234,8 +232,8 @@ fn answer(
     }
 }
 
-/// The holder that keeps a caller out. The name of its owner is enough to end a hold of Dapr, so a
-/// caller learns that name only if it may read the key.
+/// The holder that is blocking the caller. A Dapr hold's owner name is enough to release it, so the
+/// name is hidden from callers that may not read the key.
 pub(crate) fn holder_ahead(caller: &Caller, key: &Key, ahead: &Ahead) -> Option<Party> {
     let mut holder = ahead.holder.clone()?;
     if holder.note.as_str() == DAPR && !caller.can(Verb::Read, key.as_str()) {
@@ -244,23 +242,21 @@ pub(crate) fn holder_ahead(caller: &Caller, key: &Key, ahead: &Ahead) -> Option<
     Some(Party::shown(&holder))
 }
 
-/// A hold that the caller learns of now.
 pub(crate) fn granted(grant: &Grant, deadline: Moment, began: Moment) -> Result<Granted, Problem> {
-    // Both times are from one reading of the clock. So their sum is right even if the gateway
-    // stands still before or after it.
+    // Read the clock once, so that the sum of both durations is correct even if the process pauses.
     let now = clock::now();
     let (left_ms, waited_ms) = (millis(deadline.since(now)), millis(now.since(began)));
     if left_ms == 0 {
-        // The caller may have asked another gateway meanwhile, and may hold by its answer. So the
-        // claim is left to its TTL.
+        // Leave the claim to expire instead of releasing it. The caller may have retried at another
+        // gateway and been granted the lock there.
         return Err(late().into());
     }
     let (key, fence) = (grant.key().to_string(), grant.fence().map_or(0, Fence::get));
     Ok(Granted { key, fence, token: grant.token(), left_ms, waited_ms })
 }
 
-/// The place of an earlier answer, and the TTL that the caller wants. Without a TTL in the request,
-/// the place has it: the gateway of the earlier answer may have another default.
+/// Parses a queue position and resolves the TTL. The TTL defaults to the position's, because the
+/// gateway that issued it may have a different default.
 pub(crate) fn place_and_ttl(
     key: &Key,
     place: Option<&str>,
@@ -352,8 +348,8 @@ pub(crate) async fn renew_many(
     caller: Caller,
     Input(body): Input<Holds>,
 ) -> Json<RenewedHolds> {
-    // Some of the holds may be at a server that is away. The caller must know about the others when
-    // it renews again, after a third of the TTL.
+    // Some holds may be on an unreachable server. The caller needs the other results before its
+    // next renewal, after a third of the TTL.
     let patience = |grant: &Grant| grant.ttl() / 3;
     let renewing = body.holds.into_iter().map(async |KeyedHold { key, token }| {
         let outcome = match input::key(&key) {
@@ -421,7 +417,7 @@ pub(crate) fn lost(key: &Key) -> Problem {
     Problem::new(Kind::Lost, detail)
 }
 
-/// The hold of a token, if the caller may hold the key.
+/// Parses a hold's token, if the caller may acquire the key.
 pub(crate) fn hold(caller: &Caller, key: Key, token: &str) -> Result<Grant, Problem> {
     caller.must(Verb::Acquire, &key)?;
     let grant = Grant::from_token(key, token)?;
@@ -451,7 +447,7 @@ pub(crate) async fn release(
     end(&gateway, &caller, HoldKind::Lock, &Grant::from_token(key, &body.token)?).await
 }
 
-/// Ends a hold, or gives up a place in line.
+/// Releases a hold or a queue position.
 pub(crate) async fn end(
     gateway: &Gateway,
     caller: &Caller,

@@ -1,5 +1,5 @@
-//! Metrics for Prometheus. The library records those of the locks, and this module those of the
-//! requests.
+//! Serves Prometheus metrics and records HTTP request metrics. The library records the lock
+//! metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,11 +18,11 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::Caller;
 use crate::routes::job_metrics;
 
-/// How often the recorder brings its samples together. Without this they would fill the memory.
+/// How often the recorder aggregates its samples, which would otherwise grow without bound.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// The metrics of this process. Every caller with a token may read them. The metrics of the jobs
-/// that the caller may read follow.
+/// Serves the process's metrics to any authenticated caller, followed by those of the jobs that the
+/// caller may read.
 pub(crate) async fn show(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
@@ -36,7 +36,7 @@ pub(crate) async fn show(
     Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], recorder.render() + &jobs))
 }
 
-/// Records how long an answer takes. The path has placeholders for the keys.
+/// Records response times by route, with placeholders for keys.
 pub(crate) async fn measure(request: Request, next: Next) -> Response {
     let path = request.extensions().get::<MatchedPath>().cloned();
     let began = clock::now();
@@ -48,7 +48,7 @@ pub(crate) async fn measure(request: Request, next: Next) -> Response {
     response
 }
 
-/// Keeps the recorder small. Never ends.
+/// Runs the recorder's periodic upkeep. Never returns.
 pub(crate) async fn keep(recorder: Option<&PrometheusHandle>) {
     let Some(recorder) = recorder else { return std::future::pending().await };
     let text = "How long the gateway took to respond";

@@ -1,4 +1,4 @@
-//! A claim inside other holds of its caller, and the deadlock that it may be part of.
+//! Deadlock detection for a claim whose caller already holds other locks.
 
 use leasehold::{Claimed, Client, ErrorKind, Fence, Grant, Key, Lock, OuterHold, Wait};
 use leasehold_operations::{LockRequest, OnDeadlock, Within};
@@ -8,16 +8,15 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input;
 
-/// How many holds a request may name.
 const MOST: usize = 128;
 
-/// The holds around a request, and what it has learned about them.
+/// The caller's outer holds, and any deadlock found.
 #[derive(Debug)]
 pub(crate) struct Nesting {
     holds: Vec<OuterHold>,
-    /// Whether the wait ends when it sees a deadlock.
+    /// Whether detecting a deadlock interrupts the wait.
     tells: bool,
-    /// The keys of the deadlock, once it was seen.
+    /// The keys in the deadlock, once detected.
     seen: watch::Sender<Option<Vec<Key>>>,
 }
 
@@ -32,7 +31,7 @@ impl Nesting {
         let mut holds = Vec::new();
         for Within { key, fence } in within {
             let key = input::key(key).map_err(|problem| problem.if_invalid("`within`"))?;
-            // Otherwise a caller could end the waits for the keys of others.
+            // Otherwise a caller could abort waits on other callers' keys.
             if caller.can(Verb::Acquire, key.as_str()) {
                 holds.push(OuterHold::new(key, Fence::new(*fence)));
             }
@@ -41,7 +40,6 @@ impl Nesting {
         Ok(Self { holds, tells, seen: watch::Sender::new(None) })
     }
 
-    /// [`Client::claim`] inside the holds.
     pub(crate) async fn claim(
         &self,
         client: &Client,
@@ -61,12 +59,12 @@ impl Nesting {
                 _ = news.changed(), if self.tells => {}
             }
         });
-        // Both are on the heap, because each function that takes them would double their size.
+        // Boxed, because every async function that takes these futures would double their size.
         let claiming = Box::pin(client.claim(&lock, place, patience));
         leasehold::inside(self.holds.clone(), claiming).await
     }
 
-    /// The keys of the deadlock that the caller may know of. `None` if none was seen.
+    /// The deadlock's keys that the caller may see, or `None` if there was no deadlock.
     pub(crate) fn deadlock(&self, caller: &Caller) -> Option<Vec<String>> {
         let is_known =
             |key: &String| [Verb::Acquire, Verb::Read].iter().any(|verb| caller.can(*verb, key));
@@ -74,7 +72,8 @@ impl Nesting {
         Some(seen.as_ref()?.iter().map(ToString::to_string).filter(is_known).collect())
     }
 
-    /// The problem of a claim that gave way. The error of the library names all keys and holders.
+    /// The error for a claim aborted by a deadlock. It replaces the library's error, which names
+    /// every key and holder.
     pub(crate) fn gave_way(
         &self,
         caller: &Caller,

@@ -1,5 +1,4 @@
-//! The requests of operators: who holds which key and who waits for it, advice, and the end of a
-//! hold.
+//! Operator routes for inspecting keys, recommending TTLs and breaking holds.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! The overview: how much is in use, and everything that needs attention.
+//! The overview route, which reports usage and everything that needs attention.
 //!
-//! All its parts come from the cache, so the number of callers makes no difference to the store. A
-//! part that fails or takes long is named as unknown, and the other parts are shown.
+//! Every section comes from the cache, so more callers add no load on the store. A section that
+//! fails or times out is listed as unknown, and the rest are still returned.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -23,20 +23,19 @@ use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 
-/// How long the overview waits for each of its parts. A part goes on afterwards, for the next
-/// caller.
+/// The timeout for each section. Its query keeps running for the next caller.
 const PATIENCE: Duration = Duration::from_secs(6);
-/// How many concerns of one kind are shown, and how many of the busiest keys.
+/// The maximum concerns of each kind, and the number of busiest keys.
 const SHOWN: usize = 5;
-/// How many holders of a busy key are shown.
+/// The maximum holders listed per busy key.
 const HOLDERS: usize = 10;
-/// How many freezes are shown.
+/// The maximum freezes listed.
 const FREEZES: usize = 20;
-/// An answer of the store that is older than this does not say how things are.
+/// The age at which cached data is too stale to rely on.
 const OLD: Duration = Duration::from_mins(5);
-/// A wait is long after this time.
+/// The duration at which a wait is reported.
 const LONG_WAIT: Duration = Duration::from_mins(1);
-/// A wait is also long behind so many others.
+/// The number of waiting callers at which a wait is reported.
 const LONG_LINE: usize = 10;
 
 /// A summary of the store, limited to keys that the caller may read.
@@ -199,7 +198,7 @@ impl BusyLine {
     }
 }
 
-/// The keys whose callers may all wait in their clients, each with its holders.
+/// The keys, with their holders, whose waiters may all be queued inside clients.
 fn reported_lines(scan: &Scan, contention: &Contention) -> Vec<(Key, Line)> {
     let reported = scan.sightings.iter().filter(|(key, _)| contention.queued(key).is_some());
     reported.map(|(key, it)| (key.clone(), Line::new(it.line.holders.clone(), vec![]))).collect()
@@ -222,7 +221,7 @@ pub(crate) async fn overview(
     let (cache, is_scoped) = (&gateway.cache, !caller.can(Verb::Read, ""));
     let has_records = gateway.client.store().guarantees().has(leasehold::Property::Records);
     let (reached, keys, graph, contention, scan, jobs, offices, health) = tokio::join!(
-        // The other parts may be from before the store went away.
+        // Check the store, because the cached sections may predate an outage.
         in_time(true, cache.is_there()),
         in_time(true, cache.keys("")),
         in_time(true, cache.lines()),
@@ -276,7 +275,7 @@ pub(crate) async fn overview(
         all.add_findings(&examined.1);
     }
     all.add_unknown(reached.err());
-    // Only a deadlock is worse than a store whose locks are not safe.
+    // Only an outage or a deadlock ranks above an unsafe store.
     all.attention.sort_by_key(|concern| {
         let is_unsafe = concern.finding.is_some() && concern.severity == "danger";
         (concern.kind > ConcernKind::Deadlock, !is_unsafe, concern.kind)
@@ -284,7 +283,6 @@ pub(crate) async fn overview(
     Ok(Json(all))
 }
 
-/// A part of the overview, if it is wanted.
 async fn in_time<T>(
     is_wanted: bool,
     part: impl Future<Output = leasehold::Result<T>>,
@@ -301,7 +299,6 @@ async fn in_time<T>(
 }
 
 impl Overview {
-    /// Returns a part, or notes why it is unknown.
     fn part<T>(&mut self, name: &str, part: leasehold::Result<Option<T>>) -> Option<T> {
         part.unwrap_or_else(|error| {
             self.unknown.push(leasehold::input::message(&format!("{name}: {error}")));
@@ -309,19 +306,17 @@ impl Overview {
         })
     }
 
-    /// Notes a part that was read only in part.
     fn demand(&mut self, is_complete: bool, name: &str) {
         if !is_complete {
             self.unknown.push(format!("{name}: the gateway has not finished reading them"));
         }
     }
 
-    /// Notes why a list is incomplete.
     fn add_gaps(&mut self, name: &str, gaps: &[String]) {
         self.unknown.extend(gaps.iter().map(|gap| format!("{name}: {gap}")));
     }
 
-    /// Makes a concern of the unknown parts, because a monitor may look only at the concerns.
+    /// Reports unknown sections as a concern, because a monitor may only check the concerns.
     fn add_unknown(&mut self, of_the_store: Option<Error>) {
         let error = of_the_store.map(|error| leasehold::input::message(&error.to_string()));
         let (kind, severity) = match &error {
@@ -332,7 +327,7 @@ impl Overview {
         self.attention.push(Concern { kind, severity, error, ..Concern::default() });
     }
 
-    /// Adds the first concerns of one kind, and counts the others.
+    /// Adds the first few concerns of one kind, and counts the rest.
     fn add(&mut self, mut concerns: impl Iterator<Item = Concern>) {
         let mut shown: Vec<_> = concerns.by_ref().take(SHOWN).collect();
         if let Some(last) = shown.last_mut() {
@@ -358,7 +353,7 @@ impl Overview {
             graph.lines.iter().map(|(key, line)| (key, BusyLine::new(key, line, contention, scan)));
         let mut busy: Vec<_> = busy.collect();
         self.counts.callers = Some(busy.iter().map(|(_, line)| line.callers).sum());
-        // A candidate waits for as long as the leader lives.
+        // Election candidates are expected to wait for as long as the leader runs.
         busy.retain(|(key, line)| line.callers > 0 && !is_office(key));
         busy.sort_by_key(|(_, line)| Reverse((line.callers, line.longest_wait_ms)));
         self.busiest = busy.iter().take(SHOWN).map(|(_, line)| line.clone()).collect();
@@ -434,7 +429,7 @@ mod tests {
     use super::*;
     use crate::{Capacity, Settings};
 
-    /// A gateway of a store in which another client holds so many keys for a minute.
+    /// A gateway whose store has `keys` locks, each held by another client for a minute.
     async fn start(keys: u128) -> (Chaos, Arc<Gateway>) {
         clock::simulate();
         let store = Chaos::new(Arc::new(Memory::new()));
@@ -459,7 +454,7 @@ mod tests {
     async fn holds_that_nobody_renews_need_attention() {
         let (_, gateway) = start(7).await;
         let first = ask(&gateway).await;
-        // `doctor` warns of a store in memory, and findings come last.
+        // `doctor` warns about an in-memory store, and findings sort last.
         assert_eq!(first["attention"][0]["kind"], "finding", "{first}");
         assert_eq!(first["unknown"], json!([]));
         // sleep: a quarter of the lease is left.
@@ -521,7 +516,7 @@ mod tests {
             for call in [Call::Inspect, Call::Keys, Call::Read] {
                 store.always(call, fault);
             }
-            // sleep: the gateway shares the answers of the store for a moment.
+            // sleep: the cached results expire.
             tokio::time::sleep(Duration::from_secs(3)).await;
             let answer = ask(&gateway).await;
             assert_eq!(answer["attention"][0]["kind"], "store_away", "{answer}");

@@ -1,4 +1,4 @@
-//! An operator pauses and resumes a job.
+//! Routes for pausing and resuming jobs.
 
 use std::sync::Arc;
 use std::time::Duration;

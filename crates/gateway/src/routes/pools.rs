@@ -1,4 +1,4 @@
-//! One lock of a pool, and the partitions of a group.
+//! Routes for acquiring any lock in a pool, and for rebalancing partitions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,8 +23,8 @@ use crate::request::input::{self, Input, Name};
 use crate::routes::locks::{self, KeyedHold};
 use crate::routes::nesting::Nesting;
 
-/// When the wait for one member has ended, the others have this time to answer. Their shard may be
-/// silent.
+/// How long the other members have to respond once one member's wait has finished. Their shard may
+/// be unresponsive.
 const STRAGGLING: Duration = Duration::from_millis(500);
 
 /// A request for any one member of a pool.
@@ -170,7 +170,7 @@ async fn try_any(
     })
 }
 
-/// Whether the outcome for one member ends the wait for the others.
+/// Whether one member's outcome cancels the wait for the others.
 fn is_decisive(outcome: &Result<Claimed, Problem>) -> bool {
     match outcome {
         Ok(claimed) => matches!(claimed, Claimed::Held(..)),
@@ -178,7 +178,7 @@ fn is_decisive(outcome: &Result<Claimed, Problem>) -> bool {
     }
 }
 
-/// `answered` is cancelled when the wait for any member has ended with an answer.
+/// Awaits one member, giving up shortly after any member has responded, which `answered` signals.
 async fn unless_straggling(
     member: &Lock,
     answered: &CancellationToken,
@@ -198,13 +198,13 @@ async fn unless_straggling(
     outcome
 }
 
-/// The holder that a refusal names.
 fn holder_of(caller: &Caller, member: &Lock, claimed: &Claimed) -> Option<Party> {
     let (Claimed::Waiting(.., ahead) | Claimed::Refused(ahead)) = claimed else { return None };
     locks::holder_ahead(caller, member.key(), ahead)
 }
 
-/// There is one outcome for each member. A member without an answer keeps the place that was `sent`.
+/// Builds the 202 response from one outcome per member. A member whose store did not respond keeps
+/// the position in `sent`.
 fn still_waiting(
     caller: &Caller,
     members: &[Lock],
@@ -235,10 +235,10 @@ fn none_is_free() -> Problem {
     Problem::new(Kind::Held, "no member of the pool is free. Retry later, or wait with `wait_ms`")
 }
 
-/// Ends the claims that the caller does not know. If this fails, the TTL ends them.
+/// Releases the claims that the caller does not know about. If that fails, they expire.
 ///
-/// The caller may have sent its `places` to another gateway too, and may hold one of them by that
-/// answer. So only the caller ends those.
+/// Only the caller may release its `places`. It may also have sent them to another gateway, and
+/// been granted one of them there.
 async fn give_up(
     gateway: &Gateway,
     caller: &Caller,

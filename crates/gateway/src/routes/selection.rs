@@ -1,4 +1,4 @@
-//! Chooses and sorts the keys for a page of lines, by their holders and their waiters.
+//! Filters and sorts keys by their holders and waiters, for `/v1/lines`.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -8,17 +8,16 @@ use leasehold::{Contention, Key, Line, Moment, clock};
 use crate::gateway::Gateway;
 use crate::request::input::{LineOrder, LinesWanted};
 
-/// Keys in the order that a caller wants.
 pub(crate) struct Selection<'a> {
     pub(crate) keys: Vec<&'a Key>,
-    /// Whether the gateway had read the lines of all keys.
+    /// Whether every queue that was needed had been read.
     pub(crate) is_complete: bool,
-    /// The age of the oldest queue that was searched or sorted, if all keys had to be read for it.
+    /// The age of the oldest queue data used, if a full scan was needed.
     pub(crate) age: Option<Duration>,
 }
 
-/// Those of `keys` that the caller wants, in its order. The keys with waiters are few and cheap to
-/// read, so all keys are read only for the questions that need them.
+/// Filters and sorts `keys`. Keys with waiters are few and cheap to read, so the full scan is only
+/// used when the query needs it.
 pub(crate) async fn select<'a>(
     gateway: &Gateway,
     mut keys: Vec<&'a Key>,
@@ -48,7 +47,7 @@ pub(crate) async fn select<'a>(
             LineOrder::Waiters => i128::try_from(waiters(key)).ok().map(|waiters| -waiters),
             order => sighting(key).and_then(|seen| by_time(order, &seen.line, seen.at, now)),
         };
-        // Keys without such a time come last, in both directions.
+        // Keys without a rank sort last in both directions.
         let rank = rank.map(|rank| if wanted.reverse { rank } else { -rank });
         Reverse(rank)
     });
@@ -60,14 +59,14 @@ pub(crate) async fn select<'a>(
     Ok(Selection { keys, is_complete, age: scan.map(|scan| scan.age()) })
 }
 
-/// Whether the owner or the note of a holder or a waiter contains a text in lower case.
+/// Whether any holder's or waiter's owner or note contains `text`, which must be lowercase.
 fn names(line: &Line, text: &str) -> bool {
     let parties = line.holders.iter().chain(&line.waiters);
     let mut texts = parties.flat_map(|party| [&party.owner, &party.note]);
     texts.any(|it| it.as_str().to_lowercase().contains(text))
 }
 
-/// The rank of a line that was read `at` some moment: the smaller, the earlier in the list.
+/// The sort rank of a queue that was read at `at`. Lower ranks sort first.
 fn by_time(order: LineOrder, line: &Line, at: Moment, now: Moment) -> Option<i128> {
     let holder = line.holders.first()?;
     let nanos = |span: Duration| i128::try_from(span.as_nanos()).ok();

@@ -1,6 +1,7 @@
-//! The connections of the callers. A connection that sends no request or takes no answer is closed,
-//! and at once if no descriptor is left. Otherwise a few hundred of them would keep out the holders
-//! that want to renew.
+//! Accepts connections, and closes those that send no request or do not read their response.
+//!
+//! When file descriptors run out, such connections are closed immediately. Otherwise a few hundred
+//! of them could keep holders from renewing.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -31,27 +32,26 @@ use tower_service::Service as _;
 use crate::problem::{Kind, Problem};
 use crate::transport::tls::Tls;
 
-/// How long a connection may be without the complete head of a request, also between two requests.
-/// Load balancers and nginx keep such a connection for 60 s. If the gateway closed it first, their
-/// next request would fail with a 502.
+/// The timeout for receiving request headers, including idle time between requests. It exceeds the
+/// 60 s keep-alive of nginx and load balancers, whose next request would fail with a 502 if the
+/// gateway closed the connection first.
 const HEAD: Duration = Duration::from_secs(75);
-/// How long a new connection may take for the handshake of TLS.
 const HANDSHAKE: Duration = Duration::from_secs(10);
-/// The first byte of each handshake of TLS (RFC 8446, section 5.1).
+/// The first byte of a TLS handshake (RFC 8446, section 5.1).
 const HANDSHAKE_BYTE: u8 = 22;
-/// The longest head of a request, in bytes. Everybody can fill so much memory with each connection,
-/// because the token comes in the head.
+/// The maximum header size, in bytes. The token is in a header, so anyone can use this much memory
+/// per connection.
 const LONGEST_HEAD: usize = 32 * 1024;
-/// How long a caller may take no byte of an answer.
+/// How long a caller may go without reading any of its response.
 const UNREAD: Duration = Duration::from_secs(30);
-/// The pause after a connection could not be accepted. A new connection has this time for its
-/// request, and an answer has it for its way.
+/// The backoff after `accept` runs out of resources. It is also the grace period for sending a
+/// request or receiving a response before idle connections are closed.
 const PAUSE: Duration = Duration::from_millis(200);
-/// How long connections must have been accepted before the log is told again that they are not.
+/// How long `accept` must work before another failure is logged.
 const AGAIN: Duration = Duration::from_mins(1);
 
-/// `[::]` stands for all addresses, also on a machine without IPv6. So one manifest fits each
-/// cluster.
+/// Binds a listener. `[::]` falls back to IPv4 on machines without IPv6, so that one manifest works
+/// in every cluster.
 pub(crate) async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     match net::listen(address).await {
         Err(error) if address.ip().is_unspecified() && net::lacks_family(&error) => {
@@ -61,7 +61,7 @@ pub(crate) async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     }
 }
 
-/// Serves until `closing` is cancelled and the requests of that moment have ended.
+/// Serves until `closing` is cancelled and the requests in flight have finished.
 pub(crate) async fn serve(
     listener: TcpListener,
     app: Router,
@@ -88,14 +88,14 @@ pub(crate) async fn serve(
                 }
                 refused = Some(now);
                 tokio::time::sleep(PAUSE).await;
-                // Idle connections end at once, and the others after their request.
+                // Close idle connections now, and the others after their current request.
                 ending.spawn(std::mem::take(&mut connections).shutdown());
                 std::mem::take(&mut full).cancel();
                 while ending.try_join_next().is_some() {}
                 continue;
             }
         };
-        // Answers are short, and callers wait for them.
+        // Responses are small and latency-sensitive.
         let _ = stream.set_nodelay(true);
         if let Err(error) = net::limit_unacknowledged(&stream, UNREAD) {
             tracing::debug!(%error, "cannot set a timeout for callers that stop reading responses");
@@ -103,38 +103,36 @@ pub(crate) async fn serve(
         let is_served = Arc::new(AtomicBool::new(false));
         let idling = idle(full.clone(), Arc::clone(&is_served));
         let connection = Connection { peer, watcher: connections.watcher(), is_served };
-        // Each kind has its own size on the heap. A connection with TLS needs five times as much.
+        // Boxed separately, because a TLS connection's future is five times as large.
         let serving = match tls {
             Some(tls) => connection.secure(stream, tls.acceptor(), app.clone()).boxed(),
             None => connection.answer(stream, app.clone()).boxed(),
         };
         tokio::spawn(select(serving, Box::pin(idling)).map(drop));
     }
-    // New callers then turn to another gateway at once. Nobody would serve them here.
+    // Refuse new connections, so that callers fail over to another gateway immediately.
     drop(listener);
     full.cancel();
     connections.shutdown().await;
     while ending.join_next().await.is_some() {}
 }
 
-/// The connection of a caller.
 struct Connection {
     peer: SocketAddr,
     watcher: Watcher,
-    /// Whether a request waits for its answer.
+    /// Whether a request is in progress.
     is_served: Arc<AtomicBool>,
 }
 
 impl Connection {
-    /// Answers the requests of the connection after the handshake of TLS.
     async fn secure(self, stream: TcpStream, acceptor: TlsAcceptor, app: Router) {
         let (until, mut first) = (tokio::time::Instant::now() + HANDSHAKE, [0]);
-        // A check of the port only connects.
+        // A port probe connects without sending anything.
         let Ok(Ok(1)) = timeout_at(until, stream.peek(&mut first)).await else { return };
         if first != [HANDSHAKE_BYTE] {
             return self.answer(stream, Router::new().fallback(needs_tls)).await;
         }
-        // Everybody can make these messages, so they are no warnings.
+        // Not warnings, because anyone can trigger them.
         let address = self.peer.ip();
         match timeout_at(until, acceptor.accept(stream)).await {
             Ok(Ok(secure)) => self.answer(secure, app).await,
@@ -143,7 +141,6 @@ impl Connection {
         }
     }
 
-    /// Answers the requests of the connection until it ends.
     async fn answer(self, stream: impl AsyncRead + AsyncWrite + Unpin + 'static, app: Router) {
         let Self { peer, watcher, is_served } = self;
         let service = service_fn(move |mut request: Request<Incoming>| {
@@ -165,17 +162,16 @@ impl Connection {
     }
 }
 
-/// The answer to each request without TLS, at a port with TLS.
 async fn needs_tls() -> impl IntoResponse {
     let detail = "this gateway requires HTTPS, but the request used plain HTTP. Use an address \
                   that starts with https://";
     ([(header::CONNECTION, "close")], Problem::new(Kind::NeedsTls, detail))
 }
 
-/// Resolves some time after `full`, unless a request of the connection has no answer then.
+/// Resolves shortly after `full` is cancelled, unless a request is then in progress.
 ///
-/// hyper ends neither a new connection with a part of a head, nor one whose caller takes an answer
-/// byte by byte. Every other answer has arrived after the pause.
+/// hyper's graceful shutdown does not close a new connection with partial headers, or one that
+/// reads its response byte by byte. Any other response is delivered within the pause.
 async fn idle(full: CancellationToken, is_served: Arc<AtomicBool>) {
     full.cancelled().await;
     tokio::time::sleep(PAUSE).await;
@@ -192,7 +188,7 @@ mod tests {
 
     use super::*;
 
-    /// The clock of this test advances by itself when nothing else can happen.
+    /// The paused clock advances whenever the test is idle.
     #[tokio::test(start_paused = true)]
     async fn a_connection_without_a_whole_request_is_closed() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -233,7 +229,7 @@ mod tests {
         }
     }
 
-    /// 10,000 such connections took 4 GB, and needed no token.
+    /// Without the limit, 10,000 unauthenticated connections could use 4 GB.
     #[tokio::test]
     async fn the_head_of_a_request_takes_little_memory() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -261,7 +257,7 @@ mod tests {
         caller.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
         asked.notified().await;
         closing.cancel();
-        // If the clock were paused earlier, it could pass the time for a head of a request.
+        // Pausing the clock earlier could trigger the header timeout.
         tokio::time::pause();
         // sleep: the gateway closes idle connections after its pause.
         tokio::time::sleep(PAUSE * 2).await;
@@ -269,13 +265,13 @@ mod tests {
         TcpStream::connect(address).await.expect_err("nobody would serve it");
     }
 
-    /// Each slow reader kept a descriptor for hours, without a token. The end of the gateway closes
-    /// connections by the same rule as a lack of descriptors.
+    /// An unauthenticated slow reader could hold a descriptor for hours. This tests shutdown, which
+    /// closes connections by the same rule as descriptor exhaustion.
     #[tokio::test]
     async fn a_slow_reader_does_not_keep_its_connection() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut caller = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        // The answer is larger than the buffers of the connection.
+        // The response exceeds the socket buffers.
         let app = Router::new().fallback(async || vec![0_u8; 64 << 20]);
         let closing = CancellationToken::new();
         let serving = tokio::spawn(serve(listener, app, None, closing.clone()));
@@ -294,11 +290,11 @@ mod tests {
         let serving = tokio::spawn(serve(listener, Router::new(), None, closing.clone()));
         let mut partial = TcpStream::connect(address).await.unwrap();
         partial.write_all(b"GET / HTTP/1.1\r\nX: ").await.unwrap();
-        // After this answer, the gateway has also read the part.
+        // Once this response arrives, the gateway has also read the partial request.
         let mut whole = TcpStream::connect(address).await.unwrap();
         whole.write_all(b"GET / HTTP/1.1\r\nConnection: close\r\n\r\n").await.unwrap();
         whole.read_to_end(&mut Vec::new()).await.unwrap();
-        // If the clock were paused earlier, it could pass the time for a head of a request.
+        // Pausing the clock earlier could trigger the header timeout.
         tokio::time::pause();
         let began = tokio::time::Instant::now();
         closing.cancel();

@@ -1,5 +1,4 @@
-//! The certificate of the gateway, and the authorities of its callers. They come from files, which
-//! are read again when they change.
+//! Loads the gateway's certificate and client CAs, and reloads them when their files change.
 
 use std::fmt;
 use std::fs::File;
@@ -19,16 +18,16 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{CertificateError, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
-/// How often the files are read again. Their contents are compared, because a date says nothing
-/// about a symbolic link that leads to another file, as in a secret of Kubernetes.
+/// How often the files are reread. Their contents are compared, because timestamps miss a
+/// retargeted symlink, as in a Kubernetes secret.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The certificate that a gateway shows, and the authorities whose certificates it demands.
+/// A gateway's TLS certificate and, optionally, the CAs for verifying client certificates.
 pub struct Tls {
     cert: PathBuf,
     key: PathBuf,
     client_ca: Option<PathBuf>,
-    /// The files as they were when they could last be used.
+    /// The last valid file contents.
     good: RwLock<(TlsFiles, Arc<ServerConfig>)>,
 }
 
@@ -39,13 +38,14 @@ impl fmt::Debug for Tls {
 }
 
 impl Tls {
-    /// Reads the PEM files. `cert` has the certificate of the gateway first, and then those of its
-    /// intermediate authorities. With `client_ca`, each caller needs a certificate from one of the
-    /// authorities in this file.
+    /// Loads the TLS configuration from PEM files.
+    ///
+    /// `cert` contains the gateway's certificate, followed by any intermediates. If `client_ca` is
+    /// set, every caller needs a certificate from one of the CAs in that file.
     ///
     /// # Errors
     ///
-    /// A sentence that names the file, and says what is wrong with it.
+    /// Returns a message that names the file and the problem if one is unreadable or invalid.
     pub fn open(cert: &Path, key: &Path, client_ca: Option<&Path>) -> Result<Self, String> {
         let files = TlsFiles::read(cert, key, client_ca)?;
         let config = files.config()?;
@@ -53,13 +53,12 @@ impl Tls {
         Ok(Self { cert, key, client_ca, good: RwLock::new((files, config)) })
     }
 
-    /// The acceptor for a new connection.
     pub(crate) fn acceptor(&self) -> TlsAcceptor {
         TlsAcceptor::from(Arc::clone(&self.good.read().1))
     }
 
-    /// Reads the files again whenever they change. Files that cannot be used change nothing, and a
-    /// warning says why. Never ends.
+    /// Reloads the files whenever they change. If they are unusable, logs a warning and keeps the
+    /// current configuration. Never returns.
     pub(crate) async fn follow(&self) {
         let mut complaint = None;
         loop {
@@ -83,7 +82,6 @@ impl Tls {
     }
 }
 
-/// The contents of the files.
 #[derive(PartialEq, Eq)]
 struct TlsFiles {
     cert: PemFile,
@@ -125,7 +123,8 @@ impl TlsFiles {
         Ok(Arc::new(config))
     }
 
-    /// Says why rustls refuses the certificate with its key. `curve` is the advice for their curve.
+    /// Explains why rustls rejected the certificate and key. `curve` is advice about their elliptic
+    /// curve, if any.
     fn refusal(&self, error: &rustls::Error, curve: Option<&str>) -> String {
         let (cert, key) = (&self.cert.name, &self.key.name);
         if let Some(advice) = curve {
@@ -148,8 +147,8 @@ impl TlsFiles {
     }
 }
 
-/// Says whether a certificate is not valid at this time. rustls checks the dates before it looks
-/// for an authority, so the check needs no authority.
+/// Reports a certificate that is expired or not yet valid. rustls checks dates before the issuer,
+/// so no root certificates are needed.
 fn out_of_date(certificate: &CertificateDer<'_>) -> Option<&'static str> {
     let parsed = ParsedCertificate::try_from(certificate).ok()?;
     let (nobody, now) = (RootCertStore::empty(), UnixTime::since_unix_epoch(clock::wall()));
@@ -163,7 +162,7 @@ fn out_of_date(certificate: &CertificateDer<'_>) -> Option<&'static str> {
     }
 }
 
-/// A file in PEM form. No error repeats its text, because it may have a private key.
+/// A PEM file. Errors never quote it, because it may contain a private key.
 #[derive(PartialEq, Eq)]
 struct PemFile {
     name: String,
@@ -178,17 +177,16 @@ impl PemFile {
         if let Some(advice) = conversion(&bytes) {
             return Err(format!("{name}: cannot read {what}: {advice}"));
         }
-        // `cat` of two files may leave a byte order mark or no line end between two blocks.
+        // Concatenated files may have a byte order mark, or no newline, between blocks.
         let text = String::from_utf8_lossy(&bytes).replace('\u{feff}', "");
         if text.trim().is_empty() {
             return Err(format!("{name}: cannot read {what}: the file is empty"));
         }
         let text = text.replace("----------BEGIN ", "-----\n-----BEGIN ");
-        // A block that was copied out of YAML is indented.
+        // A block copied from YAML is indented.
         Ok(Self { name, text: text.lines().flat_map(|line| [line.trim(), "\n"]).collect() })
     }
 
-    /// At least one certificate.
     fn certificates(&self) -> Result<Vec<CertificateDer<'static>>, String> {
         let found: Result<Vec<_>, _> =
             CertificateDer::pem_slice_iter(self.text.as_bytes()).collect();
@@ -226,7 +224,6 @@ impl PemFile {
         })
     }
 
-    /// The verifier that demands a certificate from one of the authorities in this file.
     fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, String> {
         let unusable = |error: &dyn fmt::Display| {
             format!("{}: a CA certificate is corrupt: {error}", self.name)
