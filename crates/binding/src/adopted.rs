@@ -1,5 +1,5 @@
-//! A hold that another process has handed over by its token. The library has no guard for it, only
-//! single renewals, which prove its deadline.
+//! Renews a hold that another process handed over by its token. The library has no guard for such a
+//! hold, so each individual renewal establishes its deadline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::problem::{ANSWER, Problem, Result, within};
 
-/// Timers do not count the time that the machine sleeps, so the clock is read so often.
+/// How often to read the clock, because timers do not advance while the machine is suspended.
 const LOOK: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -56,7 +56,7 @@ impl Adopted {
         self.lease.lost.child_token()
     }
 
-    /// Stops the renewals.
+    /// Stops renewing the hold.
     pub(crate) fn detach(self) -> Grant {
         self.lease.grant.clone()
     }
@@ -64,7 +64,7 @@ impl Adopted {
     pub(crate) async fn release(self) -> leasehold::Result<Released> {
         let client = self.lease.client.clone();
         let grant = self.detach();
-        // The release goes on if the caller gives up.
+        // Spawned, so that the release continues if the caller cancels.
         let releasing = tokio::spawn(async move {
             let ended = leasehold_operations::release(&client, &grant).await?;
             client.end(&grant).await.ok();
@@ -88,13 +88,13 @@ impl AdoptedLease {
         }
     }
 
-    /// Renews until the store does not know the hold any more.
+    /// Renews the hold until it is lost.
     async fn renew(&self) {
         let due = self.grant.acts_for().saturating_sub(self.timing.renew_every());
         loop {
             self.until_left(due).await;
             match self.client.renew(&self.grant).await {
-                // A renewal that ends after the loss changes nothing.
+                // A renewal that completes after the loss must not revive the hold.
                 Ok(Some(deadline)) if !self.remaining().is_zero() => {
                     *self.deadline.lock() = deadline;
                 }
@@ -106,12 +106,12 @@ impl AdoptedLease {
     }
 }
 
-/// Ends the session of a hold that was handed over, once the hold has ended. Until then the handle
-/// of the store remembers the session.
+/// Waits for a handed-over hold to finish, then closes its session, which the store handle would
+/// otherwise keep tracking.
 pub(crate) async fn forget_later(client: Client, grant: Grant) {
     loop {
         tokio::time::sleep(grant.ttl()).await;
-        // `check` also says `None` shortly before a lease ends, when a renewal may still come.
+        // `check` would also return `None` just before expiry, when a renewal may still arrive.
         let Ok(line) = client.store().inspect(grant.key()).await else { continue };
         if !line.holders.iter().any(|holder| holder.claim.as_ref() == Some(grant.claim_id())) {
             client.end(&grant).await.ok();

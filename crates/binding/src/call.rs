@@ -1,4 +1,4 @@
-//! A request in JSON, from Node or through the pipe, and the work that answers it.
+//! Parses a JSON request from a language client, and builds the future that handles it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -90,14 +90,14 @@ enum Away {
     Closed,
 }
 
-/// A request, as `docs/pipe.md` describes it. The fields have the names of the gateway.
+/// A request in the format of `docs/pipe.md`. Field names match the gateway's.
 #[derive(Debug, Deserialize)]
 pub struct Call {
     op: Operation,
-    /// It belongs to the transport.
+    /// Handled by the transport.
     #[serde(default, rename = "id")]
     _id: IgnoredAny,
-    /// The number of the store. Default: the first that was opened.
+    /// The engine's id. Defaults to the first one opened.
     engine: Option<i64>,
     hold: Option<i64>,
     stream: Option<i64>,
@@ -107,30 +107,30 @@ pub struct Call {
     keys: Vec<String>,
     #[serde(default)]
     prefix: String,
-    /// `None` has no end. This and the next fields are common to locks and jobs. They are read
-    /// here, so that a plain request buffers nothing.
+    /// `None` waits forever. This and the following fields are shared by locks and jobs. They are
+    /// listed here so that a simple request buffers nothing in `request`.
     wait_ms: Option<u64>,
     ttl_ms: Option<u64>,
     owner: Option<String>,
     max_hold_ms: Option<u64>,
     detached: Option<bool>,
-    /// The numbers of the holds around the call.
+    /// The ids of the caller's outer holds.
     within: Option<Vec<i64>>,
     away: Option<Away>,
     token: Option<String>,
     ok: Option<bool>,
     code: Option<i32>,
     failure_reason: Option<String>,
-    /// The other fields are a request of `leasehold-operations`.
+    /// The remaining fields, which form a `leasehold-operations` request.
     #[serde(flatten)]
     request: Map<String, Value>,
 }
 
-/// The future of a call. Each operation has its own, so a waiter does not have the size of a job.
+/// The future for a call. Each operation boxes its own, so a lock waiter is not as large as a job.
 pub struct Work {
-    /// It is polled inside a runtime of tokio.
+    /// The future, which must be polled inside a Tokio runtime.
     pub future: BoxFuture<'static, Result<Reply>>,
-    /// Whether it goes on through a cancellation, and the end of the client waits for it.
+    /// Whether the work ignores cancellation, and closing the client waits for it.
     pub lasts: bool,
 }
 
@@ -153,12 +153,12 @@ impl Work {
         Self::replying(futures::TryFutureExt::map_ok(future, |hold| Reply::Holds(vec![hold])))
     }
 
-    /// Work that is not cancelled.
+    /// Creates work that cannot be cancelled.
     pub fn lasting(future: impl Future<Output = Result<Value>> + Send + 'static) -> Self {
         Self { lasts: true, ..Self::of(future) }
     }
 
-    /// Work that blocks its thread. It is not cancelled.
+    /// Creates work that runs on a blocking thread and cannot be cancelled.
     pub fn blocking(work: impl FnOnce() -> Result<()> + Send + 'static) -> Self {
         Self::lasting(async move {
             let done = tokio::task::spawn_blocking(work).await;
@@ -171,9 +171,9 @@ impl Work {
     }
 }
 
-/// Reads a request. An error names the field.
+/// Parses a JSON request. Errors name the invalid field.
 pub fn read<'a, T: Deserialize<'a>>(text: &'a [u8]) -> Result<T> {
-    // The second reading is slower, and knows the path.
+    // Parse again with path tracking, which is too slow for the common case.
     serde_json::from_slice(text).map_err(|error| {
         let mut reader = serde_json::Deserializer::from_slice(text);
         let failed = serde_path_to_error::deserialize::<_, T>(&mut reader).err();
@@ -200,7 +200,7 @@ fn millis(time: Option<u64>) -> Option<Duration> {
 }
 
 impl Call {
-    /// Reads the JSON of a request.
+    /// Parses a call from JSON.
     pub fn read(text: &[u8]) -> Result<Self> {
         let mut call: Self = read(text)?;
         if !call.op.has_request() && !call.request.is_empty() {
@@ -209,17 +209,16 @@ impl Call {
         Ok(call)
     }
 
-    /// The number of the hold that it is about.
     pub(crate) const fn hold(&self) -> Option<i64> {
         self.hold
     }
 
-    /// The TTL of the holds that it asks for.
     pub(crate) fn ttl(&self) -> Duration {
         millis(self.ttl_ms).unwrap_or(HoldOptions::default().ttl)
     }
 
-    /// Checks the request, and returns its work. A release takes its hold at once.
+    /// Validates the request and returns its work. A release removes its hold from `handles`
+    /// immediately.
     pub fn begin(mut self, handles: &Arc<Handles>) -> Result<Work> {
         let engine = handles.engine(self.engine.unwrap_or(1))?;
         let key = std::mem::take(&mut self.key);
@@ -288,7 +287,7 @@ impl Call {
         })
     }
 
-    /// The requests that take no hold, and need none.
+    /// Handles the requests that neither acquire nor use a hold.
     fn operate(mut self, engine: Arc<Engine>, key: String) -> Result<Work> {
         Ok(match self.op {
             Operation::Leader => Work::of(async move { engine.leader(&key).await }),
@@ -314,7 +313,7 @@ impl Call {
             }
             Operation::Unfreeze => Work::of(async move { engine.unfreeze(&key).await }),
             Operation::CredentialsWanted => {
-                // This request stays open, and must not keep the connections of a forgotten engine.
+                // This long-lived request must not keep a dropped engine's connections open.
                 let callback = Arc::clone(&engine.callback);
                 Work::of(async move { Ok(callback.wanted().await.into()) })
             }
@@ -385,7 +384,6 @@ impl Call {
         }
     }
 
-    /// The holds of `within` that have not ended.
     fn outer(&self, handles: &Handles) -> Vec<OuterHold> {
         let outer = |number: &i64| handles.hold(*number).ok()?.as_outer();
         self.within.iter().flatten().filter_map(outer).collect()
@@ -425,11 +423,11 @@ impl Call {
         })
     }
 
-    /// Reads the fields that only this operation has. A field that is `null` is not given.
+    /// Parses the operation-specific fields, treating `null` as absent.
     fn request<T: DeserializeOwned>(&mut self) -> Result<T> {
         let mut fields = std::mem::take(&mut self.request);
         fields.retain(|_, it| !it.is_null());
-        // The second reading is slower, and knows the path.
+        // Path tracking is slow, so use it only after an error.
         let read = T::deserialize(&fields).or_else(|_| serde_path_to_error::deserialize(&fields));
         read.map_err(|error| {
             let why = explain(error.inner());
@@ -444,7 +442,6 @@ impl Call {
     }
 }
 
-/// The request of `proclaim`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NewNote {
@@ -452,14 +449,13 @@ struct NewNote {
     note: String,
 }
 
-/// The request of `finish`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Outcome {
     result: Option<String>,
 }
 
-/// The request of an operation without fields of its own.
+/// Rejects extra fields for operations that take none.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NoFields {}

@@ -1,5 +1,5 @@
-//! Passes the library's need for credentials to a callback of the application. The client fetches
-//! each question, so no thread of the engine runs code of the host language.
+//! Fetches credentials from the application's callback. The client polls for each request, so that
+//! no engine thread runs host-language code.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,14 +14,14 @@ use crate::problem::{Problem, Result};
 
 type Outcome = std::result::Result<Credentials, String>;
 
-/// The sources of credentials beside the URL.
+/// Sources of credentials other than the URL.
 #[derive(Debug, Clone, Default)]
 pub struct CredentialsOptions {
-    /// Whether the client answers `credentials_wanted`.
+    /// Whether the client handles `credentials_wanted`.
     pub has_callback: bool,
-    /// A program with its arguments.
+    /// A command that prints the credentials, with its arguments.
     pub command: Option<Vec<String>>,
-    /// The source that the settings name for this store. The other two come first.
+    /// The source from the configuration, used only if neither of the others is set.
     pub configured: Option<CredentialsProvider>,
 }
 
@@ -44,15 +44,14 @@ impl CredentialsOptions {
     }
 }
 
-/// The request `credentials`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CallbackAnswer {
     ticket: u64,
-    /// Any value, because the error about another type would repeat it.
+    /// Accepts any type, because a type error would quote the value.
     password: Option<Value>,
     user: Option<String>,
-    /// It is negative if the credentials have expired already.
+    /// Negative if the credentials have already expired.
     expires_in_ms: Option<i64>,
     error: Option<String>,
 }
@@ -74,7 +73,7 @@ impl CallbackAnswer {
     }
 }
 
-/// The application's callback. The library asks one question at a time.
+/// The link to the application's callback. The library makes one request at a time.
 #[derive(Debug, Default)]
 pub(crate) struct Callback {
     question: Mutex<Question>,
@@ -100,13 +99,13 @@ impl Callback {
         Ok(answered.await??)
     }
 
-    /// Waits for the next question, and returns its ticket. Cancel safe.
+    /// Waits until credentials are needed, and returns the request's ticket. Cancel safe.
     pub(crate) async fn wanted(&self) -> u64 {
         self.asked.notified().await;
         self.question.lock().ticket
     }
 
-    /// The answer to an earlier question is ignored, because it may have older credentials.
+    /// Ignores a response to an earlier ticket, because its credentials may be outdated.
     pub(crate) fn answer(&self, answer: CallbackAnswer) {
         let mut question = self.question.lock();
         let is_current = question.ticket == answer.ticket;

@@ -1,4 +1,4 @@
-//! The calls of one client that go on, and their end together with the client.
+//! Tracks a client's running calls, and cleans up when the client closes.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -17,23 +17,23 @@ use crate::handles::Handles;
 use crate::hold::{Hold, Reply, unreleased};
 use crate::problem::{Problem, Result};
 
-/// How long the end of a client waits for the next release. The TTL ends the holds that are left.
+/// How long closing waits without a confirmed release. The remaining holds then expire.
 const SILENCE: Duration = Duration::from_secs(3);
-/// So many locks are released one by one, because each release is repeated after trouble. More
-/// locks end with their sessions, for which many stores need only one request.
+/// Up to this many locks are released individually, which retries on errors. Beyond that, closing
+/// their sessions releases them, which takes one request on many stores.
 const FEW: usize = 32;
 
-/// Runs the calls of one thread of Node, or of one pipe.
+/// Runs the calls of one Node thread or one pipe.
 #[derive(Debug, Default)]
 pub struct Dispatcher {
-    /// The stores, holds and streams of the client.
+    /// The client's engines, holds and streams.
     pub handles: Arc<Handles>,
-    /// The calls that go on, each with [`Work::lasts`].
+    /// The running calls, each with its [`Work::lasts`] flag.
     calls: Mutex<HashMap<i64, (JoinHandle<()>, bool)>>,
 }
 
 impl Dispatcher {
-    /// Lets `spawn` run the work in the background, and gives its result to `answer`.
+    /// Runs the work in the background with `spawn`, and passes its result to `answer`.
     pub fn start(
         self: &Arc<Self>,
         id: i64,
@@ -45,11 +45,11 @@ impl Dispatcher {
         let task = async move {
             let outcome = AssertUnwindSafe(future).catch_unwind().await;
             let bug = |_| Err(Problem::panicked());
-            // This comes first, so that `finish` finds either the task or its holds.
+            // Respond before deregistering, so that `finish` finds either the task or its holds.
             answer(outcome.unwrap_or_else(bug));
             dispatcher.calls.lock().remove(&id);
         };
-        // The task must not remove itself before it is there.
+        // Lock first, so that the task cannot deregister before it is registered.
         let mut calls = self.calls.lock();
         calls.insert(id, (spawn(Box::pin(task))?, lasts));
         Ok(())
@@ -59,21 +59,23 @@ impl Dispatcher {
         self.calls.lock().contains_key(&id)
     }
 
-    /// Gives up a wait, and returns whether there was one. On another thread than that of the
-    /// runtime, its answer may be on its way already.
+    /// Cancels a wait, and returns whether there was one. If called from outside the runtime's
+    /// thread, the response may already be on its way.
     pub fn cancel(&self, id: i64) -> bool {
         let mut calls = self.calls.lock();
         let is_wait = calls.get(&id).is_some_and(|(_, lasts)| !lasts);
         is_wait && calls.remove(&id).inspect(|(task, _)| task.abort()).is_some()
     }
 
-    /// Ends all waits, holds and sessions, and goes on for as long as the store makes progress.
-    /// `ended` has the runs of jobs that end with an exit code; other runs are given back. After an
-    /// error, locks may stay for their TTL, so tell the user. This may be called again.
+    /// Cancels all waits, releases all holds and closes all sessions, continuing for as long as the
+    /// store makes progress. It can be called repeatedly.
+    ///
+    /// `ended` lists the job runs that finished, with their exit codes. Other runs are given up.
+    /// After an error, locks may stay held until their TTL expires, so report it to the user.
     pub async fn finish(&self, ended: &[(i64, i32)]) -> Result<()> {
         let calls = std::mem::take(&mut *self.calls.lock()).into_values();
         let (lasting, waits): (Vec<_>, Vec<_>) = calls.partition(|(_, lasts)| *lasts);
-        // A wait may end with a hold until its task is gone.
+        // Await the aborted tasks, because until they stop they may still produce a hold.
         join_all(waits.into_iter().map(|(task, _)| {
             task.abort();
             task
@@ -81,7 +83,7 @@ impl Dispatcher {
         .await;
         let holds = self.handles.take_holds();
         let are_many = holds.len() > FEW;
-        // The clients are kept, because an engine closes only those that still exist.
+        // Keep the clients alive, because an engine only closes those that still exist.
         let (guards, clients): (Vec<_>, Vec<_>) =
             holds.values().filter(|_| are_many).filter_map(|hold| hold.take_lock()).unzip();
         let end = async |(number, hold): (i64, Arc<Hold>)| {
@@ -92,21 +94,21 @@ impl Dispatcher {
             }
         };
         let endings = holds.into_iter().map(|hold| end(hold).left_future());
-        // Their callers get their results.
+        // Let uncancellable calls deliver their results.
         let lasting = lasting.into_iter().map(|(task, _)| task.map(|_| Ok(())).right_future());
         let released = while_progressing(endings.chain(lasting).collect()).await;
-        // A store that is away would delay the exit once more.
+        // An unreachable store would delay the exit a second time.
         if released.is_err() && clients.is_empty() {
             return released;
         }
-        // The history would show a guard that outlives its session as lost.
+        // The history would record a guard that outlives its session as lost.
         drop(guards);
         let closed = join_all(self.handles.engines().iter().map(|engine| engine.try_close())).await;
         closed.into_iter().fold(released, Result::and)
     }
 }
 
-/// Waits for the ends of holds until none has succeeded for a while. A hold that was lost has ended.
+/// Awaits the releases until none has succeeded for a while. A lost hold is treated as released.
 async fn while_progressing(
     mut endings: FuturesUnordered<impl Future<Output = Result<()>>>,
 ) -> Result<()> {

@@ -1,4 +1,4 @@
-//! A store, and the clients of the library that use it.
+//! The engine, which maps per-call options onto a few library clients that share one store.
 
 use std::collections::{HashMap, VecDeque};
 use std::process;
@@ -17,21 +17,21 @@ use crate::credentials::{Callback, CredentialsOptions};
 use crate::hold::unreleased;
 use crate::problem::{PROMPT, Problem, Result};
 
-/// How many clients are kept. A program may give each call another owner.
+/// Bounds the client cache, because every call may name a different owner.
 const MOST_CLIENTS: usize = 16;
 
-/// The store of `leasehold run` without `--store`.
+/// Returns the store that `leasehold run` uses without `--store`.
 pub fn default_store() -> Result<DefaultStore> {
     leasehold_operations::default_store().map_err(|error| Problem::invalid(error.message))
 }
 
-/// The source of credentials in the settings, if `url` is still that of [`default_store`].
+/// Returns the configured credentials source, if `url` still matches [`default_store`].
 #[must_use]
 pub fn configured_credentials(url: &str) -> Option<leasehold::CredentialsProvider> {
     default_store().ok().filter(|store| store.url == url)?.credentials()
 }
 
-/// Refuses the URL of a store that this build has left out, and names the `command` that adds it.
+/// Checks that this build supports the store in `url`. The error suggests `command` to add it.
 pub fn check_built(url: &str, command: &str) -> Result<()> {
     leasehold::stores::missing_feature(url).map_or(Ok(()), |store| {
         let detail =
@@ -40,14 +40,14 @@ pub fn check_built(url: &str, command: &str) -> Result<()> {
     })
 }
 
-/// The options that a call has here, and a client has in the library.
+/// Options that are set per call here, but per client in the library.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HoldOptions {
     /// How long a hold lasts after its last renewal.
     pub ttl: Duration,
-    /// The name of the holder. Default: that of this process.
+    /// The holder's name. Defaults to the process's.
     pub owner: Option<String>,
-    /// The longest time that a hold is kept.
+    /// The maximum duration of a hold.
     pub max_hold: Option<Duration>,
     /// Whether [`Hold::detach`](crate::Hold::detach) is allowed.
     pub detached: bool,
@@ -59,27 +59,28 @@ impl Default for HoldOptions {
     }
 }
 
-/// The options of an [`Engine`], for all its calls.
+/// Options that apply to all calls on an [`Engine`].
 #[derive(Debug, Clone, Default)]
 pub struct EngineOptions {
-    /// The properties that the store must have, as in `line,wakes`.
+    /// The required store properties, such as `line,wakes`.
     pub demand: Option<String>,
-    /// As [`ClientBuilder::history`]. `None` records only job runs.
+    /// See [`ClientBuilder::history`]. `None` records only job runs.
     pub history: Option<bool>,
-    /// As [`ClientBuilder::linger`].
+    /// See [`ClientBuilder::linger`].
     pub linger: Duration,
-    /// The margin after a try or a limited wait: see [`Client::with_response_timeout`].
+    /// The extra time that the store has to respond after a try-lock or a timed wait. See
+    /// [`Client::with_response_timeout`].
     pub response_timeout: Option<Duration>,
-    /// Whether the work under the holds runs in the parent process. The holds then have its name,
-    /// and the death of this process frees none of them before its TTL.
+    /// Whether the protected work runs in the parent process. If so, holds use the parent's name,
+    /// and are not freed before their TTL if this process dies.
     pub for_parent: bool,
     /// Where the password comes from, if the URL has none.
     pub credentials: CredentialsOptions,
-    /// As [`ClientBuilder::metric_keys`].
+    /// See [`ClientBuilder::metric_keys`].
     pub metric_keys: Vec<String>,
 }
 
-/// The access to one store. All its calls share the connections.
+/// A handle to one store, whose connections all calls share.
 #[derive(Debug)]
 pub struct Engine {
     store: Arc<dyn Store>,
@@ -89,27 +90,26 @@ pub struct Engine {
     pub(crate) for_parent: bool,
     pub(crate) callback: Arc<Callback>,
     metric_keys: Vec<String>,
-    /// For the events that the library does not see.
+    /// Records events that the library does not see.
     pub(crate) metrics: DetachedMetrics,
-    /// For calls that hold nothing. All clients write their history through it.
+    /// The client for calls that hold nothing. All other clients write their history through it.
     pub(crate) reader: Client,
     clients: Mutex<Clients>,
-    /// The limiters that were used last, and those before them.
+    /// Two generations of recently used limiters.
     pub(crate) limiters: Mutex<[HashMap<String, Limiter>; 2]>,
 }
 
-/// The clients that claim keys.
 #[derive(Debug, Default)]
 struct Clients {
-    /// Calls with the same options share a session, and a queue for each key.
+    /// Calls with the same options share a session and a per-key queue.
     kept: VecDeque<(HoldOptions, Arc<Client>)>,
-    /// Also the clients that only a call has, so that the end of the engine finds their claims.
+    /// Includes uncached clients, so that closing the engine finds their claims.
     all: Vec<Weak<Client>>,
     has_ended: bool,
 }
 
 impl Engine {
-    /// The store at `url`. No IO happens yet.
+    /// Creates an engine for the store at `url`, without performing any I/O.
     pub fn open(url: &str, options: &EngineOptions) -> Result<Self> {
         let EngineOptions { history, linger, response_timeout, for_parent, .. } = *options;
         if response_timeout == Some(Duration::ZERO) {
@@ -119,7 +119,7 @@ impl Engine {
             options.demand.as_deref().map(str::parse).transpose()?.unwrap_or(Properties::NONE);
         crate::metrics::prepare();
         let (callback, metric_keys) = (Arc::default(), options.metric_keys.clone());
-        // With the URL, the error can name an option that gives a missing property.
+        // Pass the URL, so that an error can suggest the option that enables a missing property.
         let mut builder = Client::builder().url(url).demand(demand);
         builder = history.into_iter().fold(builder, ClientBuilder::history);
         if let Some(provider) = options.credentials.provider(&callback)? {
@@ -141,54 +141,51 @@ impl Engine {
         })
     }
 
-    /// The name of the store, without a password.
+    /// Returns the store's name, without any password.
     #[must_use]
     pub fn name(&self) -> String {
         self.store.to_string()
     }
 
-    /// The URL by which another process finds the same store. It may have a password.
+    /// Returns a URL with which another process can open the same store. It may contain a password.
     #[must_use]
     pub fn url_for_others(&self, url: &str) -> String {
-        // The other process may have another directory, or another home.
+        // The other process may have a different working or home directory.
         if url.starts_with("sqlite:") { self.name() } else { url.to_owned() }
     }
 
-    /// The client for a claim of these keys. The call keeps it as long as it waits.
+    /// Returns the client for acquiring `keys`. The call must keep it while it waits.
     pub(crate) async fn claimant(
         &self,
         keys: &[&str],
         options: &HoldOptions,
     ) -> Result<Arc<Client>> {
         let client = self.client(options)?;
-        // For the caller, all options belong to one client, whose idle hold must not refuse it.
+        // The caller sees a single client, so our other clients' idle holds must not block it.
         let others = self.lingering(Some(options));
         if !others.is_empty() {
-            // This is on the heap, so that thousands of waiters stay small.
+            // Boxed to keep each waiter's future small.
             Box::pin(release_idle(others, keys)).await;
         }
         Ok(client)
     }
 
-    /// The client that has this hold, if it is one of this engine.
     pub(crate) fn client_of(&self, key: &Key, holder: &Party) -> Option<Arc<Client>> {
         let clients = self.clients.lock().all.clone();
         clients.iter().filter_map(Weak::upgrade).find(|client| client.owns(key, holder))
     }
 
-    /// Gives back the idle hold of a key.
     pub(crate) async fn release_idle(&self, key: &str) {
         release_idle(self.lingering(None), &[key]).await;
     }
 
-    /// Gives back all idle holds, within a few seconds.
+    /// Releases all idle (lingering) holds, waiting at most a few seconds.
     pub async fn release_all_idle(&self) {
         let clients = self.lingering(None);
         let releasing = join_all(clients.iter().map(|client| client.release_all_idle()));
         let _ = tokio::time::timeout(PROMPT, releasing).await;
     }
 
-    /// The clients that may have idle holds, without the client for the options `except`.
     fn lingering(&self, except: Option<&HoldOptions>) -> Vec<Arc<Client>> {
         if self.linger.is_zero() {
             return Vec::new();
@@ -212,22 +209,22 @@ impl Engine {
             clients.all.retain(|client| client.strong_count() > 0);
         }
         clients.all.push(Arc::downgrade(&client));
-        // A lease may belong to a session. So a hold that goes to another process needs its own.
+        // A lease may cover a whole session, so a hold that can be handed over needs its own.
         if !options.detached {
-            // A client that drops out ends with its last hold.
+            // An evicted client is dropped with its last hold.
             clients.kept.truncate(MOST_CLIENTS - 1);
             clients.kept.push_front((options.clone(), Arc::clone(&client)));
         }
         Ok(client)
     }
 
-    /// `host` is a client with the same TTL.
+    /// `host` is a client with the same TTL, whose session the new client shares.
     fn build(&self, options: &HoldOptions, host: Option<&Client>) -> Result<Client> {
         let mut builder = Client::builder().shared_store(Arc::clone(&self.store));
         if let Some(host) = host {
             builder = builder.session_of(host);
         }
-        // Other stores keep the holds of a dead process anyway, and detached holds cost them more.
+        // Other stores keep a dead process's holds anyway, and detached holds cost them more.
         let outlives = self.for_parent && self.store.guarantees().has(Property::FreesAtOnce);
         builder =
             builder.demand(self.demand).ttl(options.ttl).detached(options.detached || outlives);
@@ -245,14 +242,16 @@ impl Engine {
         Ok(builder.build()?)
     }
 
-    /// Refuses all later claims. Call this before [`Engine::close`] at the end of a program, whose
-    /// other threads would open new sessions.
+    /// Rejects all later claims. Call this before [`Engine::close`] at process exit, or other
+    /// threads could open new sessions.
     pub fn refuse_claims(&self) {
         self.clients.lock().has_ended = true;
     }
 
-    /// Ends the sessions with all their holds and waits, and warns if the store does not confirm
-    /// this. End the runs of jobs and the offices first, so that they record it. A later call opens
+    /// Closes all sessions with their holds and waits, and logs a warning if the store does not
+    /// confirm it.
+    ///
+    /// Finish job runs and resign leaderships first, so that they are recorded. A later call opens
     /// a new session.
     pub async fn close(&self) {
         if let Err(problem) = self.try_close().await {
@@ -273,8 +272,7 @@ impl Engine {
     }
 }
 
-/// Gives back the idle holds of these keys. The call that follows reports a bad key or a store in
-/// trouble.
+/// Releases idle holds on `keys`. Errors are ignored, because the following call reports them.
 async fn release_idle(clients: Vec<Arc<Client>>, keys: &[&str]) {
     let mut releasing = Vec::new();
     for client in &clients {

@@ -1,4 +1,4 @@
-//! The events of a key or an office, as the streams of the gateway have them.
+//! Event streams for keys and elections, in the gateway's format.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,10 +12,9 @@ use crate::engine::Engine;
 use crate::locks::valid;
 use crate::problem::{ANSWER, Problem, Result, within};
 
-/// The time between two looks.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// A stream without an end. It looks at the store only while somebody waits for an event.
+/// An endless event stream. It only polls the store while a caller is waiting for an event.
 #[derive(Debug)]
 pub struct Events(Mutex<Feed>);
 
@@ -28,12 +27,12 @@ struct Feed {
 }
 
 impl Engine {
-    /// The present holders and waiters of a key, and then each change.
+    /// Streams a key's current holders and waiters, followed by each change.
     pub fn events(&self, key: &str) -> Result<Events> {
         Ok(Events::of(Watch::line(&self.reader, valid(key)?)))
     }
 
-    /// The present leader, and then each change.
+    /// Streams an election's current leader, followed by each change.
     pub fn observe(&self, key: &str) -> Result<Events> {
         Ok(Events::of(Watch::office(&self.reader, valid(key)?)?))
     }
@@ -45,14 +44,14 @@ impl Events {
         Self(Mutex::new(Feed { watch, news, next_look, is_in_trouble: false }))
     }
 
-    /// Waits for the next event. Trouble that may pass is the event `trouble`. Cancel safe.
+    /// Waits for the next event. A transient error is reported as a `trouble` event. Cancel safe.
     pub async fn next(&self) -> Result<Value> {
         let feed = &mut *self.0.lock().await;
         loop {
             if let Some(event) = feed.news.pop_front() {
                 let mut answer = json!(event);
                 if event.event == "leads" {
-                    // Unlike the gateway, the engine gives a term that is not known as `null`.
+                    // Unlike the gateway, the engine reports an unknown term as `null`.
                     answer["fence"] = event.fence.into();
                 }
                 return Ok(answer);

@@ -1,4 +1,4 @@
-//! Fences for files and SQL. These functions need no runtime.
+//! Fencing for files and SQL. These functions need no runtime.
 
 use std::path::{Path, PathBuf};
 
@@ -9,18 +9,17 @@ use serde::Deserialize;
 
 use crate::problem::{Problem, Result};
 
-/// Replaces a file as a whole. The problem is `stale` if the file has seen a greater fence. Blocks.
+/// Replaces a file's contents, or fails with `stale` if it has seen a higher fencing token. Blocks.
 pub fn write(path: &Path, fence: u64, contents: &[u8]) -> Result<()> {
     Ok(file::write(path, Fence::new(fence), contents)?)
 }
 
-/// Lets a file refuse smaller fences from now on, so that its holder may read it. The problem is
-/// `stale` if the file has seen a greater fence. Blocks.
+/// Makes a file reject lower fencing tokens from now on, so that the holder can safely read it.
+/// Fails with `stale` if it has seen a higher one. Blocks.
 pub fn check(path: &Path, fence: u64) -> Result<()> {
     Ok(file::guarded(path, Fence::new(fence), |_| Ok(()))?)
 }
 
-/// The request of `fence_check` and `fence_write`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FileRequest {
@@ -30,7 +29,7 @@ pub(crate) struct FileRequest {
 }
 
 impl FileRequest {
-    /// Blocks.
+    /// Performs the check or write. Blocks.
     pub(crate) fn carry_out(&self, writes: bool) -> Result<()> {
         match &self.from {
             None if !writes => check(&self.path, self.fence),

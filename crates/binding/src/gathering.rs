@@ -1,7 +1,7 @@
-//! Gathers the calls of a busy event loop, so that they begin together on the thread of the engine.
+//! Collects a busy event loop's calls, so that they start together on the engine thread.
 //!
-//! A store serves the requests of one moment as one batch. An event loop makes its calls too slowly
-//! for that: each call would wake the thread of the engine, and go to the store alone.
+//! A store batches requests that are made at the same moment. An event loop issues calls too slowly
+//! for that, so each would wake the engine thread and be sent individually.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,27 +11,28 @@ use tokio::sync::oneshot;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
-/// So many calls begin before the turn of their loop ends. The store then works beside the loop.
+/// This many calls start without waiting for the loop's iteration to finish, so that the store
+/// works in parallel with the loop.
 const BATCH: usize = 16;
-/// After this time the calls begin by themselves, because the event loop may stand still.
+/// Calls start after this delay regardless, because the event loop may be blocked.
 const PATIENCE: Duration = Duration::from_millis(1);
-/// After so many calls, the other tasks of the engine get a turn. One of them renews the holds.
+/// Yield after this many calls, so that other tasks, including renewals, can run.
 const MOST_IN_A_ROW: usize = 128;
 
-/// The calls that have not begun. They begin in the order of their arrival.
+/// A queue of calls that have not started yet. They start in arrival order.
 #[derive(Debug)]
 pub struct Gathering<T> {
     queue: Mutex<Queue<T>>,
-    /// Locked while a call from the queue begins.
+    /// Held while a queued call is starting.
     beginning: Mutex<()>,
 }
 
 #[derive(Debug)]
 struct Queue<T> {
     calls: VecDeque<T>,
-    /// True from the arrival of the first call until the last call has begun.
+    /// True from the first call's arrival until the last call has started.
     is_open: bool,
-    /// Its drop ends the wait for more calls.
+    /// Dropping this stops the wait for more calls.
     gate: Option<oneshot::Sender<()>>,
 }
 
@@ -42,19 +43,19 @@ impl<T> Default for Gathering<T> {
 }
 
 impl<T> Gathering<T> {
-    /// No call waits.
+    /// Creates an empty queue.
     #[must_use]
     pub const fn new() -> Self {
         let queue = Queue { calls: VecDeque::new(), is_open: false, gate: None };
         Self { queue: Mutex::new(queue), beginning: Mutex::new(()) }
     }
 
-    /// Whether a call that began now might overtake an earlier call.
+    /// Returns whether a call started now might overtake a queued one.
     pub fn is_open(&self) -> bool {
         self.queue.lock().is_open
     }
 
-    /// Adds a call. If this returns a gate, start a task that passes it to [`Gathering::serve`].
+    /// Queues a call. If this returns a gate, spawn a task that passes it to [`Gathering::serve`].
     pub fn add(&self, call: T) -> Option<oneshot::Receiver<()>> {
         let mut queue = self.queue.lock();
         queue.calls.push_back(call);
@@ -70,13 +71,13 @@ impl<T> Gathering<T> {
         None
     }
 
-    /// Tells the task to wait for no more calls.
+    /// Starts the queued calls without waiting for more.
     pub fn send(&self) {
         let gate = self.queue.lock().gate.take();
         drop(gate);
     }
 
-    /// Begins the calls on the thread of the engine. `spawn` starts a task that calls
+    /// Starts the queued calls on the engine thread. `spawn` must spawn a task that calls
     /// [`Gathering::begin_next`].
     ///
     /// Each call needs its own task, because the library warns if a task waits for its own hold.
@@ -94,13 +95,13 @@ impl<T> Gathering<T> {
         }
     }
 
-    /// Begins the oldest call, unless another thread begins calls. `begin` must not panic.
+    /// Starts the oldest call, unless another thread is starting calls. `begin` must not panic.
     pub fn begin_next<R>(&self, begin: impl FnOnce(T) -> R) -> Option<R> {
         let _beginning = self.beginning.try_lock()?;
         self.pop(begin)
     }
 
-    /// Begins the calls on this thread. When this returns, all earlier calls have begun.
+    /// Starts the queued calls on this thread. On return, all earlier calls have started.
     pub fn begin_all(&self, begin: impl Fn(T)) {
         let _beginning = self.beginning.lock();
         while self.pop(&begin).is_some() {}

@@ -1,4 +1,4 @@
-//! The stores, holds and streams that another language knows by their numbers.
+//! Maps the numeric ids that other languages use to engines, holds and streams.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::events::Events;
 use crate::hold::Hold;
 use crate::problem::{Problem, Result};
 
-/// The stores, holds and streams of one client. So no garbage collector ends a hold.
+/// Owns a client's engines, holds and streams, so that garbage collection never releases a hold.
 #[derive(Debug, Default)]
 pub struct Handles {
     engines: Mutex<Numbered<Engine>>,
@@ -18,7 +18,7 @@ pub struct Handles {
     streams: Mutex<Numbered<Events>>,
 }
 
-/// No number is given twice, so a late call cannot reach a later thing.
+/// Ids are never reused, so a late call cannot reach a newer object.
 #[derive(Debug)]
 struct Numbered<T> {
     last: i64,
@@ -45,12 +45,12 @@ impl<T> Numbered<T> {
 }
 
 impl Handles {
-    /// Keeps an engine for good, and returns its number.
+    /// Registers an engine permanently, and returns its id.
     pub fn add_engine(&self, engine: Engine) -> i64 {
         self.engines.lock().add(engine)
     }
 
-    /// The engine of a number.
+    /// Looks up an engine by id.
     pub fn engine(&self, number: i64) -> Result<Arc<Engine>> {
         self.engines.lock().get(number)
     }
@@ -63,12 +63,12 @@ impl Handles {
         self.engines.lock().last > 0
     }
 
-    /// Keeps a hold until a call ends it, and returns its number.
+    /// Registers a hold until a call releases it, and returns its id.
     pub fn keep(&self, hold: Hold) -> i64 {
         self.holds.lock().add(hold)
     }
 
-    /// The hold of a number, unless a call has ended it.
+    /// Looks up a hold by id. Fails if a call has already released it.
     pub fn hold(&self, number: i64) -> Result<Arc<Hold>> {
         self.holds.lock().get(number)
     }

@@ -1,4 +1,4 @@
-//! A hold of any kind, and the reply that grants it.
+//! A single type for every kind of hold, and the reply that carries it.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,24 +11,25 @@ use tokio_util::sync::CancellationToken;
 use crate::adopted::{Adopted, forget_later};
 use crate::problem::{Problem, Result, within};
 
-/// How long a caller waits for a release. It then goes on in the background.
+/// How long a caller waits for a release, which then continues in the background.
 const RELEASE: Duration = Duration::from_secs(5);
-/// The deadline in a parent process comes a little before ours, by the delay of the pipe.
+/// How much earlier than ours a parent process's deadline may be, because of pipe latency.
 const EARLY: Duration = Duration::from_millis(250);
-/// The same on a machine that is not overloaded.
+/// The same difference on a machine that is not overloaded.
 const ROUNDING: Duration = Duration::from_millis(10);
 
-/// The result of a call that succeeded.
+/// The result of a successful call.
 #[derive(Debug)]
 pub enum Reply {
-    /// The transport gives them their numbers, by [`Handles::keep`](crate::Handles::keep).
+    /// Granted holds. The transport assigns their ids with [`Handles::keep`](crate::Handles::keep).
     Holds(Vec<Hold>),
-    /// Any other answer.
+    /// Any other result.
     Value(serde_json::Value),
 }
 
-/// A lock, an office or the run of a job. It is renewed until it ends. If it is dropped, it is
-/// released in the background; only an adopted hold then ends with its TTL.
+/// A lock, leadership or job run, which is renewed until it is released or lost.
+///
+/// Dropping it releases it in the background, except that an adopted hold is left to expire.
 #[derive(Debug)]
 pub struct Hold {
     key: Key,
@@ -39,12 +40,12 @@ pub struct Hold {
 
 #[derive(Debug)]
 pub(crate) enum HoldKind {
-    /// With the client whose end releases it together with its other locks.
+    /// Includes the client, because closing that releases all its locks together.
     Lock(Guard, Option<Arc<Client>>),
-    /// With a client that has no hold, for the time after the hand-over.
+    /// Includes a client without holds, for cleaning up after the handover.
     Detached(Guard, Client),
     Adopted(Adopted, Client),
-    /// It is shared with a `proclaim` that is under way.
+    /// Shared with any `proclaim` in progress.
     Leader(Arc<Leader>),
     Turn(Box<Turn>),
     Processing(Box<Processing>),
@@ -68,20 +69,20 @@ impl HoldKind {
     async fn release(self) -> leasehold::Result<Released> {
         match self {
             Self::Lock(guard, _) | Self::Detached(guard, _) => guard.release().await,
-            // These are on the heap, so that the release of a lock stays small.
+            // Boxed to keep a plain lock's release future small.
             Self::Adopted(adopted, _) => Box::pin(adopted.release()).await,
             Self::Turn(turn) => Box::pin(give_up(*turn)).await,
             Self::Processing(work) => Box::pin(work.release()).await,
             Self::Leader(leader) => match Arc::into_inner(leader) {
                 Some(leader) => Box::pin(leader.resign()).await,
-                // The end of the `proclaim` resigns.
+                // The `proclaim` in progress resigns when it drops the last reference.
                 None => Ok(Released::Held),
             },
         }
     }
 }
 
-/// Says what it means that the end of a client met this problem.
+/// Adds the consequence to an error that occurred while closing a client.
 pub(crate) fn unreleased(mut cause: Problem) -> Problem {
     cause
         .detail
@@ -89,7 +90,8 @@ pub(crate) fn unreleased(mut cause: Problem) -> Problem {
     cause
 }
 
-/// A run that its caller has stopped for `max_hold` is a failure only after our own deadline.
+/// Gives up a run, first waiting out an imminent deadline. A run that the caller stopped for
+/// `max_hold` is only recorded as failed after our own deadline.
 async fn give_up(turn: Turn) -> leasehold::Result<Released> {
     if turn.guard().remaining() < EARLY {
         let _ = tokio::time::timeout(EARLY, turn.guard().lost()).await;
@@ -106,40 +108,42 @@ impl Hold {
         Self { is_of_a_pool: true, ..self }
     }
 
-    /// The key, if the caller did not name it alone.
+    /// The key, if the engine chose it from a pool.
     pub(crate) fn chosen_key(&self) -> Option<&str> {
         self.is_of_a_pool.then(|| self.key())
     }
 
-    /// The key.
+    /// Returns the key.
     #[must_use]
     pub fn key(&self) -> &str {
         self.key.as_str()
     }
 
-    /// The fencing token.
+    /// Returns the fencing token.
     #[must_use]
     pub const fn fence(&self) -> u64 {
         self.fence
     }
 
-    /// Its name for a wait inside it, as in [`Engine::acquire`](crate::Engine::acquire).
-    /// `None` after its end.
+    /// Returns this hold as an `outer` argument for calls such as
+    /// [`Engine::acquire`](crate::Engine::acquire), or `None` after its release.
     #[must_use]
     pub fn as_outer(&self) -> Option<OuterHold> {
         let adopted = |_: &Adopted| OuterHold::new(self.key.clone(), Fence::new(self.fence));
         self.kind.lock().as_ref().map(|kind| kind.look(|guard| guard.into(), adopted))
     }
 
-    /// The time until the loss, if no renewal succeeds. Zero after the loss, and after the end.
-    /// This reads the clock itself, so it is right after a pause.
+    /// Returns the time until the hold is lost unless a renewal succeeds, or zero if it is lost or
+    /// released. It reads the clock, so it is correct after a process pause.
     #[must_use]
     pub fn remaining(&self) -> Duration {
         self.kind.lock().as_ref().map_or(Duration::ZERO, HoldKind::remaining)
     }
 
-    /// Resolves at the loss. This future needs no runtime. Drop it when the hold ends: it would
-    /// wait for ever, or tell of the loss of the next task that has the key.
+    /// Resolves when the hold is lost. The future needs no runtime.
+    ///
+    /// Drop it when the hold is released. Otherwise it would wait forever, or report a loss that
+    /// belongs to the next task holding the key.
     pub fn lost(&self) -> impl Future<Output = ()> + Send + use<> {
         let token = |kind: &HoldKind| kind.look(Guard::cancellation, Adopted::cancellation);
         let token: Option<CancellationToken> = self.kind.lock().as_ref().map(token);
@@ -150,8 +154,8 @@ impl Hold {
         }
     }
 
-    /// Releases a lock, leaves an office, or gives a job back. Returns whether the hold was still
-    /// ours. Without an answer of the store, the deadline decides.
+    /// Releases a lock, resigns a leadership or gives up a job run. Returns whether it was still
+    /// held, judging by the deadline if the store does not respond.
     pub fn release(&self) -> impl Future<Output = bool> + Send + use<> {
         let kind = self.kind.lock().take();
         async move {
@@ -162,8 +166,9 @@ impl Hold {
         }
     }
 
-    /// Waits for a loss that is about to come. The parent's deadline is rounded down, so its release
-    /// of a lost hold would otherwise arrive in time, and no metric or history would have the loss.
+    /// Waits out an imminent loss. The parent's deadline is rounded down, so its release of a hold
+    /// that it considers lost could otherwise arrive in time, hiding the loss from metrics and
+    /// history.
     pub(crate) async fn follow_parent(&self) {
         let left = self.remaining();
         if !left.is_zero() && left < ROUNDING {
@@ -171,21 +176,21 @@ impl Hold {
         }
     }
 
-    /// Like [`Hold::release`], but waits for the store's answer, and fails without it.
+    /// Like [`Hold::release`], but fails unless the store confirms the release.
     pub(crate) async fn release_confirmed(&self) -> Result<()> {
         let Some(kind) = self.kind.lock().take() else { return Ok(()) };
         Ok(kind.release().await.map(drop)?)
     }
 
-    /// Takes a plain lock out of this hold, with the client whose end confirms its release. A hold
-    /// of another kind goes on.
+    /// Takes out a plain lock's guard and its client, whose closing confirms the release. Other
+    /// kinds of hold are unaffected.
     pub(crate) fn take_lock(&self) -> Option<(Guard, Arc<Client>)> {
         let lock = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Lock(_, Some(_))));
         if let Some(HoldKind::Lock(guard, client)) = lock { Some((guard, client?)) } else { None }
     }
 
-    /// Makes the run of a job a plain lock, so that its release counts as a death. A run that is
-    /// given back would be repeated for ever, even if it kills its process.
+    /// Turns a job run into a plain lock, so that releasing it is recorded as a crash. A run that
+    /// is given up would be retried forever, even if it kills its process every time.
     pub(crate) fn abandon_run(&self) {
         if let Some(turn) = self.take_turn() {
             *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard(), None));
@@ -197,9 +202,11 @@ impl Hold {
         if let Some(HoldKind::Turn(turn)) = turn { Some(turn) } else { None }
     }
 
-    /// Reports the end of a job's work, with the exit code of a program. Without `ok`, the work was
-    /// stopped. After an error of the future, another client may do the work, too. A hold of
-    /// another kind is refused at once, and goes on.
+    /// Records the result of a job run, with an optional exit code. `ok` is `None` if the work was
+    /// stopped.
+    ///
+    /// If the future fails, another client may also do the work. Any other kind of hold is rejected
+    /// immediately and stays held.
     pub fn end(
         &self,
         ok: Option<bool>,
@@ -218,8 +225,8 @@ impl Hold {
         })
     }
 
-    /// Records that the work for an idempotency key is done, and releases the hold. A hold of another
-    /// kind is refused at once, and goes on.
+    /// Records that an idempotency key's work is done, and releases the hold. Any other kind of
+    /// hold is rejected immediately and stays held.
     pub fn finish(
         &self,
         result: Option<String>,
@@ -231,7 +238,7 @@ impl Hold {
         Ok(async move { Ok(work.finish(result.as_deref()).await?) })
     }
 
-    /// The problem of a request for another kind of hold.
+    /// The error for a request that needs a different kind of hold.
     fn is_no(&self, kind: &str) -> Problem {
         if self.kind.lock().is_none() {
             return Problem::lost(&self.key);
@@ -239,7 +246,7 @@ impl Hold {
         Problem::invalid(format!("the hold on {:?} is not a {kind}. It is still held", self.key))
     }
 
-    /// Changes the note of a leader.
+    /// Changes the leader's note.
     pub async fn proclaim(&self, note: &str) -> Result<()> {
         let leader = match &*self.kind.lock() {
             Some(HoldKind::Leader(leader)) => Some(Arc::clone(leader)),
@@ -249,8 +256,8 @@ impl Hold {
         Ok(leader.proclaim(note).await?)
     }
 
-    /// Stops the renewals, and returns `FENCE:TOKEN` for [`Engine::adopt`](crate::Engine::adopt).
-    /// Call it inside the runtime.
+    /// Stops renewing the hold, and returns a `FENCE:TOKEN` string for
+    /// [`Engine::adopt`](crate::Engine::adopt). Must be called inside the runtime.
     pub fn detach(&self) -> Result<String> {
         let mut kind = self.kind.lock();
         let (grant, client): (Grant, _) = match kind.take() {

@@ -1,4 +1,4 @@
-//! Jobs: the beginning of a run, and the last runs.
+//! Engine methods for starting and listing jobs.
 
 use std::time::Duration;
 
@@ -11,13 +11,15 @@ use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind, Reply};
 use crate::problem::{ANSWER, PROMPT, Result, within};
 
-/// The pause after trouble with the store, and between two looks whether the store answers.
+/// The retry delay after a store error, and the interval between liveness probes.
 const PAUSE: Duration = Duration::from_millis(500);
 
 impl Engine {
-    /// Begins a job if it is due. `wait` is the longest wait for another runner, and through
-    /// trouble. If the job is due within 30 seconds, the call waits for this in any case. The TTL
-    /// and the owner are those of `options`. The reply is the hold of the run, or a [`JobAnswer`].
+    /// Starts a job if it is due, and replies with the run's hold or else a [`JobAnswer`].
+    ///
+    /// `wait` limits how long to wait for another runner or retry store errors. Regardless of
+    /// `wait`, the call waits for a job that is due within 30 seconds. The TTL and owner come from
+    /// `options`.
     pub async fn begin(
         &self,
         key: &str,
@@ -52,7 +54,7 @@ impl Engine {
         }
     }
 
-    /// A job that is due soon takes long to begin. So other requests tell whether the store answers.
+    /// Starting a job that is due soon takes a while, so separate probes detect a silent store.
     async fn try_to_begin(&self, client: &Client, job: &Job) -> leasehold::Result<Begin> {
         let silence = async {
             let mut pause = PAUSE / 5;
@@ -70,15 +72,15 @@ impl Engine {
         }
     }
 
-    /// The jobs whose keys begin with `prefix`, each with its health and its last runs.
+    /// Lists the jobs under `prefix`, with their health and recent runs.
     pub async fn jobs(&self, prefix: &str) -> Result<Value> {
         let jobs = within(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
         Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }
 }
 
-/// ShedLock tells no schedule. So its provider gives each trigger a random UUID as its version, and
-/// skips the task within `lockAtLeastFor`.
+/// Recognizes a ShedLock trigger. ShedLock does not expose its schedule, so the provider uses a
+/// random UUID as each trigger's version, and skips the task within `lockAtLeastFor`.
 fn is_of_shedlock(request: &JobRequest, wait: Option<Duration>) -> bool {
     let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let is_try = wait == Some(Duration::ZERO) && !request.migration;
@@ -96,13 +98,13 @@ async fn answer(job: &Job, begun: Begin) -> Reply {
         Begin::Running(ref ahead) => ahead.holder.as_ref().map(Party::shown),
         _ => None,
     };
-    // Only the errors of a client show the times.
+    // Clients only show these times in errors.
     let times = match begun {
         Begin::Missed | Begin::Failed(_) => within(PROMPT, job.times()).await.ok().flatten(),
         _ => None,
     };
     let mut answer = json!(JobAnswer { holder, ..JobAnswer::not_now(job, begun, times) });
-    // Unlike the gateway, the engine leaves out a turn that is `null`.
+    // Unlike the gateway, the engine omits a `null` turn.
     answer.as_object_mut().map(|fields| fields.remove("turn"));
     Reply::Value(answer)
 }

@@ -1,12 +1,12 @@
-//! The engine of the clients for other languages. Python and Node load it as a native module, and
-//! others reach it through the [`pipe`] of the program.
+//! The engine behind the clients for other languages. Python and Node load it as a native module,
+//! and the others talk to a child process through the [`pipe`].
 //!
-//! A client has one API for gateways and for stores. So an [`Engine`] takes the options of the
-//! gateway, and its answers and [`Problem`]s have the shapes of the gateway's. The rules of leases,
-//! jobs and rates stay in the library.
+//! Each client has one API for both gateways and direct store access. An [`Engine`] therefore
+//! accepts the gateway's options, and its responses and [`Problem`]s use the gateway's formats. The
+//! rules for leases, jobs and rate limits stay in the library.
 //!
-//! All futures are polled inside a runtime of tokio, such as [`Runtime`].
-//! A future that is dropped leaves no claim behind.
+//! All futures must be polled inside a Tokio runtime, such as [`Runtime`]. Dropping a future leaves
+//! no claim behind.
 
 mod adopted;
 mod call;

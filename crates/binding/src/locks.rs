@@ -1,4 +1,4 @@
-//! Locks and offices: how they are taken.
+//! Engine methods for acquiring locks and leaderships.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
@@ -13,12 +13,16 @@ use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind};
 use crate::problem::{Problem, Result};
 
-/// Each `wait` is the longest wait: zero tries once, and `None` waits for ever, also through
-/// trouble. After its wait, a call ends within the response timeout. A key that is not free is the problem
-/// `held`. `outer` has the holds that the caller keeps while it waits, the innermost last. These
-/// arguments and `options` stand for the fields of `request` that a gateway applies itself.
+/// These methods share the following arguments, which replace the fields of `request` that a
+/// gateway would apply itself:
+///
+/// - `wait` is the maximum wait. Zero makes one attempt, and `None` waits forever, even through
+///   store errors. After the wait, the call returns within the response timeout, failing with
+///   `held` if the key is not free.
+/// - `outer` lists the holds that the caller keeps while waiting, innermost last.
+/// - `options` configures the hold.
 impl Engine {
-    /// Takes a lock.
+    /// Acquires a lock.
     pub async fn acquire(
         &self,
         key: &str,
@@ -37,7 +41,7 @@ impl Engine {
         Ok(self.hold(guard, &client, options))
     }
 
-    /// Takes several locks, all or none. The holds are in the order of `keys`.
+    /// Acquires several locks, all or none. The holds are in the order of `keys`.
     pub async fn acquire_all(
         &self,
         keys: &[String],
@@ -61,7 +65,7 @@ impl Engine {
         Ok(guards.into_iter().map(|guard| self.hold(guard, &client, options)).collect())
     }
 
-    /// Becomes the leader. The note of `request` is its address.
+    /// Campaigns to become the leader. The note in `request` is the leader's address.
     pub async fn campaign(
         &self,
         key: &str,
@@ -84,8 +88,8 @@ impl Engine {
         Ok(Hold::new(key, term, HoldKind::Leader(Arc::new(leader))))
     }
 
-    /// Goes on with the hold of a token from [`Hold::detach`]. The problem is `lost` if the hold
-    /// has ended.
+    /// Takes over a hold, using a token from [`Hold::detach`]. Fails with `lost` if the hold has
+    /// ended.
     pub async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
         let key = valid(key)?;
         let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
@@ -97,15 +101,15 @@ impl Engine {
         Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))
     }
 
-    /// Ends with a try. It names the holder, and gets a free key if the wait was too short for the
-    /// first connection, or for the requests ahead in this process.
+    /// Waits for the lock, then makes a final attempt. That identifies the holder, and acquires a
+    /// free key if the wait was used up by connecting or by earlier requests in this process.
     async fn lock_within(&self, client: &Client, lock: &Lock, wait: Duration) -> Result<Guard> {
         let trouble = match wait_first(wait, lock.lock_within(wait)).await? {
             Break(guard) => return Ok(guard),
             Continue(trouble) => trouble,
         };
         let attempt = async {
-            // A try at a register may wait seconds for its turn to write, and a look does not.
+            // On a compare-and-set store, an attempt may wait seconds to write, but a read is fast.
             if !wait.is_zero() && client.store().guarantees().answers_slowly {
                 let line = client.store().head(lock.key(), 1).await?.line;
                 let is_full = |holder: &Party| holder.units == holder.limit;
@@ -122,7 +126,6 @@ impl Engine {
         }
     }
 
-    /// The same for several keys.
     async fn lock_all_within(
         &self,
         client: &Client,
@@ -142,7 +145,7 @@ impl Engine {
         }
     }
 
-    /// Waits for a request about the key of `lock` while the store answers.
+    /// Awaits a request about `lock` for as long as the store keeps responding.
     pub(crate) async fn promptly<T>(
         &self,
         client: &Client,
@@ -164,13 +167,12 @@ impl Engine {
     }
 }
 
-/// Waits inside the holds of the caller. The wait is on the heap, so that thousands of waiters
-/// without it stay small.
+/// Waits inside the caller's holds. Boxed, so that waiters that do not use it stay small.
 fn inside<F: Future>(outer: Vec<OuterHold>, waiting: F) -> impl Future<Output = F::Output> {
     leasehold::inside(outer, Box::pin(waiting))
 }
 
-/// The wait before a last try. If the call goes on, this returns the trouble that ended the wait.
+/// Runs the wait before a final attempt. `Continue` carries the store error that interrupted it.
 pub(crate) async fn wait_first<T>(
     wait: Duration,
     waiting: impl Future<Output = leasehold::Result<T>>,

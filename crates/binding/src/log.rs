@@ -1,4 +1,4 @@
-//! Passes the log lines of the library to the host language.
+//! Forwards the library's log to the host language.
 
 use std::fmt::{self, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,13 +11,15 @@ use tracing::{Event, Metadata, Subscriber};
 
 static WITH_DEBUG: AtomicBool = AtomicBool::new(false);
 
-/// Gives each line from the level `INFO` on to `receive`. Only the first call counts. Any thread
-/// may call `receive`, also the one that renews. So it must not wait for the host language.
+/// Passes each log line at `INFO` or above to `receive`. Only the first call has an effect.
+///
+/// `receive` may run on any thread, including the one that renews holds, so it must not wait for
+/// the host language.
 pub fn forward(receive: impl Fn(Level, String) + Send + Sync + 'static) {
     let _ = tracing::subscriber::set_global_default(Forwarder(receive));
 }
 
-/// Whether lines of the level `DEBUG` are passed on, too.
+/// Sets whether `DEBUG` lines are also forwarded.
 pub fn set_debug(is_wanted: bool) {
     if WITH_DEBUG.swap(is_wanted, Ordering::Relaxed) != is_wanted {
         tracing::callsite::rebuild_interest_cache();
@@ -32,7 +34,7 @@ struct Forwarder<F>(F);
 
 impl<F: Fn(Level, String) + 'static> Subscriber for Forwarder<F> {
     fn enabled(&self, about: &Metadata<'_>) -> bool {
-        // The lines of a driver may have the tokens in its requests.
+        // A driver's log may contain the tokens in its requests.
         about.is_event() && *about.level() <= finest() && about.target().starts_with("leasehold")
     }
 
@@ -46,7 +48,7 @@ impl<F: Fn(Level, String) + 'static> Subscriber for Forwarder<F> {
         (self.0)(*event.metadata().level(), line.message + &line.fields);
     }
 
-    // No span is enabled.
+    // Spans are never enabled.
     fn new_span(&self, _: &Attributes<'_>) -> Id {
         Id::from_u64(1)
     }

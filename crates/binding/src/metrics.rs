@@ -1,5 +1,5 @@
-//! Keeps the metrics of the library for this process. A client converts a [`snapshot`] at each
-//! scrape, so the host language pays nothing for a lock.
+//! Collects the library's metrics for this process. Clients convert a [`snapshot`] on each scrape,
+//! so the host language does no work per lock.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, Once};
@@ -16,18 +16,18 @@ use serde_json::{Value, json};
 
 static REGISTRY: LazyLock<Registry> = LazyLock::new(Registry::default);
 
-/// Turns the metrics off, unless a client has asked for them.
+/// Disables metrics, unless a client has already requested them.
 pub(crate) fn prepare() {
     static PREPARED: Once = Once::new();
     PREPARED.call_once(|| set_enabled(false));
 }
 
-/// All metrics since the first call, which turns them on. `docs/pipe.md` has the format.
+/// Returns all metrics in the format of `docs/pipe.md`. The first call starts recording them.
 #[must_use]
 pub fn snapshot() -> Value {
     static START_MS: LazyLock<u64> = LazyLock::new(|| {
         prepare();
-        // No other part of these programs has a recorder.
+        // Nothing else in the process installs a recorder.
         let _ = metrics::set_global_recorder(&*REGISTRY);
         leasehold::metrics::describe();
         set_enabled(true);
@@ -45,7 +45,7 @@ pub fn snapshot() -> Value {
     json!({ "start_ms": start_ms, "bounds": BUCKETS, "metrics": families })
 }
 
-/// The request `count`: an event that only the client sees.
+/// The body of `count`, which reports an event that only the client sees.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CountRequest {
@@ -76,7 +76,7 @@ impl CountRequest {
 
 #[derive(Default)]
 struct Registry {
-    /// The name, the type and the help of each metric.
+    /// Each metric's name, type and help string.
     families: Mutex<Vec<(KeyName, &'static str, SharedString)>>,
     series: Mutex<HashMap<Key, Arc<Series>>>,
 }
@@ -119,9 +119,9 @@ struct Series(Mutex<Figures>);
 
 #[derive(Clone, Copy, Default)]
 struct Figures {
-    /// For a histogram, the sum.
+    /// A gauge's value, or a histogram's sum.
     value: f64,
-    /// A counter uses only the first.
+    /// A histogram's buckets. A counter uses only the first.
     counts: [u64; BUCKETS.len() + 1],
 }
 

@@ -1,4 +1,4 @@
-//! Looks at a key and its past, and ends the holds of others.
+//! Engine methods for inspecting keys and breaking holds.
 
 use leasehold_json::{Leader, Party};
 use leasehold_operations::{BreakRequest, HistoryRequest, Inspection};
@@ -9,35 +9,35 @@ use crate::locks::valid;
 use crate::problem::{ANSWER, Result, within};
 
 impl Engine {
-    /// The present leader, or `null`.
+    /// Returns the current leader, or `null`.
     pub async fn leader(&self, key: &str) -> Result<Value> {
         let leader = within(ANSWER, self.reader.election(key)?.leader()).await?;
         Ok(json!(leader.as_ref().map(Leader::from)))
     }
 
-    /// The holders, the waiters and the record of a key.
+    /// Returns a key's holders, waiters and record.
     pub async fn inspect(&self, key: &str) -> Result<Value> {
         let (key, store) = (valid(key)?, self.reader.store());
         Ok(json!(within(ANSWER, Inspection::read(store, &key, usize::MAX, Party::shown)).await?))
     }
 
-    /// The last holds and runs of a key.
+    /// Returns a key's recent holds and runs.
     pub async fn history(&self, key: &str, request: &HistoryRequest) -> Result<Value> {
         Ok(json!(request.part_of(within(ANSWER, self.reader.history(valid(key)?)).await?)))
     }
 
-    /// Ends holds by force, and returns their holders. A reason goes into the history, also if the
-    /// engine keeps none.
+    /// Force-releases holds, and returns their holders. A reason is recorded in the history even if
+    /// this engine has history disabled.
     pub async fn break_holds(&self, key: &str, request: &BreakRequest) -> Result<Value> {
         let (key, client) = (valid(key)?, &self.reader);
         request.check()?;
-        // Otherwise the next lock would take the broken hold.
+        // Otherwise the next acquisition would reuse the broken idle hold.
         self.release_idle(key.as_str()).await;
         let reading = leasehold::inspect_after(client.store().as_ref(), &key, None);
         let line = within(ANSWER, reading).await?;
         let mut ended = Vec::new();
         for holder in request.chosen(&key, &line)? {
-            // The holder's own client signals the loss before it answers.
+            // If the hold is ours, its own client signals the loss before this returns.
             let own = self.client_of(&key, holder);
             let breaker = own.as_deref().unwrap_or(client);
             if within(ANSWER, breaker.revoke(&key, holder, client.owner(), &request.reason)).await?

@@ -1,4 +1,4 @@
-//! The engine behind lines of JSON, for a parent process. `docs/pipe.md` has the protocol.
+//! Serves the engine to a parent process over JSON lines. `docs/pipe.md` specifies the protocol.
 
 mod attendance;
 mod lines;
@@ -26,18 +26,17 @@ use crate::hold::Reply;
 use crate::log;
 use crate::problem::{Problem, Result};
 
-/// The version of the protocol. An addition keeps it.
+/// The protocol version. Additions do not change it.
 const PROTOCOL: u32 = 1;
-/// How long the last answers wait for a parent that has closed the input and does not read.
+/// How long to keep writing responses after the parent has closed the input.
 const FLUSH: Duration = Duration::from_millis(200);
-/// A parent takes a silent child for a stopped child. So it gets a heartbeat this often during a
-/// flood of requests, and during the end.
+/// Heartbeat intervals during a flood of requests and during shutdown. The parent treats a silent
+/// child as stopped.
 const HEARTBEAT_IN_FLOOD: Duration = Duration::from_millis(20);
 const HEARTBEAT: Duration = Duration::from_millis(500);
-/// After so many requests of a flood, the other tasks run.
+/// During a flood, yield to other tasks after this many requests.
 const IN_A_ROW: usize = 16;
 
-/// The part that all requests have.
 #[derive(Debug, Deserialize)]
 struct Envelope<'a> {
     id: i64,
@@ -45,7 +44,6 @@ struct Envelope<'a> {
     op: Cow<'a, str>,
 }
 
-/// The answer to a request that has succeeded.
 #[derive(Debug, Serialize)]
 struct Answer<T> {
     id: i64,
@@ -58,7 +56,7 @@ struct Grant<'a> {
     waited_ms: u64,
 }
 
-/// A later protocol may have other fields, so this is read first.
+/// Parsed first, because a later protocol may have different fields.
 #[derive(Debug, Deserialize)]
 struct Version {
     protocol: u32,
@@ -83,10 +81,10 @@ struct Open {
     metric_keys: Option<Vec<String>>,
 }
 
-/// The store that the settings name.
+/// The store selected by the configuration.
 #[expect(missing_debug_implementations, reason = "the URL may have a password")]
 pub struct ConfiguredStore {
-    /// Its URL.
+    /// The store's URL.
     pub url: String,
     /// The source of its credentials.
     pub credentials: Option<CredentialsProvider>,
@@ -103,9 +101,11 @@ struct Remaining {
     holds: Vec<i64>,
 }
 
-/// Answers the requests of `input` until it ends, and then releases all holds. It runs on a runtime
-/// with one thread, and takes over the log of the process. `default_store` finds the URL for an
-/// `open` without one. After an error, locks may stay for their TTL.
+/// Serves requests until `input` closes, then releases all holds.
+///
+/// This runs on a single-threaded runtime and takes over the process's logging. `default_store`
+/// supplies the URL if `open` has none. After an error, locks may stay held until their TTL
+/// expires.
 pub async fn serve<S: Into<ConfiguredStore>>(
     input: impl AsyncRead + Unpin,
     output: impl AsyncWrite + Unpin,
@@ -137,10 +137,10 @@ pub async fn serve<S: Into<ConfiguredStore>>(
                     next_heartbeat = clock::now() + HEARTBEAT_IN_FLOOD;
                     pipe.outbox.offer(&json!({ "busy": "reading" }));
                 }
-                // The connection to the store must not wait for the end of the flood.
+                // Let the store connection make progress during the flood.
                 tokio::task::yield_now().await;
             }
-            // A flood of requests must leave time for the renewals.
+            // A flood must not starve renewals.
             tokio::task::consume_budget().await;
         }
         finished = pipe.finish().await;
@@ -150,13 +150,13 @@ pub async fn serve<S: Into<ConfiguredStore>>(
     tokio::select! {
         biased;
         () = reading => {}
-        // A flood of requests uses up the budget of this task, and must not hold back the answers.
+        // A flood exhausts this task's cooperative budget, which must not delay responses.
         () = tokio::task::coop::unconstrained(pipe.outbox.write(output)) => {}
     }
     finished
 }
 
-/// The `id` of a request that failed, also of one that is cut off or no JSON.
+/// Extracts a failed request's `id`, even if it is truncated or invalid JSON.
 fn id_of(line: &[u8]) -> Option<i64> {
     let whole = serde_json::from_slice::<Value>(line).ok().and_then(|it| it.get("id")?.as_i64());
     whole.or_else(|| {
@@ -179,11 +179,11 @@ impl Pipe {
         Self { dispatcher, attendance, outbox }
     }
 
-    /// Releases all holds, and tells the parent whether the store has confirmed this.
+    /// Releases all holds, and tells the parent whether the store confirmed it.
     async fn finish(&self) -> Result<()> {
         self.dispatcher.handles.abandon_runs();
         let mut finishing = pin!(self.dispatcher.finish(&[]));
-        // A parent that has only asked questions gets only their answers.
+        // A parent that never held anything only gets responses to its requests.
         let mut tells = self.dispatcher.handles.has_had_holds();
         let finished = loop {
             if tells {
@@ -202,7 +202,7 @@ impl Pipe {
         finished
     }
 
-    /// Begins a request. After `Ok`, its answer is sent now or later.
+    /// Starts a request. On `Ok`, its response has been or will be sent.
     fn take(&self, line: &[u8], default_store: impl Fn() -> Result<ConfiguredStore>) -> Result<()> {
         if line.is_empty() {
             return Ok(());
@@ -215,7 +215,7 @@ impl Pipe {
             _ if self.dispatcher.is_open(id) => {
                 let problem =
                     Problem::invalid(format!("a request with id {id} is still in progress"));
-                // An answer with this id would pass for that of the open request.
+                // A response with this id would be mistaken for the running request's.
                 self.outbox.send(&json!({ "id": null, "problem": problem.answer() }));
                 return Ok(());
             }
@@ -281,14 +281,14 @@ impl Pipe {
         let (ttl, hold, is_break) = (call.ttl(), call.hold(), op == "break");
         let request = Request { id, began: clock::now(), ttl, hold, is_break };
         let handles = &self.dispatcher.handles;
-        // The parent cannot know whether this process has released a hold that it left alone.
+        // The parent cannot know whether this process has released a hold that it neglected.
         if request.hold.is_some_and(|number| !handles.has_hold(number)) {
             let ended = if op == "release" { Ok(false.into()) } else { Err(Problem::ended()) };
             self.answer(&request, ended.map(Reply::Value));
             return Ok(());
         }
         let mut work = call.begin(handles)?;
-        // So requests reach the store in their order, and many need no task.
+        // Poll once now, so that requests reach the store in order and many need no task.
         let at_once = (&mut work.future).now_or_never();
         request.hold.inspect(|number| self.attendance.review(*number));
         if let Some(outcome) = at_once {
@@ -308,7 +308,7 @@ impl Pipe {
         match outcome {
             Ok(Reply::Value(value)) => self.outbox.send(&Answer { id, value }),
             Ok(Reply::Holds(holds)) => {
-                // The clock is read for this first, so that the sum with `left_ms` is not too long.
+                // Measure this before `left_ms`, so that their sum is never too long.
                 let waited_ms = millis(clock::now().since(began));
                 let holds: Vec<_> =
                     holds.into_iter().map(|hold| self.attendance.begin(hold, ttl)).collect();
@@ -319,7 +319,6 @@ impl Pipe {
     }
 }
 
-/// The parts of a request that its answer needs.
 #[derive(Debug, Clone, Copy)]
 struct Request {
     id: i64,

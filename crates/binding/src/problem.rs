@@ -1,4 +1,4 @@
-//! Errors, with the names and the statuses of the gateway's problems.
+//! Errors, with the same names and statuses as the gateway's.
 
 use std::time::Duration;
 
@@ -8,20 +8,20 @@ pub(crate) use leasehold_operations::ANSWER;
 use leasehold_operations::{ErrorCodes, ForeignHolder, Kind};
 use serde_json::{Value, json};
 
-/// `Result` with a [`Problem`].
+/// A `Result` whose error is a [`Problem`].
 pub type Result<T> = std::result::Result<T, Problem>;
 
-/// How long the store may take for a request that the call can do without.
+/// The timeout for an optional store request.
 pub(crate) const PROMPT: Duration = Duration::from_secs(3);
 
-/// A failure. It contains neither a password nor a token.
+/// An error from the engine. It never contains a password or a token.
 #[derive(Debug, Clone)]
 pub struct Problem {
     /// The name of its [`Kind`], such as `held`, or `cancelled`.
     pub name: &'static str,
-    /// The status that a gateway would answer with.
+    /// The HTTP status that a gateway would return.
     pub status: u16,
-    /// The failure, its place, and the way out.
+    /// What failed, where, and what to do.
     pub detail: String,
     holder: Option<Box<Party>>,
     reason: Option<&'static str>,
@@ -32,12 +32,12 @@ impl Problem {
         Self { name: kind.name(), status: kind.parts().0, detail, holder: None, reason: None }
     }
 
-    /// A mistake of the caller.
+    /// Creates an error for an invalid request.
     pub fn invalid(detail: impl Into<String>) -> Self {
         Self::new(Kind::Invalid, detail.into())
     }
 
-    /// The work of a call has panicked.
+    /// Creates the error for a call that panicked.
     #[must_use]
     pub fn panicked() -> Self {
         Self::invalid("internal error in the engine. Please report it with the output on stderr")
@@ -52,7 +52,6 @@ impl Problem {
         Self { name: "cancelled", status: 499, detail, holder: None, reason: None }
     }
 
-    /// The loss of a hold whose key is not known any more.
     pub(crate) fn ended() -> Self {
         Self::new(Kind::Lost, "the hold has ended. Stop the work that it protects".to_owned())
     }
@@ -62,7 +61,7 @@ impl Problem {
         Self { holder, ..Self::new(Kind::Held, format!("{key:?} is not free")) }
     }
 
-    /// `ahead` is about the first member.
+    /// `ahead` describes the first member.
     pub(crate) fn none_is_free(members: &[Lock], ahead: &Ahead) -> Self {
         let (count, first) = (members.len(), members[0].key());
         let detail = format!("none of the {count} pool members is free (the first is {first:?})");
@@ -77,8 +76,8 @@ impl Problem {
         Self::new(Kind::Lost, detail)
     }
 
-    /// The body that a gateway would answer with: `type`, `status`, `detail`, `holder`, and perhaps
-    /// a `reason`.
+    /// Returns the JSON body that a gateway would send, with `type`, `status`, `detail`, `holder`
+    /// and optionally `reason`.
     #[must_use]
     pub fn answer(&self) -> Value {
         let Self { name, status, detail, holder, reason } = self;
@@ -98,13 +97,13 @@ impl From<ForeignHolder<'_>> for Problem {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        // This form has the causes.
+        // The debug format includes the causes.
         let problem = Self::new(ErrorCodes::of(&error).engine, format!("{error:?}"));
         Self { reason: ErrorCodes::reason(&error), ..problem }
     }
 }
 
-/// Waits at most for `limit`. The library waits for up to a TTL, and more than once.
+/// Applies a timeout, because the library may wait for up to a TTL, and more than once.
 pub(crate) async fn within<T>(
     limit: Duration,
     request: impl Future<Output = leasehold::Result<T>>,

@@ -1,4 +1,4 @@
-//! Rates: the permits that all callers of a key share.
+//! Engine methods for rate limits, whose permits are shared by all callers of a key.
 
 use std::time::Duration;
 
@@ -10,13 +10,14 @@ use serde_json::{Value, json};
 use crate::engine::Engine;
 use crate::problem::Result;
 
-/// After so many limiters, those that were not used since the last time are forgotten.
+/// The maximum limiters per cache generation.
 const MOST_LIMITERS: usize = 10_000;
 
 impl Engine {
-    /// Takes permits. The answer is the decision of the gateway, and `alone`. Callers that wait are
-    /// served in their order. With `is_open`, this process keeps to the rate alone while the store is
-    /// away.
+    /// Takes permits, serving waiters in order. Returns the gateway's decision format, plus
+    /// `alone`.
+    ///
+    /// With `is_open`, this process enforces the rate locally while the store is unreachable.
     pub async fn take(
         &self,
         key: &str,
@@ -34,7 +35,7 @@ impl Engine {
         Ok(answer)
     }
 
-    /// A limiter has permits in stock, and counts alone while the store is away. So it is kept.
+    /// Limiters are cached, because they hold prefetched permits and count locally during outages.
     fn limiter(&self, key: &str, request: &RateRequest, is_open: bool) -> Result<Limiter> {
         let RateRequest { rate, burst, .. } = request;
         let name = format!("{key}\0{rate}\0{burst:?}\0{is_open}");
@@ -42,7 +43,7 @@ impl Engine {
         if let Some(limiter) = recent.get(&name) {
             return Ok(limiter.clone());
         }
-        // The library gives it the state of an earlier limiter that still exists.
+        // The library shares the state of an earlier limiter that still exists.
         let away = if is_open { Away::Open } else { Away::Closed };
         let limiter = request.limiter(&self.reader, key, away)?;
         if recent.len() >= MOST_LIMITERS {

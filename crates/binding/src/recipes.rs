@@ -1,4 +1,4 @@
-//! Idempotency keys, pools, partitions and freezes.
+//! Engine methods for idempotency keys, pools, partitions and freezes.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use crate::hold::{Hold, HoldKind, Reply};
 use crate::locks::{first_cause, valid, wait_first};
 use crate::problem::{ANSWER, Problem, Result, within};
 
-/// Each `wait` is that of [`Engine::acquire`].
+/// `wait` has the same meaning as in [`Engine::acquire`].
 impl Engine {
-    /// Takes the first of several locks that is free.
+    /// Acquires the first free lock among `keys`.
     pub async fn acquire_any(
         &self,
         keys: &[String],
@@ -39,7 +39,7 @@ impl Engine {
         }
     }
 
-    /// Begins the work for an idempotency key. The reply is its hold, or a [`StoredResult`].
+    /// Starts the work for an idempotency key. Replies with its hold, or with a [`StoredResult`].
     pub async fn idempotent(
         &self,
         key: &str,
@@ -59,19 +59,19 @@ impl Engine {
         })
     }
 
-    /// The steps by which a worker of the group `key` gets its share.
+    /// Returns the steps that bring a worker in the group `key` to its share of the partitions.
     pub async fn rebalance(&self, key: &str, request: &RebalanceRequest) -> Result<Value> {
         Ok(json!(within(ANSWER, request.answer(&self.reader, valid(key)?)).await?))
     }
 
-    /// Keeps new holders from a key.
+    /// Freezes a key, which blocks new holders.
     pub async fn freeze(&self, key: &str, request: &FreezeRequest) -> Result<Value> {
         self.release_idle(key).await;
         let freezing = request.freeze(&self.reader, valid(key)?, self.reader.owner());
         Ok(json!(within(ANSWER, freezing).await?))
     }
 
-    /// Ends a freeze, and returns whether there was one.
+    /// Lifts a freeze, and returns whether there was one.
     pub async fn unfreeze(&self, key: &str) -> Result<Value> {
         Ok(within(ANSWER, self.reader.unfreeze(valid(key)?)).await?.into())
     }

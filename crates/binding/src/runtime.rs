@@ -1,4 +1,4 @@
-//! The thread that renews the holds. It runs no code of the host language.
+//! The engine thread, which renews holds and never runs host-language code.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -9,24 +9,24 @@ use tokio::task::JoinHandle;
 
 use crate::problem::Result;
 
-/// One thread for any number of engines. Keep it as long as they have holds.
+/// One thread that serves any number of engines. Keep it alive while they have holds.
 #[derive(Debug, Clone)]
 pub struct Runtime(blocking::Client);
 
 impl Runtime {
     /// Starts the thread.
     pub fn start() -> Result<Self> {
-        // Only the runtime of this client is used. It lets a lone caller do its own IO.
+        // Only this client's runtime is used, because it lets a lone caller do its own I/O.
         Ok(Self(blocking::Client::open("memory:")?))
     }
 
-    /// Blocks this thread until `future` is ready.
+    /// Blocks the current thread until `future` is ready.
     pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output> {
         Ok(self.0.block_on(future)?)
     }
 
-    /// Polls `future` once on this thread. A lock in a file is usually ready then, and so is a hold
-    /// that passes from task to task.
+    /// Polls `future` once on the current thread. That is usually enough for a file-based lock, or
+    /// for a hold that passes between tasks.
     pub fn poll<F: Future + ?Sized>(
         &self,
         mut future: Pin<&mut F>,

@@ -1,4 +1,4 @@
-//! The Rust program in `clients/python/tests/native/exclusion.py`. Arguments: STORE NAME.
+//! The Rust worker for `clients/python/tests/native/exclusion.py`. Arguments: STORE NAME.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;

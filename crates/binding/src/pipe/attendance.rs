@@ -1,5 +1,5 @@
-//! Watches the holds of the parent: tells it of a loss, and releases a hold that it has stopped
-//! asking about. Otherwise a paused parent would keep its locks for ever.
+//! Watches the parent's holds. Notifies it of losses, and releases holds that it has stopped
+//! checking on, which a paused parent would otherwise keep forever.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +16,8 @@ use super::lines::Outbox;
 use crate::handles::Handles;
 use crate::hold::Hold;
 
-/// A hold gets its task within this time. Most holds of a busy service have ended by then. The parent
-/// keeps the deadline itself, so only the news of a break can be so much later.
+/// The delay before a hold gets a watcher task. In a busy service, most are released sooner. The
+/// parent tracks the deadline itself, so this only delays the news of a broken hold.
 const UNWATCHED: Duration = Duration::from_millis(10);
 
 #[derive(Debug)]
@@ -25,20 +25,19 @@ pub(super) struct Attendance {
     handles: Arc<Handles>,
     outbox: Arc<Outbox>,
     holds: Mutex<HashMap<i64, Attended>>,
-    /// The holds without a task. While there are any, `watch_new` is due.
+    /// The holds without a watcher. While there are any, `watch_new` is scheduled.
     new: Mutex<Vec<i64>>,
 }
 
 #[derive(Debug)]
 struct Attended {
     ttl: Duration,
-    /// The hold is released then, unless the parent asks about it before.
+    /// When to release the hold, unless the parent checks on it first.
     until: Moment,
     watch: Option<AbortOnDropHandle<()>>,
     is_told_lost: bool,
 }
 
-/// The part of a grant about one hold.
 #[derive(Debug, Serialize)]
 pub(super) struct GrantedHold {
     fence: u64,
@@ -49,8 +48,8 @@ pub(super) struct GrantedHold {
 }
 
 impl Attended {
-    /// The parent acts for `left` at most, and needs some time to stop. An adopted hold may have a
-    /// longer TTL than its request.
+    /// Keeps the hold while the parent may work for `left`, plus time for it to stop. An adopted
+    /// hold's TTL may exceed the request's `ttl`.
     fn promise(&mut self, left: Duration) -> u64 {
         self.until = self.until.max(clock::now() + self.ttl.max(left + left / 6));
         millis(left)
@@ -62,7 +61,6 @@ impl Attendance {
         Arc::new(Self { handles, outbox, holds: Mutex::default(), new: Mutex::default() })
     }
 
-    /// Keeps a new hold, and returns its part of the grant.
     pub(super) fn begin(self: &Arc<Self>, hold: Hold, ttl: Duration) -> GrantedHold {
         let (fence, left) = (hold.fence(), hold.remaining());
         let key = hold.chosen_key().map(str::to_owned);
@@ -94,21 +92,20 @@ impl Attendance {
         }
     }
 
-    /// The milliseconds for which the parent may act.
+    /// Returns how many milliseconds the parent may keep working.
     pub(super) fn ask(&self, number: i64) -> u64 {
         let left = self.handles.hold(number).map_or(Duration::ZERO, |hold| hold.remaining());
         let mut holds = self.holds.lock();
         holds.get_mut(&number).filter(|_| !left.is_zero()).map_or(0, |it| it.promise(left))
     }
 
-    /// Stops watching a hold if a request has ended it.
     pub(super) fn review(&self, number: i64) {
         if !self.handles.has_hold(number) {
             self.holds.lock().remove(&number);
         }
     }
 
-    /// Tells of the holds that are lost by now, without waiting for their tasks.
+    /// Reports all lost holds now, without waiting for their watchers.
     pub(super) fn tell_losses(&self) {
         for (number, attended) in &mut *self.holds.lock() {
             if self.handles.hold(*number).is_ok_and(|hold| hold.remaining().is_zero()) {
@@ -132,7 +129,7 @@ impl Attendance {
             self.tell_loss(number, attended);
         }
         if is_lost {
-            // The work of the parent needs the rest of the lease to stop.
+            // The parent's work needs the rest of the lease to stop.
             self.unattended(number).await;
         }
         if let Some(watch) = self.holds.lock().remove(&number).and_then(|it| it.watch) {

@@ -1,5 +1,4 @@
-//! The lines that come in, and those that go out. Neither direction ever blocks the thread that
-//! renews the holds.
+//! Reads and writes the pipe's lines, without ever blocking the thread that renews holds.
 
 use std::io;
 
@@ -9,21 +8,21 @@ use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite};
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::sync::Notify;
 
-/// The longest request, with its line break.
+/// The maximum request size, including the newline.
 pub(super) const LONGEST: usize = 1 << 20;
-/// Lines of the log are dropped while so many bytes wait for the reader.
+/// Log lines are dropped while this many bytes are unread.
 const BACKLOG: usize = 1 << 16;
 const MARK: &[u8] = "\u{feff}".as_bytes();
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Read {
     Line,
-    /// Only the beginning of the line was kept.
+    /// Only the start of the line was kept.
     TooLong,
     End,
 }
 
-/// Reads the next line. A parent that dies in the middle of a line has not made a request.
+/// Reads the next line. A partial line from a parent that died is discarded.
 pub(super) async fn read(
     input: &mut BufReader<impl AsyncRead + Unpin>,
     line: &mut Vec<u8>,
@@ -34,7 +33,7 @@ pub(super) async fn read(
     };
     let length = piece(line).await?;
     if line.ends_with(b"\n") {
-        // PowerShell and the writers of .NET may begin with a byte order mark.
+        // PowerShell and .NET writers may start with a byte order mark.
         if line.starts_with(MARK) {
             line.drain(..MARK.len());
         }
@@ -49,7 +48,6 @@ pub(super) async fn read(
     Ok(Read::End)
 }
 
-/// The lines that wait for the parent.
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     state: Mutex<Waiting>,
@@ -63,11 +61,11 @@ struct Waiting {
 }
 
 impl Outbox {
-    /// Any thread may call this.
+    /// Queues a line. Can be called from any thread.
     pub(super) fn send(&self, line: &impl Serialize) {
         let mut state = self.state.lock();
         let is_first = state.bytes.is_empty();
-        // Our lines are always JSON, and a `Vec` takes all bytes.
+        // Serializing our own types into a `Vec` cannot fail.
         let _ = serde_json::to_writer(&mut state.bytes, line);
         state.bytes.push(b'\n');
         if is_first {
@@ -75,21 +73,21 @@ impl Outbox {
         }
     }
 
-    /// Sends a line that may be lost.
+    /// Queues a line, unless the backlog is full.
     pub(super) fn offer(&self, line: &impl Serialize) {
         if self.state.lock().bytes.len() < BACKLOG {
             self.send(line);
         }
     }
 
-    /// Lets [`Outbox::write`] end after the lines that are there.
+    /// Makes [`Outbox::write`] return after writing the queued lines.
     pub(super) fn close(&self) {
         self.state.lock().is_closed = true;
         self.changed.notify_one();
     }
 
-    /// Writes the lines as they come. If nobody reads them any more, they are dropped: the parent
-    /// may still be at work, so only the end of the input releases its holds.
+    /// Writes lines as they are queued. Write errors are ignored: the parent may still be working,
+    /// so only closing the input releases its holds.
     pub(super) async fn write(&self, mut output: impl AsyncWrite + Unpin) {
         let mut bytes = Vec::new();
         loop {
@@ -100,7 +98,8 @@ impl Outbox {
                 state.is_closed
             };
             let _ = output.write_all(&bytes).await;
-            // On Windows a thread does the writing, and the process must not end before it.
+            // On Windows a thread does the writing, and the process must not exit before it is
+            // done.
             let _ = output.flush().await;
             bytes.clear();
             if is_closed {
