@@ -1,8 +1,8 @@
 //! The native engine for Node. Its only caller is `clients/node/src/native.cjs`.
 //!
-//! Each thread of Node has a [`Bridge`]. Calls and answers are JSON, and JavaScript knows stores,
-//! holds and streams by numbers. So the garbage collector ends no hold. An answer is
-//! `{"value": …}` or `{"problem": …}`.
+//! Each Node thread has a [`Bridge`]. Calls are JSON, and each response is `{"value": …}` or
+//! `{"problem": …}`. JavaScript refers to stores, holds and streams by id, so garbage collection
+//! never releases a hold.
 
 mod thread;
 
@@ -21,35 +21,35 @@ use serde_json::{Value, json};
 
 use crate::thread::{NodeThread, to_json};
 
-/// When a call begins. `addon.cjs` has the same numbers.
+/// When a call starts. Keep the values in sync with `addon.cjs`.
 #[napi]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
-    /// At once, even before gathered calls.
+    /// Immediately, even ahead of queued calls.
     Now = 0,
-    /// As soon as the gathered calls have begun.
+    /// As soon as the queued calls have started.
     InOrder = 1,
-    /// The same, and the caller waits for the answer for a moment.
+    /// Like `InOrder`, but the caller blocks briefly for the response.
     Lingering = 2,
-    /// With [`Bridge::send_gathered`], or after about a millisecond.
+    /// On [`Bridge::send_gathered`], or after about a millisecond.
     Gathered = 3,
 }
 
-/// The rarer options of [`Bridge::open`].
+/// Less common options for [`Bridge::open`].
 #[napi(object)]
 #[derive(Debug, Default)]
 pub struct OpenOptions {
-    /// Whether the client answers `credentials_wanted`.
+    /// Whether the client handles `credentials_wanted`.
     pub credentials: Option<bool>,
-    /// A program that prints the credentials, with its arguments.
+    /// A command that prints the credentials, with its arguments.
     pub credentials_command: Option<Vec<String>>,
-    /// The keys that the metrics distinguish.
+    /// The keys that get their own metric labels.
     pub metric_keys: Option<Vec<String>>,
-    /// Whether the URL is that of [`Bridge::default_store`].
+    /// Whether the URL came from [`Bridge::default_store`].
     pub configured: Option<bool>,
 }
 
-/// The way from one thread of Node to the engine.
+/// Connects one Node thread to the engine.
 #[napi]
 #[derive(Debug)]
 pub struct Bridge {
@@ -59,38 +59,38 @@ pub struct Bridge {
 #[napi]
 #[expect(clippy::needless_pass_by_value, reason = "napi gives the arguments by value")]
 impl Bridge {
-    /// `hear` gets the answers that come later, with the ids of their calls, and the lines of the
-    /// log. It does not keep the event loop alive.
+    /// Creates a bridge. `hear` receives log lines and deferred responses with their call ids. It
+    /// does not keep the event loop alive.
     #[napi(constructor, catch_unwind)]
     pub fn new(env: Env, hear: Function<'_, String, ()>) -> napi::Result<Self> {
         let thread = NodeThread::open(&hear)?;
-        // A worker that is terminated runs no more JavaScript.
+        // A terminated worker runs no more JavaScript, so clean up natively.
         env.add_env_cleanup_hook(Arc::clone(&thread), |thread| thread.finish(&[]))?;
         Ok(Self { thread })
     }
 
-    /// The version of this library. The calls may differ between two versions.
+    /// Returns this library's version. Calls may differ between versions.
     #[napi]
     #[must_use]
     pub fn version() -> &'static str {
         env!("CARGO_PKG_VERSION")
     }
 
-    /// Answers with the URL of the store that `leasehold run` would use, and with its warnings.
+    /// Returns the URL of the store that `leasehold run` would use, and any warnings about it.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn default_store() -> String {
         to_json(default_store().map(|store| json!([store.url, store.warnings])))
     }
 
-    /// The metrics of this process, as JSON. The first call turns them on.
+    /// Returns the process's metrics as JSON. The first call enables them.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn metrics() -> String {
         leasehold_binding::metrics::snapshot().to_string()
     }
 
-    /// Answers with the SQL for fences.
+    /// Returns the SQL for fencing.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn fence_sql(
@@ -105,7 +105,7 @@ impl Bridge {
         to_json(sql.map(Value::from).map_err(Into::into))
     }
 
-    /// Answers with the number of a store, and with its URL for other processes. The times are in
+    /// Opens a store, and returns its id and a URL for other processes. Durations are in
     /// milliseconds.
     #[napi(catch_unwind)]
     #[must_use]
@@ -145,15 +145,15 @@ impl Bridge {
         to_json(opened)
     }
 
-    /// The first argument of the static methods that every lock uses. They are static because napi's
-    /// checks of `this` take longer than their own work.
+    /// Returns the first argument for the static methods that every lock uses. They are static
+    /// because napi's `this` checks cost more than the methods themselves.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn handle(&self) -> External<Bridge> {
         External::new(Self { thread: Arc::clone(&self.thread) })
     }
 
-    /// Makes a call. Returns its answer, or nothing if `hear` gets the answer later.
+    /// Makes a call. Returns the response, or nothing if `hear` will receive it later.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn call(bridge: &External<Bridge>, id: i64, call: String, start: Start) -> Option<String> {
@@ -173,13 +173,13 @@ impl Bridge {
         }
     }
 
-    /// Lets the gathered calls begin.
+    /// Starts the queued calls.
     #[napi(catch_unwind)]
     pub fn send_gathered(&self) {
         self.thread.gathering.send();
     }
 
-    /// Like [`Bridge::call`], for a write under a fence.
+    /// Performs a fenced file write, responding like [`Bridge::call`].
     #[napi(catch_unwind)]
     #[must_use]
     pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<String> {
@@ -188,13 +188,13 @@ impl Bridge {
         self.thread.run(id, Work::blocking(write), false)
     }
 
-    /// Gives up a wait. Its answer may be on its way already.
+    /// Cancels a wait. Its response may already be on its way.
     #[napi(catch_unwind)]
     pub fn cancel(&self, id: i64) {
         self.thread.cancel(id);
     }
 
-    /// The key of a hold; empty after its end.
+    /// Returns a hold's key, or an empty string after its release.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn key(&self, hold: i64) -> String {
@@ -206,7 +206,7 @@ impl Bridge {
             .unwrap_or_default()
     }
 
-    /// The milliseconds until the loss of a hold; 0 after its end.
+    /// Returns the milliseconds until a hold is lost, or 0 after its release.
     #[napi(catch_unwind)]
     #[must_use]
     pub fn remaining(bridge: &External<Bridge>, hold: i64) -> f64 {
@@ -218,8 +218,8 @@ impl Bridge {
             .map_or(0.0, |hold| hold.remaining().as_secs_f64() * 1000.0)
     }
 
-    /// Ends all holds and waits of this thread, and blocks meanwhile. The runs of jobs in `ended`
-    /// end with the exit code, and other runs are given back.
+    /// Blocks while releasing this thread's holds and cancelling its waits. The job runs in `ended`
+    /// finish with the exit code `code`, and other runs are given up.
     #[napi(catch_unwind)]
     pub fn finish(&self, ended: Vec<i64>, code: i32) {
         self.thread.finish(&ended.into_iter().map(|hold| (hold, code)).collect::<Vec<_>>());

@@ -1,4 +1,4 @@
-//! Runs the calls of one thread of Node, and ends its holds with it.
+//! Runs one Node thread's calls, and releases its holds when it exits.
 
 use std::fmt::{self, Write as _};
 use std::future::poll_fn;
@@ -21,31 +21,30 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// How long a call may block the event loop. The timers of tokio add up to a millisecond.
+/// How long a call may block the event loop. Tokio's timers can add another millisecond.
 const LINGER: Duration = Duration::from_millis(1);
 
-/// All threads of Node share it. It is never dropped, because the process may end at any moment.
+/// Shared by all Node threads. Never dropped, because the process may exit at any time.
 static RUNTIME: OnceLock<Result<Runtime>> = OnceLock::new();
-/// The threads that have not finished. The oldest gets the log.
+/// The live threads. The oldest receives the log.
 static THREADS: Mutex<Vec<Arc<NodeThread>>> = Mutex::new(Vec::new());
 
-/// Wakes the event loop, which then takes all answers that have arrived.
+/// Wakes the event loop, which then collects all pending responses.
 type Listener = ThreadsafeFunction<(), (), String, Status, false, true>;
 
-/// A call together with the delivery of its answer.
+/// A call, including the delivery of its response.
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(crate) struct NodeThread {
     pub(crate) dispatcher: Arc<Dispatcher>,
-    /// Calls wait here as JSON. Memory that one thread allocates and another frees is expensive, and
-    /// the text is much smaller than its future.
+    /// Calls are queued as JSON, which is much smaller than their futures, because freeing memory
+    /// on a different thread is expensive.
     pub(crate) gathering: Gathering<(i64, String)>,
     runtime: &'static Runtime,
-    /// `None` after the end of the thread, when Node frees the function.
+    /// `None` after the thread exits, when Node frees the function.
     listener: Mutex<Option<Listener>>,
-    /// The answers that JavaScript has not taken, as a JSON array without its closing bracket. Each
-    /// follows the id of its call, and a line of the log has the id 0. Calling into JavaScript costs
-    /// far more than parsing an answer, so a busy loop gets many answers in one call.
+    /// Pending responses as an unterminated JSON array. Each follows its call's id, or 0 for a log
+    /// line. They are batched because calling into JavaScript costs far more than parsing.
     news: Arc<Mutex<String>>,
 }
 
@@ -91,7 +90,7 @@ impl NodeThread {
         Ok(thread)
     }
 
-    /// Adds an answer to the news. Returns whether it is the first, so that the loop must be woken.
+    /// Queues a response. Returns whether it is the first, in which case the loop must be woken.
     fn add_news(&self, id: i64, answer: &str) -> bool {
         let mut news = self.news.lock();
         let is_first = news.is_empty();
@@ -111,9 +110,9 @@ impl NodeThread {
         }
     }
 
-    /// Delivers the outcome of a call from its task, and wakes the loop after the other ready tasks
-    /// have run. A loop that woke at once would take the answers of a batch one by one, and its next
-    /// calls would then form no batch.
+    /// Queues a call's result, and wakes the loop only after the other ready tasks have run.
+    /// Otherwise the loop would collect a batch's responses one by one, and its next calls would
+    /// not form a batch.
     fn delivery(self: &Arc<Self>, id: i64) -> impl FnOnce(Result<Reply>) + use<> {
         let thread = Arc::clone(self);
         move |outcome| {
@@ -123,10 +122,10 @@ impl NodeThread {
         }
     }
 
-    /// Returns the answer, or `None` if the listener gets it later.
+    /// Returns the response, or `None` if the listener will receive it later.
     ///
-    /// The way to the thread of the runtime and back takes as long as a request to a server on this
-    /// machine. So with `lingers`, this thread does the IO itself, for a moment.
+    /// A round trip to the runtime's thread takes as long as a request to a local server. With
+    /// `lingers`, this thread therefore briefly does the I/O itself.
     pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<String> {
         let at_once = if lingers {
             let lingering = async { timeout(LINGER, &mut work.future).await };
@@ -144,12 +143,11 @@ impl NodeThread {
         started.err().map(|problem| self.reply(Err(problem)))
     }
 
-    /// Checks a call, and returns its work.
     pub(crate) fn work_of(&self, call: &str) -> Result<Work> {
         Call::read(call.as_bytes())?.begin(&self.dispatcher.handles)
     }
 
-    /// Lets the call begin later, on the thread of the runtime. The listener gets the answer.
+    /// Queues a call to start on the runtime's thread. The listener receives the response.
     pub(crate) fn gather(self: &Arc<Self>, id: i64, call: String) {
         let Some(gate) = self.gathering.add((id, call)) else { return };
         let thread = Arc::clone(self);
@@ -159,8 +157,8 @@ impl NodeThread {
         }
     }
 
-    /// Spawns a task that begins the oldest call and runs it to its end. The task gets its own
-    /// handle, because only its first poll decides which call the dispatcher cancels with it.
+    /// Spawns a task that runs the oldest queued call. The task receives its own join handle,
+    /// because it only learns on its first poll which call to register that handle for.
     fn spawn_next(self: &Arc<Self>) {
         let (thread, (sender, own)) = (Arc::clone(self), oneshot::channel());
         let _ = sender.send(tokio::spawn(async move {
@@ -177,7 +175,7 @@ impl NodeThread {
         }));
     }
 
-    /// Polls a call once in the task `own`. Returns the rest of the call, if it is not done.
+    /// Polls a call once in the task `own`. Returns its future if it is still pending.
     fn run_in_task(
         self: &Arc<Self>,
         id: i64,
@@ -198,9 +196,9 @@ impl NodeThread {
         running
     }
 
-    /// Passes the work of a gathered call to `run`, which returns the answer if it has one already.
+    /// Passes a queued call's work to `run`, and delivers any immediate response.
     fn answer_gathered(&self, id: i64, call: String, run: impl FnOnce(Work) -> Option<String>) {
-        // The calls behind a panic would otherwise never begin.
+        // A panic would otherwise keep later calls from ever starting.
         let ran = catch_unwind(AssertUnwindSafe(move || self.work_of(&call).map(run)));
         let ran = ran.unwrap_or_else(|_| Err(Problem::panicked()));
         if let Some(answer) = ran.unwrap_or_else(|problem| Some(self.reply(Err(problem)))) {
@@ -208,14 +206,13 @@ impl NodeThread {
         }
     }
 
-    /// The dispatcher knows only the calls that have begun.
+    /// Starts all queued calls, because the dispatcher only knows about started ones.
     fn run_all_gathered(self: &Arc<Self>) {
         self.gathering.begin_all(|(id, call)| {
             self.answer_gathered(id, call, |work| self.run(id, work, false));
         });
     }
 
-    /// Gives up a wait.
     pub(crate) fn cancel(self: &Arc<Self>, id: i64) {
         if !self.dispatcher.cancel(id) {
             self.run_all_gathered();
@@ -223,7 +220,7 @@ impl NodeThread {
         }
     }
 
-    /// A grant has the number and the fencing token of each hold.
+    /// Serializes a result. A grant lists each hold's id and fencing token.
     pub(crate) fn reply(&self, outcome: Result<Reply>) -> String {
         match outcome {
             Ok(Reply::Holds(all)) => {
@@ -240,13 +237,13 @@ impl NodeThread {
         }
     }
 
-    /// `ended` has the runs of jobs that end with an exit code. This may be called again.
+    /// `ended` lists the job runs that finished, with their exit codes. Can be called repeatedly.
     pub(crate) fn finish(self: &Arc<Self>, ended: &[(i64, i32)]) {
         THREADS.lock().retain(|thread| !Arc::ptr_eq(thread, self));
         self.listener.lock().take();
         self.run_all_gathered();
         if let Ok(Err(problem)) = self.runtime.block_on(self.dispatcher.finish(ended)) {
-            // The event loop runs no more, so a warning would not be written.
+            // The event loop has stopped, so a logged warning would never appear.
             let _ = writeln!(std::io::stderr(), "leasehold: {}", problem.detail);
         }
     }

@@ -1,5 +1,5 @@
-//! Locks for the parent process, through the standard input and output. `leasehold pipe` and the
-//! program `leasehold-pipe` both run this.
+//! Serves locks to a parent process over standard input and output, for both `leasehold pipe` and
+//! `leasehold-pipe`.
 
 use std::io::{self, IsTerminal as _};
 
@@ -9,13 +9,15 @@ use leasehold_operations::exit_code;
 use leasehold_system::signal::{ENDING, Listener};
 use leasehold_system::{BACKEND, Backend, stdio};
 
-/// Answers requests until the input ends, and returns the exit code. `default_store` finds the URL
-/// for a parent that names none. `note` tells a person at a terminal how to get out.
+/// Serves requests until standard input closes, and returns the exit code.
+///
+/// `default_store` supplies the URL if the parent specifies none. If the input is a terminal,
+/// `note` receives a hint on how to exit.
 pub async fn serve_parent<S: Into<ConfiguredStore>>(
     default_store: impl Fn() -> Result<S, Problem>,
     note: impl FnOnce(&str),
 ) -> io::Result<u8> {
-    // A signal to the whole group must not end the locks that the parent's shutdown still uses.
+    // A signal to the process group must not release locks that the parent needs to shut down.
     let _ignored = Listener::new(&ENDING)?;
     if io::stdin().is_terminal() {
         let end = if BACKEND == Backend::Windows { "Ctrl-Z" } else { "Ctrl-D" };
@@ -26,6 +28,6 @@ pub async fn serve_parent<S: Into<ConfiguredStore>>(
     let (input, answers, copying) = stdio::channel()?;
     let served = leasehold_binding::pipe::serve(input, answers, default_store).await;
     let _ = copying.map(std::thread::JoinHandle::join);
-    // The last line has told the reason.
+    // The last output line already gave the reason.
     Ok(if served.is_ok() { 0 } else { exit_code::UNAVAILABLE })
 }

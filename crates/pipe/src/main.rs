@@ -1,5 +1,5 @@
-//! The program `leasehold-pipe`. It takes the same argument as `leasehold pipe`, so a client starts
-//! both alike.
+//! The standalone `leasehold-pipe` executable. It accepts the same argument as `leasehold pipe`, so
+//! clients can start either one the same way.
 
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -39,7 +39,7 @@ fn serve() -> io::Result<u8> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let default_store = || configured_store().map_err(|error| Problem::invalid(error.message));
     let code = runtime.block_on(leasehold_pipe::serve_parent(default_store, tell));
-    // A thread of a store may still be at work. Its result is not worth the wait.
+    // A store's thread may still be busy, and its result is not worth waiting for.
     runtime.shutdown_background();
     code
 }

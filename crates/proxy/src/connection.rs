@@ -1,4 +1,4 @@
-//! One connection through the proxy.
+//! Relays one connection and applies the proxy's faults to it.
 
 use std::io;
 use std::sync::Arc;
@@ -13,25 +13,22 @@ use tokio::time::{Instant, sleep_until};
 
 use super::{Direction, Mode, Shared, Stall, Switch};
 
-/// How many chunks may be pending in each direction before the sender has to wait.
+/// The maximum buffered chunks per direction, beyond which the sender waits.
 const CHUNKS: usize = 1024;
 
-/// Why a connection ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum End {
     /// Both sides finished.
     Closed,
-    /// The proxy reset the connection, or one side did and the other must notice.
+    /// The proxy reset the connection, or must propagate one side's reset.
     Reset,
-    /// An answer was dropped.
     Dropped,
 }
 
-/// Bytes on their way.
 struct Chunk {
     came: Instant,
     delay: Duration,
-    /// The number of the round trip that they belong to.
+    /// The round trip that they belong to.
     turn: u64,
     bytes: Vec<u8>,
 }
@@ -39,15 +36,14 @@ struct Chunk {
 struct Connection {
     shared: Arc<Shared>,
     switch: watch::Receiver<Switch>,
-    /// The connection is forgotten when the switch has a greater number.
+    /// The connection is forgotten once the switch's count exceeds this.
     forgets: u64,
-    /// Whether bytes were swallowed.
+    /// Whether any bytes were discarded.
     holed: AtomicBool,
-    /// Whether the next answer will be lost.
+    /// Whether the next reply will be dropped.
     doomed: AtomicBool,
-    /// Whether it stands still.
     stalled: AtomicBool,
-    /// The round trip of the last request.
+    /// The last request's round trip.
     turn: AtomicU64,
 }
 
@@ -64,7 +60,7 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>) {
     match end {
         End::Closed => {}
         End::Reset => {
-            // The close that follows then becomes a reset.
+            // This turns the following close into a reset.
             let _ = client.set_zero_linger();
         }
         End::Dropped => {
@@ -98,7 +94,7 @@ impl Connection {
             End::Reset => {
                 let _ = server.set_zero_linger();
             }
-            // A reset here could overtake requests that the server still has to read.
+            // A reset here could overtake requests that the server has not read yet.
             End::Dropped => {
                 tokio::spawn(drain(server));
             }
@@ -106,7 +102,6 @@ impl Connection {
         end
     }
 
-    /// Resolves when this connection has to be reset.
     async fn broken(&self) {
         let mut switch = self.switch.clone();
         let cuts = switch.borrow_and_update().cuts;
@@ -130,7 +125,7 @@ impl Connection {
         }
     }
 
-    /// Reads and writes at the same time, so that delayed chunks do not delay each other.
+    /// Reads and writes concurrently, so that the delays of successive chunks overlap.
     async fn pump(
         &self,
         direction: Direction,
@@ -153,9 +148,9 @@ impl Connection {
         loop {
             let read = match from.read(&mut buffer).await {
                 Ok(read) => read,
-                // This end is not passed on either.
+                // A forgotten connection does not propagate errors either.
                 Err(_) if self.switch.borrow().forgets != self.forgets => 0,
-                // The requests before this end are still to be delivered.
+                // The stalled requests must still be delivered.
                 Err(_) if self.stalled.load(SeqCst) => 0,
                 Err(_) => return Err(End::Reset),
             };
@@ -174,7 +169,7 @@ impl Connection {
         }
     }
 
-    /// Waits for the end of the stall of this connection, which a request may begin.
+    /// Waits while this connection is stalled. A request may trigger the stall.
     async fn stand_still(&self, direction: Direction) {
         if direction == Direction::Requests && self.shared.takes_stall() {
             self.stalled.store(true, SeqCst);
@@ -204,7 +199,7 @@ impl Connection {
                 self.holed.store(true, SeqCst);
                 continue;
             }
-            // `broken` will notice this too, but pending bytes must not be sent before.
+            // `broken` will also notice this, but no buffered bytes may be sent before then.
             if self.holed.load(SeqCst) {
                 return Err(End::Reset);
             }
@@ -217,7 +212,7 @@ impl Connection {
                 }
                 _ => {}
             }
-            // Before the write, because its receiver may read the counts at once.
+            // Count before writing, because the receiver may read the counts immediately.
             let bytes = u64::try_from(chunk.len()).expect("a chunk is small");
             self.shared.bytes[direction as usize].fetch_add(bytes, SeqCst);
             if direction == Direction::Replies {
@@ -225,7 +220,7 @@ impl Connection {
             }
             to.write_all(&chunk).await.map_err(|_| End::Reset)?;
         }
-        // The end of a stream is held back like its bytes.
+        // EOF is held back like data.
         let passes = |switch: &Switch| {
             !matches!(switch.mode, Mode::Hold | Mode::BlackHole) && switch.forgets == self.forgets
         };
@@ -235,14 +230,13 @@ impl Connection {
     }
 }
 
-/// Tells the server that no more requests come, and lets it finish the pending ones.
+/// Sends EOF to the server, and lets it finish the pending requests.
 async fn drain(mut server: TcpStream) -> io::Result<()> {
     server.shutdown().await?;
     tokio::io::copy(&mut server, &mut tokio::io::sink()).await.map(|_| ())
 }
 
-/// Waits for the end of a delay. The timers of Tokio end at whole milliseconds, so a thread waits
-/// for a short delay.
+/// Waits out a delay. Tokio's timers have millisecond resolution, so short delays use a thread.
 async fn hold_back(came: Instant, delay: Duration) {
     let due = came + delay;
     if delay.is_zero() || delay > Duration::from_millis(2) {

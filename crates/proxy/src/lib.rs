@@ -1,4 +1,4 @@
-//! A TCP proxy that simulates the faults of a network.
+//! A TCP proxy that simulates network faults.
 //!
 //! ```no_run
 //! use leasehold_proxy::{Mode, Proxy};
@@ -23,22 +23,21 @@ use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 
-/// The behaviour of the proxy.
+/// How the proxy treats traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
-    /// It forwards everything.
+    /// Forwards everything.
     Forward,
-    /// It holds everything back, and forwards it when the mode changes to [`Mode::Forward`]. TCP
-    /// sees a network that is down for a while.
+    /// Buffers everything until the mode changes to [`Mode::Forward`], like a temporary network
+    /// outage.
     Hold,
-    /// It accepts new connections, and swallows all bytes of old and new ones. A connection that
-    /// lost bytes in this way is reset when the mode changes, because the rest of its stream would
-    /// be damaged.
+    /// Accepts connections, but discards all bytes. When the mode changes, connections that lost
+    /// bytes are reset, because the rest of their stream would be corrupt.
     BlackHole,
-    /// It resets new connections at once. Existing ones go on: see [`Proxy::cut`].
+    /// Resets new connections immediately. Use [`Proxy::cut`] to also reset existing ones.
     Refuse,
-    /// It forwards requests and swallows the answers. It closes a connection after the first
-    /// swallowed answer. The server has then carried out the request.
+    /// Forwards requests, but closes a connection instead of forwarding its first reply. The server
+    /// has then executed the request.
     DropReplies,
 }
 
@@ -51,18 +50,18 @@ pub enum Direction {
     Replies,
 }
 
-/// The traffic so far.
+/// Traffic counters since the proxy started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
-    /// Connections that clients made.
+    /// Connections accepted from clients.
     pub connections: u64,
-    /// The connections that are still open.
+    /// Connections that are still open.
     pub open: u64,
     /// Bytes that reached the server.
     pub request_bytes: u64,
     /// Bytes that reached clients.
     pub reply_bytes: u64,
-    /// Connections that were closed instead of an answer.
+    /// Connections closed to drop a reply.
     pub dropped_replies: u64,
 }
 
@@ -70,11 +69,10 @@ pub struct Counts {
 #[derive(Debug, Clone, Copy)]
 struct Switch {
     mode: Mode,
-    /// The delay of each chunk, by direction.
+    /// The delay for each direction.
     delay: [Duration; 2],
-    /// The number of cuts. With a number, no connection can miss a cut.
+    /// The number of cuts. A counter ensures that no connection misses one.
     cuts: u64,
-    /// How often the open connections were forgotten.
     forgets: u64,
 }
 
@@ -82,9 +80,8 @@ struct Switch {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stall {
     None,
-    /// So many requests still pass.
+    /// The number of requests that may still pass.
     After(u64),
-    /// A connection stands still.
     Standing,
 }
 
@@ -93,7 +90,7 @@ struct Shared {
     server: watch::Sender<String>,
     stall: watch::Sender<Stall>,
     switch: watch::Sender<Switch>,
-    /// The request whose answer will be lost, once.
+    /// The request whose reply will be dropped.
     doomed: std::sync::Mutex<Option<Vec<u8>>>,
     connections: AtomicU64,
     open: AtomicU64,
@@ -102,8 +99,10 @@ struct Shared {
     dropped_replies: watch::Sender<u64>,
 }
 
-/// A running proxy. It has a thread of its own, so it works in tests with and without a runtime. It
-/// ends with this value, and then resets its connections.
+/// A running proxy.
+///
+/// It has its own thread, so it works in tests with or without a runtime. Dropping it resets its
+/// connections.
 #[derive(Debug)]
 pub struct Proxy {
     port: u16,
@@ -112,11 +111,11 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Starts a proxy for tests, in front of the server on this port of 127.0.0.1.
+    /// Starts a proxy in front of the server on `server_port` of 127.0.0.1.
     ///
     /// # Panics
     ///
-    /// If the system has no free port or no thread.
+    /// Panics if no port or thread is available.
     #[must_use]
     pub fn before(server_port: u16) -> Self {
         Self::to(format!("127.0.0.1:{server_port}")).expect("a proxy can be started")
@@ -126,7 +125,7 @@ impl Proxy {
     ///
     /// # Errors
     ///
-    /// If the system has no free port or no thread.
+    /// Fails if no port or thread is available.
     pub fn to(server: impl Into<String>) -> io::Result<Self> {
         let listener = StdListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
@@ -157,79 +156,79 @@ impl Proxy {
         Ok(Self { port, shared, runtime: Some(runtime) })
     }
 
-    /// The port to connect to, on 127.0.0.1.
+    /// Returns the proxy's port on 127.0.0.1.
     #[must_use]
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// Changes the mode for all connections, old and new.
+    /// Sets the mode for both existing and new connections.
     pub fn set(&self, mode: Mode) {
         self.shared.switch.send_modify(|switch| switch.mode = mode);
     }
 
-    /// Delays everything in one direction by this time. The delays of successive chunks overlap, as
-    /// on a long wire.
+    /// Adds latency in one direction. The delays of successive chunks overlap, as on a real
+    /// network.
     pub fn delay(&self, direction: Direction, by: Duration) {
         self.shared.switch.send_modify(|switch| switch.delay[direction as usize] = by);
     }
 
-    /// Resets all connections that are open now.
+    /// Resets all open connections.
     pub fn cut(&self) {
         self.shared.switch.send_modify(|switch| switch.cuts += 1);
     }
 
-    /// Forgets all open connections, as a firewall does. All later bytes on them are swallowed, and
-    /// so is their end, and neither side is told. New connections are forwarded.
+    /// Silently discards all further traffic on the open connections, including their closing, like
+    /// a firewall that has lost its state. New connections are forwarded.
     pub fn forget(&self) {
         self.shared.switch.send_modify(|switch| switch.forgets += 1);
     }
 
-    /// Leads new connections to the server at `HOST:PORT`, like an address that moves. The open
-    /// connections stay at their server.
+    /// Sends new connections to the server at `HOST:PORT`, as if its address had moved. Open
+    /// connections are unaffected.
     pub fn redirect(&self, server: impl Into<String>) {
         self.shared.server.send_replace(server.into());
     }
 
-    /// Lets this many requests pass. The connection of the next request then stands still until
-    /// [`Proxy::resume`], and the other connections go on. The server gets the request even if the
-    /// client has closed the connection meanwhile.
+    /// Lets `requests` requests pass, then stalls the next request's connection until
+    /// [`Proxy::resume`].
     ///
-    /// The bytes that a client sends at once count as one request.
+    /// Other connections keep working. The server still receives the stalled request if the client
+    /// has disconnected by then. Bytes that a client sends together are treated as one request.
     pub fn stall_after(&self, requests: u64) {
         self.shared.stall.send_replace(Stall::After(requests));
     }
 
-    /// Waits until a connection [stands still](Proxy::stall_after).
+    /// Waits until a connection is [stalled](Proxy::stall_after).
     pub async fn stalled(&self) {
         // The sender lives as long as `self`.
         let _ = self.shared.stall.subscribe().wait_for(|stall| *stall == Stall::Standing).await;
     }
 
-    /// Ends [`Proxy::stall_after`]. Returns whether a connection stood still.
+    /// Cancels [`Proxy::stall_after`]. Returns whether a connection was stalled.
     pub fn resume(&self) -> bool {
         self.shared.stall.send_replace(Stall::None) == Stall::Standing
     }
 
-    /// Loses the answer to the next request that contains `request`, on any connection. The server
-    /// gets the request and carries it out, and the connection is closed instead of the answer.
-    /// This happens once, and the other connections notice nothing.
+    /// Drops the reply to the next request that contains `request`, on any connection.
     ///
-    /// The request must arrive in one piece. Requests of a few hundred bytes do.
+    /// The server executes the request, and the proxy closes the connection instead of replying.
+    /// This happens once, and other connections are unaffected. The request must arrive in one
+    /// chunk, as requests of a few hundred bytes do.
     ///
     /// # Panics
     ///
-    /// If the proxy still waits for the request of an earlier call.
+    /// Panics if an earlier call has not matched a request yet.
     pub fn drop_reply_to(&self, request: &[u8]) {
         let before = self.shared.doomed().replace(request.to_owned());
         assert!(before.is_none(), "an earlier drop_reply_to still waits for its request");
     }
 
-    /// Waits until this many answers have been dropped in all.
+    /// Waits until a total of `replies` replies have been dropped.
     ///
     /// # Panics
     ///
-    /// If no answer is dropped for a minute.
+    /// Panics if that takes more than a minute.
     pub async fn dropped(&self, replies: u64) {
         let mut dropped = self.shared.dropped_replies.subscribe();
         let wait = dropped.wait_for(|count| *count >= replies);
@@ -237,18 +236,18 @@ impl Proxy {
         waited.expect("no reply was dropped for a minute").expect("the proxy runs");
     }
 
-    /// The longest chain so far of answers in which each request was sent after the answer before
-    /// it, over all connections. Requests that are under way at the same time count once.
+    /// Returns the number of sequential round trips so far, across all connections. Concurrent
+    /// requests count once.
     ///
-    /// The proxy cannot see whether a client needed an answer for its next request. So the number
-    /// may be too great, but never too small. [Delay](Proxy::delay) the replies, so that a client
-    /// has time to send all requests that need no answer.
+    /// The proxy cannot tell whether a request depended on an earlier reply, so the result may be
+    /// too high, but never too low. [Delay](Proxy::delay) the replies to let a client send all its
+    /// independent requests first.
     #[must_use]
     pub fn round_trips(&self) -> u64 {
         self.shared.round_trips.load(SeqCst)
     }
 
-    /// The traffic so far.
+    /// Returns the traffic counters.
     #[must_use]
     pub fn counts(&self) -> Counts {
         let Shared { connections, open, bytes, dropped_replies, .. } = &*self.shared;
@@ -265,7 +264,7 @@ impl Proxy {
 impl Drop for Proxy {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // An asynchronous test must not wait for the thread.
+            // An async test must not block on the thread.
             runtime.shutdown_background();
         }
     }
@@ -276,7 +275,7 @@ impl Shared {
         self.doomed.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    /// Counts a request, and returns whether its connection has to stand still.
+    /// Counts a request, and returns whether its connection must stall.
     fn takes_stall(&self) -> bool {
         self.stall.send_if_modified(|stall| match stall {
             Stall::After(0) => {
@@ -291,7 +290,7 @@ impl Shared {
         })
     }
 
-    /// Whether this is the request whose answer will be lost. The answer is `true` only once.
+    /// Whether this request's reply must be dropped. Returns `true` only once.
     fn takes_doomed(&self, request: &[u8]) -> bool {
         let mut doomed = self.doomed();
         let found = doomed.as_ref().is_some_and(|part| {
@@ -307,8 +306,7 @@ impl Shared {
 async fn accept(listener: StdListener, shared: Arc<Shared>) {
     let listener = TcpListener::from_std(listener).expect("the listener is non-blocking");
     loop {
-        // This fails if the client is gone before it was accepted, or if there are too many open
-        // files.
+        // This fails if the client has already disconnected, or if file descriptors ran out.
         let Ok((client, _)) = listener.accept().await else { continue };
         shared.connections.fetch_add(1, SeqCst);
         tokio::spawn(connection::serve(client, shared.clone()));

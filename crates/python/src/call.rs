@@ -1,5 +1,5 @@
-//! A request that is under way. Its caller polls it, so a lock that is ready at once changes no
-//! thread.
+//! An in-flight request. The caller polls it, so a lock that is immediately available needs no
+//! thread switch.
 
 use std::sync::Arc;
 use std::task::{Poll, Wake, Waker};
@@ -16,28 +16,29 @@ use crate::endings::Endings;
 use crate::process::{discard, is_forked, runtime, with_thread_locals};
 use crate::values::{of_json, raised, seconds};
 
-/// Makes the result of a call, once its thread has the GIL.
+/// Builds a call's Python result once the thread has the GIL.
 pub(crate) type Outcome = Box<dyn FnOnce(Python<'_>) -> PyResult<Py<PyAny>> + Send>;
 pub(crate) type Work = BoxFuture<'static, Result<Outcome>>;
 
-/// A request that has a way to leave its work to the engine.
+/// A request whose work can be delegated to the engine thread.
 pub(crate) trait Delegable: Send {
-    /// The work for a caller that polls it.
+    /// Returns the work for the caller to poll itself.
     fn work(self: Box<Self>) -> Work;
 
-    /// Delegates the work, and returns the part that is left for the caller.
+    /// Delegates the work, and returns the part that remains for the caller.
     fn delegated(self: Box<Self>, runtime: &'static Runtime, caller: Waker) -> Work;
 }
 
 enum Stage {
     Delegable(Box<dyn Delegable>),
-    /// Nobody has polled it yet.
+    /// Not polled yet.
     New(Work),
     Begun(Work),
 }
 
 impl Stage {
-    /// The work for the next poll. It overtakes no delegated work.
+    /// Returns the work to poll. New work first starts any delegated calls, to preserve their
+    /// order.
     fn into_work(self, runtime: &Runtime) -> Work {
         let work = match self {
             Self::Begun(work) => return work,
@@ -53,11 +54,11 @@ pub(crate) fn json(value: Value) -> Outcome {
     Box::new(move |py| of_json(py, &value))
 }
 
-/// Both methods that poll return `...` as long as the call goes on.
+/// An in-flight request. `wait` and `poll` return `...` while it is pending.
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Call {
     work: Mutex<Option<Stage>>,
-    /// Where the work goes on without its caller. Other work is dropped then.
+    /// If set, abandoned work continues here instead of being dropped.
     endings: Option<Endings>,
     may_be_ready: bool,
 }
@@ -67,7 +68,8 @@ impl Call {
         Self { work: Mutex::new(Some(stage)), endings, may_be_ready: true }
     }
 
-    /// For work that always needs the store. A thread does all of it without the GIL.
+    /// Marks work that always needs the store, so that a blocking caller runs it all without the
+    /// GIL.
     pub(crate) fn asking_the_store(mut self) -> Self {
         self.may_be_ready = false;
         self
@@ -81,7 +83,7 @@ impl Call {
         Self::new(Stage::Delegable(Box::new(request)), None)
     }
 
-    /// The end of a hold, which takes place whether or not anybody polls it.
+    /// Creates a call that finishes a hold, which happens even if it is never polled.
     pub(crate) fn lasting(
         work: impl Future<Output = Result<Outcome>> + Send + 'static,
         endings: Endings,
@@ -89,7 +91,7 @@ impl Call {
         Self::new(Stage::New(Box::pin(work)), Some(endings))
     }
 
-    /// Leaves a lock or the end of a hold to the engine, unless it has begun. Returns whether it did.
+    /// Delegates an unstarted acquisition or release to the engine. Returns whether it did.
     fn delegate(&self, runtime: &'static Runtime, caller: &Waker) -> bool {
         let stage = self.work.lock().take();
         let (stage, is_delegated) = match stage {
@@ -105,7 +107,7 @@ impl Call {
         is_delegated
     }
 
-    /// Polls with the GIL. If the call is not ready, `wait` may go on without the GIL.
+    /// Polls with the GIL held. If the call is pending, waits up to `wait` without the GIL.
     fn advance(
         &self,
         py: Python<'_>,
@@ -146,13 +148,13 @@ fn result(py: Python<'_>, polled: Result<Poll<Result<Outcome>>>) -> PyResult<Py<
 
 #[pymethods]
 impl Call {
-    /// Blocks for `seconds` at most. Python handles its signals between two such pieces.
+    /// Blocks for at most `seconds`. Python handles signals between calls.
     fn wait(&self, py: Python<'_>, seconds: f64) -> PyResult<Py<PyAny>> {
         result(py, self.advance(py, Waker::noop(), Some(seconds), false))
     }
 
-    /// Does not block. The bell rings with `number` when the next poll is due. With `delegates`, a
-    /// new call may wait for [`Bell::send`], or for about a millisecond.
+    /// Polls without blocking. The bell rings with `number` when it is time to poll again. With
+    /// `delegates`, a new call may wait for [`Bell::send`] or about a millisecond.
     fn poll(
         &self,
         py: Python<'_>,
@@ -164,8 +166,8 @@ impl Call {
         result(py, self.advance(py, &waker, None, delegates))
     }
 
-    /// The caller may not poll again. A claim is withdrawn. The end of a hold goes on in the
-    /// engine, and its result can still be polled.
+    /// Signals that the caller may never poll again. An acquisition is withdrawn, while a release
+    /// continues in the engine and can still be polled.
     fn abandon(&self) {
         if is_forked() {
             return;
@@ -190,7 +192,7 @@ impl Drop for Call {
     }
 }
 
-/// Wakes an event loop, which waits until the socket can be read.
+/// Wakes an event loop by making a socket readable.
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Bell(Arc<Rings>);
 
@@ -222,7 +224,7 @@ impl Bell {
         self.0.bell.socket()
     }
 
-    /// Lets the delegated calls begin.
+    /// Starts the delegated calls.
     #[staticmethod]
     fn send() {
         if !is_forked() {
@@ -230,7 +232,7 @@ impl Bell {
         }
     }
 
-    /// The numbers of the calls that were woken. `None` in a forked child.
+    /// Returns the numbers of the woken calls, or `None` in a forked child.
     fn take(&self) -> Option<Vec<u64>> {
         if is_forked() {
             return None;

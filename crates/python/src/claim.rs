@@ -1,4 +1,4 @@
-//! The request for one lock.
+//! A request for a single lock, which can be delegated to the engine thread.
 
 use std::sync::Arc;
 use std::task::Waker;
@@ -37,8 +37,8 @@ impl Delegable for Claim {
         async move { Ok(Hold::outcome(self.acquire(self.wait).await?, self.endings)) }.boxed()
     }
 
-    /// A hold may be lost before its event loop fetches it, and no block may begin under such a
-    /// hold. The caller then claims again, and polls that claim itself.
+    /// The hold may be lost before the event loop collects it, and a `with` block must never start
+    /// under a lost hold. In that case the caller acquires it again, without delegating.
     fn delegated(self: Box<Self>, runtime: &'static Runtime, caller: Waker) -> Work {
         let (own, began) = (Arc::<Self>::from(self), Instant::now());
         let (shared, closings) = (Arc::clone(&own), own.endings.closings());

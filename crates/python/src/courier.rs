@@ -1,6 +1,7 @@
-//! Brings log lines and losses to Python. This needs the GIL, for which no renewal may wait. So a
-//! thread starts for it, and ends when nothing is left to bring. A handler of the log may block, so
-//! losses have a thread of their own.
+//! Delivers log lines and loss notifications to Python.
+//!
+//! That requires the GIL, which renewals must never wait for, so a thread starts on demand and
+//! exits when its queue is empty. Losses use a separate thread, because a log handler may block.
 
 use std::sync::Arc;
 use std::task::Wake;
@@ -13,13 +14,13 @@ use pyo3::prelude::*;
 
 use crate::process::{begin_to_work, is_forked};
 
-/// So many messages wait for the GIL at most. Further log lines are dropped.
+/// The queue length at which log lines are dropped.
 const MOST: usize = 10_000;
-/// How long the end of the interpreter waits for a handler of the log.
+/// How long interpreter shutdown waits for a handler.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The interpreters that use this module, each with its function that logs a line. The first one
-/// gets the lines. Only a thread with the GIL takes the lock, so a fork finds it free.
+/// The interpreters using this module, and their log functions. The first receives the log. Only
+/// threads holding the GIL take this lock, so it is never held during a fork.
 static INTERPRETERS: Mutex<Vec<(usize, Py<PyAny>)>> = Mutex::new(Vec::new());
 static LINES: Courier = Courier::new();
 static LOSSES: Courier = Courier::new();
@@ -36,12 +37,12 @@ struct Mail {
 }
 
 enum Message {
-    /// With the number that `logging` has for the level.
+    /// The level is a `logging` level number.
     Line(u8, String),
     Loss(Arc<LossWaker>),
 }
 
-/// Waking it calls this function of Python.
+/// A waker that calls a Python function.
 pub(crate) struct LossWaker(pub(crate) Py<PyAny>);
 
 impl Wake for LossWaker {
@@ -75,7 +76,7 @@ impl Courier {
         }
         mail.messages.push(message);
         if !mail.has_thread {
-            // Without a thread, the next message tries again. `check` does not depend on it.
+            // If this fails, the next message retries. `check` does not depend on the thread.
             let thread = thread::Builder::new().name("leasehold-courier".to_owned());
             mail.has_thread = thread.spawn(|| self.serve()).is_ok();
         }
@@ -118,8 +119,7 @@ fn deliver(py: Python<'_>, messages: Vec<Message>) {
     }
 }
 
-/// Says that an interpreter uses this module, and names its function that logs a line. The
-/// argument of that function is a pair of the level and the text.
+/// Registers an interpreter and its log function, which takes a `(level, message)` tuple.
 #[pyfunction]
 pub(crate) fn connect(interpreter: usize, logs: Py<PyAny>, with_debug: bool) {
     let mut interpreters = INTERPRETERS.lock();
@@ -134,8 +134,8 @@ pub(crate) fn connect(interpreter: usize, logs: Py<PyAny>, with_debug: bool) {
     set_debug(with_debug);
 }
 
-/// Waits for the last messages of an interpreter. After the last interpreter, Python may end, and
-/// no thread may ask for the GIL then.
+/// Unregisters an interpreter, after waiting for pending messages. After the last one, Python may
+/// shut down, so no thread may request the GIL any more.
 #[pyfunction]
 pub(crate) fn disconnect(py: Python<'_>, interpreter: usize) {
     if is_forked() {
@@ -146,7 +146,7 @@ pub(crate) fn disconnect(py: Python<'_>, interpreter: usize) {
         LOSSES.finish(is_last);
         LINES.finish(is_last);
     });
-    // The end of a function may run code of Python, so the lock is released first.
+    // Dropping a function may run Python code, so release the lock first.
     let ended: Vec<_> =
         INTERPRETERS.lock().extract_if(.., |(known, _)| *known == interpreter).collect();
     drop(ended);

@@ -1,4 +1,4 @@
-//! The work that a busy event loop leaves to the thread of the engine, which needs no GIL.
+//! Lets a busy event loop delegate calls to the engine thread, which does not need the GIL.
 
 use std::future::poll_fn;
 use std::panic::AssertUnwindSafe;
@@ -11,19 +11,18 @@ use leasehold_binding::{Gathering, Problem, Result, Runtime};
 use parking_lot::Mutex;
 use tokio::task::unconstrained;
 
-/// One queue for all event loops, so that no call of the process overtakes an earlier call.
+/// Shared by all event loops, so that the process's calls start in order.
 static GATHERING: Gathering<BoxFuture<'static, ()>> = Gathering::new();
 
-/// The part that a caller shares with the task that does its work.
 struct Slot<T> {
-    /// `None` after its end, and after the caller has given up.
+    /// `None` once finished or cancelled.
     work: Option<BoxFuture<'static, Result<T>>>,
     result: Option<Result<T>>,
     caller: Waker,
     task: Option<Waker>,
 }
 
-/// The result of delegated work. Its drop ends the work at once, as if nobody else had polled it.
+/// The result of delegated work. Dropping it cancels the work immediately, like any other future.
 pub(crate) struct Delegated<T>(Arc<Mutex<Slot<T>>>);
 
 impl<T> Future for Delegated<T> {
@@ -50,7 +49,7 @@ impl<T> Drop for Delegated<T> {
     }
 }
 
-/// Lets the thread of the engine do `work`, and wakes `caller` at its end.
+/// Runs `work` on the engine thread, and wakes `caller` when it finishes.
 pub(crate) fn delegate<T: Send + 'static>(
     runtime: &'static Runtime,
     work: BoxFuture<'static, Result<T>>,
@@ -71,7 +70,7 @@ pub(crate) fn delegate<T: Send + 'static>(
 
 async fn do_next() {
     let begin = |mut work: BoxFuture<'static, ()>| {
-        // Without a budget of tokio, the first poll gets as far as that of a caller.
+        // Bypass Tokio's cooperative budget, so that the first poll gets as far as a caller's.
         let ended = unconstrained(work.as_mut()).now_or_never();
         ended.is_none().then_some(work)
     };
@@ -93,17 +92,17 @@ fn advance<T>(shared: &Mutex<Slot<T>>, context: &mut Context<'_>) -> Poll<()> {
     Poll::Ready(())
 }
 
-/// Lets the delegated work begin without a wait for more work.
+/// Starts the delegated work without waiting for more.
 pub(crate) fn send_delegated() {
     GATHERING.send();
 }
 
-/// Call this before other work begins, so that the order of the calls stays.
+/// Starts all delegated work now. Call this before starting other work, to preserve call order.
 pub(crate) fn begin_delegated(runtime: &Runtime) {
     if GATHERING.is_open() {
         GATHERING.begin_all(|mut task| {
             if let Ok(Poll::Pending) = runtime.poll(task.as_mut(), Waker::noop()) {
-                // Only a forked child can start no task, and it has no delegated work.
+                // Spawning only fails in a forked child, which has no delegated work.
                 let _ = runtime.spawn(task);
             }
         });

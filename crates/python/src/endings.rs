@@ -1,4 +1,4 @@
-//! The ends of holds that go on without their caller.
+//! Runs releases to completion after their callers have abandoned them.
 
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -9,23 +9,23 @@ use tokio::sync::watch;
 
 use crate::process::{runtime, with_thread_locals};
 
-/// How long the end of an engine waits for them.
+/// How long closing an engine waits for background releases.
 const FINISH: Duration = Duration::from_secs(3);
 
-/// Those of one engine. Each has a receiver of the channel while it runs. The value of the
-/// channel counts how often the engine was closed.
+/// An engine's background releases. Each holds a receiver while it runs. The channel's value is the
+/// number of times the engine was closed.
 #[derive(Clone, Default)]
 pub(crate) struct Endings(watch::Sender<u64>);
 
 impl Endings {
-    /// Lets the thread of the engine finish `work`. The returned future only waits for the result.
+    /// Finishes `work` on the engine thread. The returned future only awaits the result.
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         mut work: BoxFuture<'static, Result<T>>,
     ) -> BoxFuture<'static, Result<T>> {
         let begun = with_thread_locals(move || -> Result<BoxFuture<'static, Result<T>>> {
             let runtime = runtime()?;
-            // The release of a lock in a file is ready at once, and needs no other thread.
+            // A file-based lock is released immediately, without another thread.
             if let Poll::Ready(result) = runtime.poll(work.as_mut(), Waker::noop())? {
                 return Ok(Box::pin(ready(result)));
             }
@@ -44,7 +44,7 @@ impl Endings {
         *self.0.borrow()
     }
 
-    /// The end of a session would otherwise cut off the record of a job's run.
+    /// Waits for background releases, because closing the session could cut off a job run's record.
     pub(crate) async fn finish(&self) {
         self.0.send_modify(|closings| *closings += 1);
         let _ = tokio::time::timeout(FINISH, self.0.closed()).await;

@@ -1,6 +1,6 @@
-//! A store, for Python. Each request returns a [`Call`].
+//! The Python `Engine` class, whose requests each return a [`Call`].
 //!
-//! Locks, ids and permits have their own methods, because JSON would slow them down.
+//! Locks, idempotency keys and permits have dedicated methods, because JSON would slow them down.
 
 use std::sync::Arc;
 
@@ -19,11 +19,11 @@ use crate::hold::Hold;
 use crate::process::discard;
 use crate::values::{raised, seconds};
 
-/// The options come as the named tuples of `leasehold_client/wishes.py`, with times in seconds.
+/// Options arrive as the named tuples in `leasehold_client/wishes.py`, with durations in seconds.
 type HoldTuple = (f64, Option<String>, Option<f64>, bool);
 type RateTuple = (String, Option<u32>, u32, bool);
 
-/// The fields of a `LockRequest` as JSON, or `None` without any, and the holds around the call.
+/// A `LockRequest` as JSON (`None` if it is empty), and the caller's outer holds.
 type LockFields<'py> = (Option<String>, Vec<Bound<'py, Hold>>);
 
 fn options_of((ttl, owner, max_hold, detached): HoldTuple) -> HoldOptions {
@@ -43,7 +43,7 @@ fn lock_of((request, within): LockFields<'_>) -> (binding::Result<LockRequest>, 
     (request.map_or_else(|| Ok(LockRequest::default()), read), within)
 }
 
-/// `None` only while it is dropped.
+/// A handle to one store. The option is only `None` during drop.
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>, Endings);
 
@@ -59,7 +59,7 @@ impl Engine {
 
 #[pymethods]
 impl Engine {
-    /// With `configured`, the URL is that of `default_store`.
+    /// `configured` means that the URL came from `default_store`.
     #[new]
     #[pyo3(signature = (
         url, demand, history, linger, response_timeout, *,
@@ -171,7 +171,7 @@ impl Engine {
         Call::of(work).asking_the_store()
     }
 
-    /// Takes a request of `docs/pipe.md`, whose answer is one hold or a value.
+    /// Starts a `docs/pipe.md` request whose response is a single hold or a value.
     fn ask(&self, py: Python<'_>, request: &str) -> PyResult<Call> {
         let work = binding::Call::read(request.as_bytes())
             .and_then(|call| call.begin(self.handles()))
@@ -213,7 +213,7 @@ impl Drop for Engine {
     }
 }
 
-/// `None` only while it is dropped.
+/// An event stream. The option is only `None` during drop.
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Events(Option<Arc<binding::Events>>);
 

@@ -1,4 +1,4 @@
-//! A hold, for Python.
+//! The Python `Hold` class.
 
 use std::sync::Arc;
 use std::task::{Context, Waker};
@@ -17,15 +17,15 @@ use crate::process::{discard, is_forked};
 
 type End = BoxFuture<'static, Result<Value>>;
 
-/// In a forked child, the client calls only `remaining`.
+/// A granted hold. In a forked child, the client only calls `remaining`.
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Hold {
-    /// `None` only while it is dropped.
+    /// Only `None` during drop.
     inner: Option<Arc<binding::Hold>>,
     #[pyo3(get)]
     fence: u64,
     loss: Mutex<Option<BoxFuture<'static, ()>>>,
-    /// The first end that was asked for, with the `ok` of a job's run.
+    /// The first release or finish requested, with its `ok` value.
     end: Mutex<Option<(Option<bool>, Shared<End>)>>,
     endings: Endings,
 }
@@ -44,15 +44,16 @@ impl Hold {
         self.inner.as_ref().expect("only the drop takes it")
     }
 
-    /// The hold, whose loss concerns nobody from now on.
+    /// Stops watching for a loss, and returns the hold.
     fn ending(&self) -> Arc<binding::Hold> {
-        // The end of a function may run code of Python, so the lock is released first.
+        // Dropping the callback may run Python code, so release the lock first.
         let loss = self.loss.lock().take();
         drop(loss);
         Arc::clone(self.hold())
     }
 
-    /// Ends the hold once. A caller that was interrupted can ask again, and gets the same result.
+    /// Releases or finishes the hold once. An interrupted caller can retry and gets the same
+    /// result.
     fn end_once(
         &self,
         ok: Option<bool>,
@@ -63,7 +64,7 @@ impl Hold {
             self.end.lock().get_or_insert_with(|| (ok, begin(&hold).shared())).clone();
         let ending = async move {
             let ended = end.await;
-            // A release that came first must not pass for the success of a run.
+            // An earlier release must not be reported as a successfully recorded run.
             if first == ok { ended.map(json) } else { begin(&hold).await.map(json) }
         };
         Call::lasting(ending, self.endings.clone())
@@ -81,7 +82,7 @@ impl Hold {
         if is_forked() { 0.0 } else { self.hold().remaining().as_secs_f64() }
     }
 
-    /// Lets the courier call `tell` at the loss. This needs no task.
+    /// Has the courier thread call `tell` when the hold is lost. This needs no task.
     fn watch(&self, tell: Py<PyAny>) {
         let waker = Waker::from(Arc::new(LossWaker(tell)));
         let mut loss: BoxFuture<'static, ()> = Box::pin(self.hold().lost());
@@ -124,12 +125,12 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        // Only memory is left of a hold that has ended, and `discard` costs a system call.
+        // A released hold is only memory, and `discard` costs a system call.
         if self.end.get_mut().is_some() && self.loss.get_mut().is_none() {
             return;
         }
-        // An exception has cut the grant off from its caller. The drop of a job's run would count
-        // as a death.
+        // An exception kept the grant from reaching its caller. Release it explicitly, because a
+        // dropped job run would be recorded as a crash.
         if !is_forked() {
             drop(self.release());
         }

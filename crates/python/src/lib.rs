@@ -1,9 +1,9 @@
-//! The extension module of the Python package `leasehold_native`. `leasehold_client` is its only
-//! user, and `leasehold_native/_native.pyi` has its types.
+//! The extension module in the `leasehold_native` Python package. Its only user is
+//! `leasehold_client`, and its types are in `leasehold_native/_native.pyi`.
 //!
-//! No thread that renews a hold ever takes the GIL. A request is a future that its caller polls
-//! (`call.rs`), unless a busy event loop leaves this to the engine (`delegation.rs`). Threads of
-//! their own bring log lines and losses to Python (`courier.rs`).
+//! A thread that renews holds never takes the GIL. Each request is a future that its caller polls
+//! (`call.rs`), unless a busy event loop delegates it to the engine (`delegation.rs`). Separate
+//! threads deliver log lines and losses to Python (`courier.rs`).
 
 mod call;
 mod claim;
@@ -22,17 +22,17 @@ use pyo3::prelude::*;
 
 use crate::values::raised;
 
-/// The URL, and the warnings about it.
+/// Returns the default store's URL, and any warnings about it.
 #[pyfunction]
 fn default_store(py: Python<'_>) -> PyResult<(String, Vec<String>)> {
     let store = leasehold_binding::default_store().map_err(|problem| raised(py, &problem))?;
     Ok((store.url, store.warnings))
 }
 
-/// The metrics of this process, as JSON. The first call turns them on.
+/// Returns the process's metrics as JSON. The first call enables them.
 #[pyfunction]
 fn metrics() -> String {
-    // A forked child must not go on with the figures of its parent.
+    // A forked child must not inherit its parent's metrics.
     process::begin_to_work();
     leasehold_binding::metrics::snapshot().to_string()
 }

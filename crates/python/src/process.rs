@@ -1,7 +1,7 @@
-//! The process that this copy of the module works in.
+//! Fork detection, and the runtime for this copy of the module.
 //!
-//! A forked child has the memory of the threads, and not the threads. It loads another copy of the
-//! module (`leasehold_native/__init__.py`), and must neither use nor drop a value of this copy.
+//! A forked child inherits the threads' memory but not the threads. It loads a fresh copy of the
+//! module (`leasehold_native/__init__.py`), and must never use or drop a value from this one.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -10,18 +10,18 @@ use std::thread;
 use leasehold_binding::{Problem, Result, Runtime};
 use pyo3::prelude::*;
 
-/// 0 as long as this copy has no thread, no open file and no lock.
+/// The owning process's id, or 0 while this copy has no threads, open files or locks.
 static WORKS_IN: AtomicU32 = AtomicU32::new(0);
 static RUNTIME: OnceLock<Runtime> = OnceLock::new();
 
-/// The id of the process in which this copy began to work, or 0.
+/// Returns the id of the process that first used this copy, or 0.
 #[pyfunction]
 pub(crate) fn works_in() -> u32 {
     WORKS_IN.load(Ordering::Relaxed)
 }
 
-/// Tells a copy that it is in a forked child. The id of a process is not enough, because a later
-/// child may get the id of its dead ancestor.
+/// Marks this copy as inherited through a fork. Comparing process ids is not enough, because a
+/// descendant may reuse a dead ancestor's id.
 #[pyfunction]
 pub(crate) fn note_fork() {
     if works_in() != 0 {
@@ -37,7 +37,7 @@ pub(crate) fn is_forked() -> bool {
     ![0, std::process::id()].contains(&works_in())
 }
 
-/// The runtime, which starts with the first request.
+/// Returns the runtime, starting it on first use.
 pub(crate) fn runtime() -> Result<&'static Runtime> {
     if is_forked() {
         return Err(Problem::invalid(
@@ -52,7 +52,8 @@ pub(crate) fn runtime() -> Result<&'static Runtime> {
     Ok(RUNTIME.get_or_init(|| started))
 }
 
-/// Drops a value inside the runtime, so that its releases are sent at once. A child forgets it.
+/// Drops a value inside the runtime, so that its releases are sent immediately. A forked child
+/// leaks it instead.
 pub(crate) fn discard<T: Send>(value: T) {
     if is_forked() {
         std::mem::forget(value);
@@ -61,8 +62,8 @@ pub(crate) fn discard<T: Send>(value: T) {
     }
 }
 
-/// Calls code that needs the thread-local values of tokio. uWSGI ends Python in an exit handler of
-/// C, when its thread has lost these values. Another thread does the work then.
+/// Runs `work`, on another thread if this one has lost Tokio's thread-locals. That happens under
+/// uWSGI, which finalizes Python in a C exit handler.
 pub(crate) fn with_thread_locals<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     let current = tokio::runtime::Handle::try_current();
     if !current.is_err_and(|error| error.is_thread_local_destroyed()) {

@@ -1,4 +1,4 @@
-//! Answers and problems as values of Python.
+//! Converts responses and problems to Python values.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::Value;
 
-/// Makes an exception of the client from a problem. Each interpreter has its own classes.
+/// Converts a problem to a client exception. Each interpreter has its own exception classes.
 pub(crate) fn raised(py: Python<'_>, problem: &Problem) -> PyErr {
     let Ok(error_of) = py.import("leasehold_native").and_then(|it| it.getattr("error_of")) else {
         return PyRuntimeError::new_err(problem.detail.clone());
@@ -41,7 +41,7 @@ pub(crate) fn of_json(py: Python<'_>, value: &Value) -> PyResult<Py<PyAny>> {
     }
 }
 
-/// A negative time is zero, and no time is longer than a century.
+/// Converts seconds to a duration, clamped between zero and a century.
 pub(crate) fn seconds(seconds: f64) -> Duration {
     const CENTURY: f64 = 100.0 * 365.0 * 86_400.0;
     Duration::try_from_secs_f64(seconds.clamp(0.0, CENTURY)).unwrap_or_default()
