@@ -207,6 +207,12 @@ def reason(scene, work, message, expected):
     eventually(is_recorded, "the history lacks the failure")
 
 
+def history_off(scene, work, expected):
+    scene.ask(work, ["env", "RUN_HISTORY=off", "RUN_ERROR=s3cret: rejected"]).answer()
+    job = json.loads(scene.leasehold("jobs", "--json").stdout)
+    assert (job["state"], job.get("failure_reason") or "") == ("failed", expected), job
+
+
 def older_engine(scene):
     """The reason is rejected, and the run must still end as a failure."""
     assert scene.ask("throws", ["env", "RUN_ERROR=no table"]).answer() == "error work"
@@ -237,6 +243,9 @@ def rows(table):
             for call, expected in zip(("period", "version", "migration"), cells[1:], strict=True):
                 if expected:
                     yield f"{cells[0]}, {call}", call, [], (beginning, cells[0], expected)
+        elif section == "history off":
+            work, expected, only = cells
+            yield f"history off, {work}", "version", only.split(), (history_off, work, expected)
         elif section == "reason":
             work, message, expected, only = cells
             steps = (reason, work, message, expected)

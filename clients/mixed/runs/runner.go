@@ -38,7 +38,9 @@ func main() {
 	given, options := readOptions(os.Args[4:])
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	client, err := leasehold.Config{Store: store, ResponseTimeout: time.Minute}.Open(ctx) // the machine may stall
+	config := leasehold.Config{Store: store, ResponseTimeout: time.Minute} // the machine may stall
+	config.NoHistory = os.Getenv("RUN_HISTORY") != ""
+	client, err := config.Open(ctx)
 	if err != nil {
 		panic(err)
 	}
@@ -63,6 +65,9 @@ func main() {
 		}
 		if work == "hangs" {
 			time.Sleep(time.Hour)
+		}
+		if work == "throws without a type" {
+			return errors.New(os.Getenv("RUN_ERROR"))
 		}
 		if strings.HasPrefix(work, "throws") {
 			return workError(work)

@@ -7,7 +7,8 @@ import { Client } from "leasehold-client";
 
 const [address, key, work, ...pairs] = process.argv.slice(2);
 const { version, migration, nested, close, ...times } = Object.fromEntries(pairs.map((it) => it.split("=")));
-const [client, stop, news] = [new Client(address), new AbortController(), new EventEmitter()];
+const history = process.env.RUN_HISTORY ? { history: false } : {};
+const [client, stop, news] = [new Client(address, history), new AbortController(), new EventEmitter()];
 const options = { signal: stop.signal };
 for (const [name, ms] of Object.entries(times)) {
   options[name.slice(0, -3).replace(/_(.)/g, (_, letter) => letter.toUpperCase())] = Number(ms);
@@ -41,6 +42,7 @@ async function run(turn) {
   if (work.startsWith("exits")) process.exit(Number(work.at(-1)));
   // This is no Error, and `String` throws for it.
   if (work === "throws unprintable") throw Object.assign(Object.create(null), { name: "RangeError" });
+  if (work === "throws without a type") throw process.env.RUN_ERROR;
   const odd = { "throws bad Unicode": "\ud800 after", "throws a megabyte": "x".repeat(2e6) };
   if (work.startsWith("throws")) throw new RangeError(odd[work] ?? process.env.RUN_ERROR);
 }
