@@ -152,10 +152,10 @@ async fn a_handle_takes_new_keys_but_never_a_new_endpoint() {
 }
 
 #[tokio::test]
-async fn settings_nested_under_another_service_are_ignored() {
+async fn only_settings_nested_under_s3_are_ignored() {
     let (relay, config) = (Relay::start().await, tempfile::NamedTempFile::new().unwrap());
     let profile = format!(
-        "[default]\ndynamodb =\n  endpoint_url = {}\nregion = eu-north-1\ns3 =\n  region = us-west-2\n  \
+        "[default]\ncli_pager =\n  endpoint_url = {}\nregion = eu-north-1\ns3 = # local\n  region = us-west-2\n  \
          endpoint_url = http://127.0.0.1:1\naws_access_key_id = app\naws_secret_access_key = {SECRET}\n",
         relay.endpoint()
     );

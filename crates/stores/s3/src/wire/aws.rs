@@ -63,7 +63,7 @@ impl<'a> Settings<'a> {
         let region = setting(&["AWS_REGION", "AWS_DEFAULT_REGION"], "region");
         let region = access.region.as_deref().or(region).unwrap_or("us-east-1");
         if !endpoint::is_word(region) {
-            let detail = "AWS_REGION must be a name such as eu-west-1";
+            let detail = "AWS_REGION or the profile's region must be a name such as eu-west-1";
             return Err(Failure::new(ErrorKind::Invalid, detail));
         }
         let own_variable = format!("AWS_ENDPOINT_URL_{}", service.to_uppercase());
@@ -72,6 +72,19 @@ impl<'a> Settings<'a> {
             let detail = "a profile's `services` section is not supported. Specify the server \
                           with ?endpoint=";
             return Err(Failure::new(ErrorKind::Invalid, detail));
+        }
+        let differs =
+            |key: &str, used: Option<&str>| profile.get(key).is_some_and(|it| Some(&**it) != used);
+        if (access.region.is_none() && differs("s3.region", Some(region)))
+            || (access.endpoint.is_none() && differs("s3.endpoint_url", named))
+        {
+            static WARNED: Once = Once::new();
+            WARNED.call_once(|| {
+                tracing::warn!(
+                    "{service} ignores the profile's region and endpoint under `s3 =`, but 0.2.3 \
+                     used them. If such clients share the locks, set ?region= and ?endpoint= on all"
+                );
+            });
         }
         let is_on = |key: &str| {
             setting(&[&format!("AWS_{}", key.to_uppercase())], key)
@@ -265,7 +278,8 @@ fn pass_on(builder: AmazonS3Builder, variables: &Variables, names: &[&str]) -> A
     })
 }
 
-/// The settings of the chosen profile that apply to `service`. The credentials file takes precedence.
+/// The settings of the chosen profile. The credentials file takes precedence. Unless `service` is
+/// S3, settings nested under `s3 =` get the prefix `s3.`, so that they do not apply.
 fn profile(service: &str, variables: &Variables) -> Result<Profile, Failure> {
     let name = variables.get(&["AWS_PROFILE"]).unwrap_or("default");
     // Following it would move upgraded clients to another account, and split the fleet's locks.
@@ -284,25 +298,24 @@ fn profile(service: &str, variables: &Variables) -> Result<Profile, Failure> {
     let mut profile = Profile::new();
     for file in files.filter(|file| file.exists()) {
         let text = input::read_file(&file).map_err(|error| unreadable(&file, error))?;
-        // `parent` is the indentation and key of the last `KEY =` line, which starts nested settings.
-        let (mut is_chosen, mut parent) = (false, None);
+        // `block` is the indentation of an `s3 =` line whose nested settings are being read.
+        let (mut is_chosen, mut block) = (false, None);
         for line in text.lines() {
             let (indent, line) = (line.len() - line.trim_start().len(), line.trim());
             if let Some((heading, _)) = line.strip_prefix('[').and_then(|it| it.split_once(']')) {
                 is_chosen = heading.trim().trim_start_matches("profile ").trim() == name;
-                parent = None;
+                block = None;
             } else if let Some((key, value)) =
                 line.split_once('=').filter(|_| is_chosen && !line.starts_with(['#', ';']))
             {
-                let key = key.trim().to_lowercase();
-                parent.take_if(|(outer, _): &mut (usize, String)| indent <= *outer);
-                // The prefix also matches `s3api`.
-                if parent.as_ref().is_none_or(|(_, parent)| parent.starts_with(service)) {
-                    profile.insert(key.clone(), value.trim().to_owned());
+                let mut key = key.trim().to_lowercase();
+                block = block.filter(|outer| indent > *outer);
+                if block.is_some() {
+                    key.insert_str(0, "s3.");
+                } else if service != "s3" && ["s3", "s3api"].contains(&&*key) {
+                    block = Some(indent);
                 }
-                if value.is_empty() {
-                    parent.get_or_insert((indent, key));
-                }
+                profile.insert(key, value.trim().to_owned());
             }
         }
     }
