@@ -146,6 +146,7 @@ async fn a_reason_has_no_values_from_a_query() {
         ("with url: /a?k=s3cret (Caused by", "with url: /a?k=*** (Caused by"),
         (r#"Get "http://h?k=s3/c=r?et": EOF"#, r#"Get "http://h?k=***": EOF"#),
         ("http://h/a?s3cret&k=#token=s3cret", "http://h/a?***&k=***#token=***"),
+        ("a&b=c /a?q=new york&k=s3cret R&D", "a&b=c /a?q=*** york&k=*** R&D"),
         ("example.com?k=s3cret.", "example.com?k=***."),
         ("\nis http://h/a? a=?,b=? (?,?)", "is http://h/a? a=?,b=? (?,?)"),
     ]

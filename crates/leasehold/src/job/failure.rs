@@ -38,7 +38,9 @@ fn sanitized(text: &str) -> Option<String> {
     }
     // Passwords go first, because a URL that was cut is harder to recognize.
     let line = without_url_passwords(&shortened(&line, SEARCHED));
-    let words: Vec<_> = line.split(' ').map(without_query_values).collect();
+    let mut after_query = false;
+    let words: Vec<_> =
+        line.split(' ').map(|word| without_query_values(word, &mut after_query)).collect();
     let line = without_password_option(&words.join(" "));
     Some(shortened(&printable(&line), LONGEST)).filter(|line| !line.is_empty())
 }
@@ -58,20 +60,25 @@ pub(super) fn of_panic(panic: &(dyn Any + Send)) -> String {
     format!("panic: {}", message.unwrap_or_default())
 }
 
-/// Hides the values in a URL's query. Some errors quote only the path or omit the scheme.
-fn without_query_values(word: &str) -> String {
+/// Hides the values in a URL's query. Some errors quote only the path or omit the scheme. A value
+/// may contain a space, so once `after_query` is set, `&name=` continues the query in any word.
+fn without_query_values(word: &str, after_query: &mut bool) -> String {
     let url = word.trim_end_matches(['\'', '"', '`', ')', ']', '}', '>', ',', '.', ':', ';']);
     let is_query = |(path, query): &(&str, &str)| {
         path.contains('/') || (query.starts_with(char::is_alphanumeric) && query.contains('='))
     };
-    let Some((path, query)) = url.split_once('?').filter(is_query) else { return word.to_owned() };
+    let continued = || url.split_once('&').filter(|(_, rest)| *after_query && rest.contains('='));
+    let Some((path, query)) = url.split_once('?').filter(is_query).or_else(continued) else {
+        return word.to_owned();
+    };
+    *after_query = true;
     let parameters = query.split_inclusive(['&', '#']).map(|part| {
         let parameter = part.trim_end_matches(['&', '#']);
         // A parameter without a name may be a token.
         let name = parameter.find('=').map_or("", |equals| &parameter[..=equals]);
         format!("{name}{HIDDEN}{}", &part[parameter.len()..])
     });
-    format!("{path}?{}{}", parameters.collect::<String>(), &word[url.len()..])
+    format!("{}{}{}", &url[..=path.len()], parameters.collect::<String>(), &word[url.len()..])
 }
 
 /// Hides everything after a password option, because nothing says where its value ends.
