@@ -289,7 +289,11 @@ impl Handle {
             }
         }
         if silent || !answered {
-            let detail = format!("the store did not respond within {}", exact(wait));
+            let mut detail = format!("the store did not respond within {}", exact(wait));
+            if self.store().guarantees().answers_slowly {
+                // These stores retry a throttled request for a while before they report it.
+                detail.push_str(", or it is throttling requests");
+            }
             // A very short timeout says nothing about the store's health.
             let is_trouble = wait >= PROMPT;
             let kind = if is_trouble { ErrorKind::Unavailable } else { ErrorKind::TimedOut };
