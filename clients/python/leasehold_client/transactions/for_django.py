@@ -18,6 +18,12 @@ SQL_WRITE = re.compile(
     r"(INSERT|UPDATE|DELETE|MERGE|REPLACE|TRUNCATE)\s",
     re.I | re.S,
 )
+IS_STANDBY = {
+    "postgresql": "SELECT pg_is_in_recovery()",
+    "mysql": "SELECT @@read_only, @@innodb_read_only",
+}
+#: The result of `IS_STANDBY` for each alias.
+STANDBYS: dict[str, bool] = {}
 #: During the work, the adapter of its transaction.
 DJANGO_WORK: contextvars.ContextVar[DjangoAdapter | None]
 DJANGO_WORK = contextvars.ContextVar("django", default=None)
@@ -37,6 +43,23 @@ class ReadRouter:
             DJANGO_WORK.reset(token)
 
 
+def has_same_name(other: Any, own: Any) -> bool:
+    """Whether `other` has the same name as `own`, and either the same settings or a read-only
+    server. The name alone also matches unrelated servers, and other schemas in `OPTIONS`."""
+    keys = ("NAME", "HOST", "PORT", "OPTIONS")
+    differences = [it for it in keys if other.settings_dict[it] != own.settings_dict[it]]
+    if not differences or "NAME" in differences:
+        return not differences
+    if other.alias not in STANDBYS:
+        with contextlib.suppress(Exception):  # a replica may be down
+            other.ensure_connection()
+            # The driver's cursor bypasses the transaction's guards.
+            with contextlib.closing(other.connection.cursor()) as cursor:
+                cursor.execute(IS_STANDBY[other.vendor])
+                STANDBYS[other.alias] = any(cursor.fetchone())
+    return STANDBYS.get(other.alias, True)
+
+
 def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> bool:
     """Unless the settings declare a replica, it takes two of three signs. A wrong guess reads
     either stale rows or the wrong table, so every guess logs a warning."""
@@ -52,8 +75,7 @@ def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> boo
     with contextlib.suppress(Exception):  # a database that is never read must have replicas
         if not is_primary and (rest := [it for it in apps.get_models() if it is not model]):
             is_primary = own.alias not in map(router.db_for_read, rest)
-    has_same_name = other.settings_dict["NAME"] == own.settings_dict["NAME"]
-    guess = sum(map(bool, (is_primary, is_migrated, has_same_name))) >= 2
+    guess = is_primary if is_primary == bool(is_migrated) else has_same_name(other, own)
     warn_once(
         f"cannot tell whether the database {other.alias!r} is a replica of {own.alias!r}, so a "
         f"fenced transaction reads from {(own if guess else other).alias!r}, which may be wrong. "
@@ -163,7 +185,8 @@ class DjangoAdapter(Adapter):
             named = next(filter(None, (it(model, **hints) for it in writers)), None)
             write = named or router.db_for_write(model, **hints)
         except Exception:  # a router may forbid writes to a model
-            return None
+            chosen: str = router.db_for_read(model, **hints)
+            return own if connections[chosen].settings_dict["TEST"]["MIRROR"] == own else chosen
         if write != own:
             self._separate.update([named] if named else [])
             return None

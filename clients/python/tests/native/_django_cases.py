@@ -16,6 +16,7 @@ from django.core.management import call_command
 from django.db import IntegrityError, connection, connections, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
 from leasehold_client import TransactionError
+from leasehold_client.transactions import for_django
 from leasehold_client.django import client
 
 MESSAGE = {"id": "same in each test", "from": 1, "to": 2, "amount": 3}
@@ -30,6 +31,11 @@ class Replica:
 
     def db_for_write(self, model: type, **_: object) -> str:
         return "default"
+
+
+class OnlyAccounts:
+    def db_for_read(self, model: type, **_: object) -> str | None:
+        return "other" if model is Account else None
 
 
 class Cases:
@@ -84,7 +90,8 @@ class Committed(Cases, TransactionTestCase):
 
     def test_only_reads_from_a_replica_are_redirected(self) -> None:
         Account.objects.using("other").create(pk=1, balance=0)
-        same, mirror = {"NAME": connection.settings_dict["NAME"]}, {"TEST": {"MIRROR": "default"}}
+        same = {it: connection.settings_dict[it] for it in ("NAME", "HOST", "PORT", "OPTIONS")}
+        mirror = {"TEST": {"MIRROR": "default"}}
         own, other = {"db_for_write": "default"}, {"db_for_write": "other"}
         no_table = {"allow_migrate": False}
         for routes, settings, expected, warning in (
@@ -99,6 +106,7 @@ class Committed(Cases, TransactionTestCase):
             ({**own, **no_table}, same, "default", "MIRROR"),
             ({**own, "db_for_read": ConnectionError}, {}, "default", None),
             ({"db_for_write": PermissionError}, {}, "other", "does not protect"),
+            ({"db_for_write": PermissionError}, mirror, "default", None),
             (other, {**same, **mirror}, "other", None),
         ):
             methods = {it: mock.Mock(side_effect=itertools.repeat(routes[it])) for it in routes}
@@ -116,6 +124,23 @@ class Committed(Cases, TransactionTestCase):
                     self.assertEqual(balance, {"default": 7, "other": 0}[expected])
                 if warning:
                     self.assertEqual([warning in it for it in log.output], [True])
+
+    @override_settings(DATABASE_ROUTERS=[OnlyAccounts()])
+    def test_the_same_name_on_another_server_needs_a_standby(self) -> None:
+        Account.objects.using("other").create(pk=1, balance=0)
+        elsewhere = {"NAME": connection.settings_dict["NAME"], "HOST": "elsewhere"}
+        for probe, expected in (("SELECT 0", 0), ("SELECT 1", 7), ("an error", 7)):
+            with (
+                self.subTest(probe),
+                mock.patch.dict(connections["other"].settings_dict, elsewhere),
+                mock.patch.dict(for_django.IS_STANDBY, sqlite=probe),
+                mock.patch.dict(for_django.STANDBYS),
+                client.transaction("a", connection),
+            ):
+                self.assertEqual(Account.objects.get(pk=1).balance, expected)
+        if connection.vendor != "sqlite":  # the real query, on a primary
+            own = SimpleNamespace(settings_dict={**connection.settings_dict, **elsewhere})
+            self.assertFalse(for_django.has_same_name(connection, own))
 
     def test_a_router_may_pick_another_replica_each_time(self) -> None:
         picks = mock.Mock(side_effect=itertools.cycle(["default", "other"]))

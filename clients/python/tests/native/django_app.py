@@ -52,7 +52,7 @@ class DjangoTest(unittest.TestCase):
                 command, cwd=folder, capture_output=True, text=True, timeout=3 * PATIENCE
             )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("Ran 13 tests", done.stderr)
+        self.assertIn("Ran 14 tests", done.stderr)
 
     def test_the_locks_are_in_a_test_database_that_is_dropped(self) -> None:
         given = {"password": "p@/ %?", "options": {"sslmode": "disable", "isolation_level": 3}}
