@@ -21,7 +21,8 @@ use super::time::{PastTime, past_time};
 /// A hold is `held`, `released`, `lost` (the holder noticed the loss), `broken` (with who broke it
 /// and why), `died` (the holder disappeared) or `ended` (cause unknown). The time of a crash is
 /// only known as a range. For a very busy key, history is written once per second, and omitted
-/// holds are only counted. Exits with 1 if the history does not cover the requested time.
+/// holds are only counted. Exits with 1 if the history does not cover the requested time. Job runs
+/// that may not have been recorded are reported, but only count as a gap with --since.
 ///
 /// A TIME can be 03:00 (its most recent occurrence), yesterday, "yesterday 03:00", 2026-03-01,
 /// "2026-03-01 03:00" or 202603010300, and covers that whole day, minute or second. It is local
