@@ -1,4 +1,4 @@
-//! The checks of `doctor` that are the same for every register.
+//! The `doctor` checks that all register backends share.
 
 use std::time::Duration;
 
@@ -15,14 +15,15 @@ use crate::register::{Loaded, Profile, Register, Swapped, Value};
 use crate::service::nonce;
 use crate::throttle::patiently;
 
-/// The key of the race. It is always the same, because some services cannot delete it.
+/// The key for the write race. It is fixed, because some services cannot delete it.
 const SCRATCH: &str = "leasehold:doctor";
 const RACERS: usize = 8;
 
-/// Measures a server, compares the clocks in its answers, and lets eight writes race. A backend
-/// calls this in its [`Examine`](leasehold_store::findings::Examine), and adds its own findings.
+/// Measures a server, compares the timestamps in its responses, and races eight conditional writes.
+/// Call this from a backend's [`Examine`](leasehold_store::findings::Examine) implementation, and
+/// add the backend's own findings.
 ///
-/// The race writes the key `leasehold:doctor`, and deletes it if the service can.
+/// The race writes the key `leasehold:doctor`, and deletes it if the service allows that.
 #[expect(clippy::missing_panics_doc, reason = "the key is a valid constant")]
 pub async fn examine<R: Register>(
     register: &R,
@@ -34,7 +35,7 @@ pub async fn examine<R: Register>(
     Ok((server, findings))
 }
 
-/// The part of [`examine`] that only reads `key`, for a user who may use no other key.
+/// Runs the read-only part of [`examine`] on `key`, for users whose access is limited to that key.
 pub async fn examine_clocks<R: Register>(
     register: &R,
     key: &Key,
@@ -65,11 +66,11 @@ pub async fn examine_clocks<R: Register>(
     Ok((server, vec![skew, Finding::note("line", line)]))
 }
 
-/// The difference between the clocks of two answers that neither delays nor rounding explain.
+/// The largest difference between two timestamps that latency and rounding cannot explain.
 fn spread(stamps: &[Timestamp], resolution: Duration) -> Duration {
     let pairs = stamps.iter().flat_map(|one| stamps.iter().map(move |other| (one, other)));
     let ahead = pairs.map(|(one, other)| {
-        // If both had one clock, `one` would show less than `other` and the time between them.
+        // With a single clock, `one` would be less than `other` plus the time between them.
         let (later, earlier) = (one.answered.since(other.sent), other.sent.since(one.answered));
         (one.time + earlier * 9 / 10).saturating_sub(other.time + resolution + later * 11 / 10)
     });
@@ -96,8 +97,8 @@ fn judge_skew(stamps: &[Timestamp], profile: &Profile) -> Finding {
         .change(format!("synchronize the service's clocks, or add ?skew={enough}s to the URL"))
 }
 
-/// The most winners among writes with the same condition. The first race creates the key if it is
-/// missing, and the second race updates it.
+/// Returns the most writes that succeeded with the same condition, over two races. The first race
+/// creates the key if it is missing, and the second updates it.
 async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
     register.prepare().await?;
     let (mut most, mut last) = (0, None);
@@ -126,7 +127,7 @@ async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
         }
     }
     if let Some(version) = last {
-        // The right to delete is optional.
+        // Delete permission is optional.
         let _ = register.delete(key, &version).await;
     }
     Ok(most)

@@ -1,4 +1,4 @@
-//! A request on its way to the service. A request that is slow looks like a request that hangs.
+//! Waits for an in-flight request, and resends or abandons it if it seems to hang.
 
 use std::time::Duration;
 
@@ -8,23 +8,23 @@ use leasehold_store::clock;
 use crate::lane::{Lane, Request};
 use crate::pending::Pending;
 
-/// A request that takes so long may hang.
+/// A request that takes this long may be hanging.
 pub(crate) const SLOW: Duration = Duration::from_millis(250);
-/// The most copies of a request that are under way at the same time.
+/// The maximum number of in-flight copies of a request.
 const COPIES: usize = 4;
 
-/// The first answer to a request.
+/// The first response to a request.
 pub(crate) struct Landed<T> {
     pub(crate) answer: T,
     /// Whether another copy of the request may still arrive.
     pub(crate) was_copied: bool,
 }
 
-/// Sends the request for `batch`, and waits for its answer. A new connection may save a hold, so a
-/// slow request is sent again for each renewal that it holds up. The copies of a write have one
-/// condition, so only one of them can succeed.
+/// Sends the request for `batch` and returns the first response. A slow request is resent for each
+/// renewal that it blocks, because a new connection may save the hold. Copies of a write share a
+/// condition, so at most one succeeds.
 ///
-/// `None` if the request only holds up newer requests, because its callers or a renewal gave up.
+/// Returns `None` if newer requests are waiting and either all callers or a renewal gave up.
 pub(crate) async fn fly<V, T, F: Future<Output = T>>(
     lane: &Lane<V>,
     batch: &[Pending],

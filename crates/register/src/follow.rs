@@ -1,5 +1,5 @@
-//! How waiters and holders learn of changes: by a watch if the service has one, and by reading.
-//! Each new snapshot of a key serves all tasks of the handle.
+//! Detects changes to a key by polling, and with a watch if the service supports one. All of a
+//! handle's tasks share each new snapshot.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,20 +14,20 @@ use crate::register::Register;
 use crate::service::{Service, Snapshot};
 use crate::worker::submit;
 
-/// With a watch, a waiter reads so many times less often.
+/// With a watch, a waiter's polling interval is multiplied by this factor.
 const WATCHED: u32 = 10;
 
 /// When to read a key again.
 struct NextRead {
-    /// Not before this moment, also if the watch tells of a change.
+    /// The earliest time, even if the watch reports a change.
     earliest: Moment,
-    /// If no watch works.
+    /// The time to read if no watch is available.
     polled: Moment,
-    /// In any case.
+    /// The latest time, even if the watch is silent.
     latest: Moment,
 }
 
-/// Resolves when a claim that waits should enter again.
+/// Resolves when a waiting claim should enter again.
 pub(crate) async fn until_turn<R: Register>(
     service: &Arc<Service<R>>,
     lane: &Arc<Lane<R::Version>>,
@@ -40,7 +40,7 @@ pub(crate) async fn until_turn<R: Register>(
         let Turn::Later { rank, lapse } = writer.turn(&last.view, id, &service.bounds()) else {
             return Ok(());
         };
-        // A claim far back reads less often, and a claim in a line that moves more often.
+        // Poll less often far back in the queue, and more often while the queue moves.
         let rank = u32::try_from(rank).unwrap_or(u32::MAX);
         let pause = poll * rank.saturating_add(1).isqrt() / if rank < former_rank { 4 } else { 1 };
         former_rank = rank;
@@ -56,7 +56,7 @@ pub(crate) async fn until_turn<R: Register>(
     }
 }
 
-/// Resolves when a claim does not hold any more.
+/// Resolves when a claim no longer holds.
 pub(crate) async fn until_ended<R: Register>(
     service: &Arc<Service<R>>,
     lane: &Arc<Lane<R::Version>>,
@@ -72,13 +72,13 @@ pub(crate) async fn until_ended<R: Register>(
         let due = seen + profile.look;
         let next = NextRead { earliest: seen + profile.poll / 4, polled: due, latest: due };
         if newer_than(service, lane, &last, next).await.is_err() {
-            // The renewals tell of the trouble.
+            // Renewals will report the error.
             tokio::time::sleep(profile.look).await;
         }
     }
 }
 
-/// Resolves when the lane has another snapshot than `last`, and asks for one in time.
+/// Resolves when the snapshot `last` is replaced, and requests a read when `next` is due.
 async fn newer_than<R: Register>(
     service: &Arc<Service<R>>,
     lane: &Arc<Lane<R::Version>>,

@@ -1,5 +1,5 @@
-//! The text of a register: JSON with a format number. Times are microseconds, and random numbers
-//! are hexadecimal, because many readers of JSON have only doubles.
+//! The versioned JSON format of a register. Times are in microseconds. Random numbers are hex
+//! strings, because many JSON parsers only have doubles.
 
 use std::time::Duration;
 
@@ -15,22 +15,22 @@ use serde::{Deserialize, Serialize};
 use crate::register::ServerTime;
 
 const FORMAT: u64 = 1;
-/// No clock reaches this fence, so a greater one is damage. Counting on could overflow.
+/// No clock reaches this fencing token, so a greater one is corrupt and could overflow.
 const GREATEST_FENCE: u64 = 1 << 62;
 /// How many writers a register remembers.
 const WRITERS: usize = 16;
-/// The hints of a claim are left out below this time. They are in milliseconds.
+/// Latency hints below this value are omitted. They are stored in milliseconds.
 const QUICK: Duration = Duration::from_millis(20);
-/// A text with a claim has at least so many bytes beside its key.
+/// The minimum size of a value that contains a claim, excluding its key.
 const CLAIMED_BYTES: u64 = 290;
 
-/// The nonces of the latest writes, the oldest first, with about one for each writer. They make
-/// each text unique, and tell a writer whether a write without an acknowledgement has arrived.
+/// The latest write nonces, oldest first and roughly one per writer. They make each value unique,
+/// and show whether an unacknowledged write was applied.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Nonces(Vec<u64>);
 
 impl Nonces {
-    /// The nonces after a further write, whose writer does not need its `former` nonce any more.
+    /// Appends `nonce`, and drops the same writer's `former` nonce.
     pub(crate) fn with(&self, nonce: u64, former: Option<u64>) -> Self {
         let mut all: Vec<_> = self.0.iter().copied().filter(|it| Some(*it) != former).collect();
         all.push(nonce);
@@ -45,13 +45,13 @@ impl Nonces {
         self.0.contains(&nonce)
     }
 
-    /// Whether a write that followed `earlier` would still be among these.
+    /// Whether the nonce of a write made after `earlier` would still be in the list.
     pub(crate) fn reach_back_to(&self, earlier: &Self) -> bool {
         self.0.len() < WRITERS || earlier.0.iter().any(|nonce| self.contains(*nonce))
     }
 }
 
-/// The part that every format has.
+/// The fields that all format versions share.
 #[derive(Deserialize)]
 struct Head {
     format: u64,
@@ -91,7 +91,7 @@ struct ClaimJson {
     fence: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     ousted: bool,
-    /// A reader may ignore the hints, and a writer may drop them.
+    /// Latency hints, which readers may ignore and writers may drop.
     #[serde(skip_serializing_if = "Option::is_none")]
     lag: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -111,30 +111,30 @@ struct ForeignJson {
     until: u64,
 }
 
-/// The key in the text of a register, for a service whose names cannot hold every key. `None` if
-/// leasehold did not write the text.
+/// Extracts the key from a register's value, for services whose object names cannot represent every
+/// key. Returns `None` if leasehold did not write the value.
 #[must_use]
 pub fn key_of(text: &str) -> Option<Key> {
     Key::new(&serde_json::from_str::<Head>(text).ok()?.key).ok()
 }
 
-/// Whether a text of this size can have a claim. If the list of a service tells sizes, it can omit
-/// most unused keys without reading them.
+/// Returns whether a value of this size can contain a claim. A backend whose listings include sizes
+/// can use this to skip most unused keys without reading them.
 #[must_use]
 pub fn may_have_claims(key: &Key, bytes: u64) -> bool {
     bytes >= CLAIMED_BYTES + key.as_str().len() as u64
 }
 
-/// The contents of a text.
+/// A decoded register value.
 #[derive(Default)]
 pub(crate) struct Contents {
     pub(crate) state: RegisterState,
     pub(crate) nonces: Nonces,
-    /// The hints of the claims, by their beats.
+    /// Each claim's latency hint, by beat.
     pub(crate) paces: Vec<(u64, Pace)>,
 }
 
-/// `pace` returns the hint of a beat.
+/// `pace` returns the latency hint for a beat.
 pub(crate) fn encode(
     key: &Key,
     state: &RegisterState,
@@ -157,11 +157,11 @@ pub(crate) fn encode(
         foreign: (state.foreign.as_ref())
             .map(|lease| ForeignJson { beat: lease.beat.clone(), until: micros(lease.until) }),
     };
-    // Texts, numbers and lists can always be written as JSON.
+    // Serializing strings, numbers and lists cannot fail.
     serde_json::to_string(&document).unwrap_or_default()
 }
 
-/// Reads a text. No error repeats a part of it, because it contains the ids of claims.
+/// Errors never quote the value, because it contains claim ids.
 pub(crate) fn decode(key: &Key, text: &str) -> Result<Contents, Failure> {
     if text.is_empty() {
         return Ok(Contents::default());

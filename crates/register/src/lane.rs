@@ -1,4 +1,4 @@
-//! The part of a handle that belongs to one key: its queue of requests, and its last snapshot.
+//! A handle's state for one key (a lane): pending requests and the latest snapshot.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,23 +16,23 @@ use crate::register::Profile;
 use crate::service::Snapshot;
 use crate::throttle::{ReadBackoff, Throttling};
 
-/// With fewer lanes than this, none is forgotten.
+/// Lanes are only pruned once there are this many.
 const MANY: usize = 256;
-/// How long a handle remembers a key without claims, if it has many keys.
+/// How long a key without claims is safe from pruning.
 const REMEMBERED: Duration = Duration::from_mins(1);
-/// How long a waiter goes by the time that its last write took.
+/// How long a measured write latency stays valid.
 const MEASURED: Duration = Duration::from_secs(10);
 
-/// The answer to a request. A request for a new snapshot has none.
+/// A request that only refreshes the snapshot gets `Ok(None)`.
 pub(crate) type Reply = Result<Option<Response>, Failure>;
 
-/// The claim of a request.
+/// The kind of claim that a request refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum About {
-    /// No other handle uses the claim. Only this handle can then tell the owner of a grant.
+    /// No other handle uses the claim, so only this handle can report a grant to its owner.
     LocalClaim,
     AnyClaim,
-    /// The request leaves the claim alone if it holds. A renewal gives the short lease.
+    /// The request must not affect a claim that holds. A renewal sets the short lease.
     Waiter,
 }
 
@@ -43,7 +43,7 @@ impl About {
 }
 
 pub(crate) struct Request {
-    /// `None` asks only for a snapshot that is newer than the request.
+    /// `None` only requests a snapshot that is newer than the request.
     pub(crate) operation: Option<Operation>,
     pub(crate) about: About,
     pub(crate) made: Moment,
@@ -53,10 +53,10 @@ pub(crate) struct Request {
 pub(crate) struct Lane<V> {
     pub(crate) key: Key,
     pub(crate) state: Mutex<LaneState>,
-    /// Tells the worker of a new request.
+    /// Wakes the worker for a new request.
     pub(crate) requested: Notify,
     pub(crate) snapshot: watch::Sender<Arc<Snapshot<V>>>,
-    /// Only one task at a time watches the key at the service.
+    /// Ensures that only one task at a time watches the key.
     pub(crate) watching: tokio::sync::Mutex<()>,
 }
 
@@ -68,14 +68,14 @@ pub(crate) struct LaneState {
     pub(crate) is_current: bool,
     /// Whether a write may still arrive.
     pub(crate) is_in_doubt: bool,
-    /// The nonce of the last write that is known to have arrived.
+    /// The nonce of the last write known to have been applied.
     pub(crate) nonce: Option<u64>,
     pub(crate) outside: Outsiders,
-    /// How long the last write took, and when it ended.
+    /// The last write's duration and completion time.
     pub(crate) trip: (Duration, Moment),
     pub(crate) throttling: Throttling,
     pub(crate) backoff: ReadBackoff,
-    /// The conflicts in a row whose condition was the same version.
+    /// Consecutive conflicts on the same version.
     pub(crate) standstill: Option<Standstill>,
 }
 
@@ -86,7 +86,7 @@ pub(crate) struct Standstill {
 }
 
 impl LaneState {
-    /// The circumstances of the next decision.
+    /// Collects the client state for the next decision.
     pub(crate) fn writer(&self, profile: &Profile) -> Writer {
         let (mut writer, (trip, measured), now) = (Writer::default(), self.trip, clock::now());
         writer.is_in_doubt = self.is_in_doubt;
@@ -102,7 +102,7 @@ impl<V> Lane<V> {
         Arc::clone(&self.snapshot.borrow())
     }
 
-    /// Whether the snapshot may save a read, or watches a claim that has not lapsed.
+    /// Whether the snapshot may save a read, or tracks an unexpired claim.
     fn is_useful(&self, now: Moment) -> bool {
         let last = self.last();
         let ttls = last.view.state().into_iter().flat_map(|state| &state.line).map(|it| it.ttl);
@@ -110,10 +110,9 @@ impl<V> Lane<V> {
     }
 }
 
-/// The lanes of a handle.
 pub(crate) struct Lanes<V> {
     by_key: HashMap<Key, Arc<Lane<V>>>,
-    /// The number of lanes at which the useless ones are forgotten.
+    /// The lane count that triggers the next pruning.
     prune_at: usize,
 }
 

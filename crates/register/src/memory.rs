@@ -1,4 +1,4 @@
-//! A register in the memory of this process: the example of a backend.
+//! An in-memory register, which serves as the example backend.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,14 +19,14 @@ use crate::register::{Listed, Loaded, Profile, Register, ServerTime, Stored, Swa
 const PROPERTIES: Properties =
     Properties::of(&[Property::Line, Property::Wakes, Property::Counting, Property::Records]);
 
-/// A register in memory. Its clones share the values, like several connections to one server.
+/// An in-memory register. Clones share their data, like connections to one server.
 #[derive(Clone, Default)]
 pub struct MemoryRegister(Arc<Mutex<Server>>);
 
 #[derive(Default)]
 struct Server {
     rows: BTreeMap<Key, Row>,
-    /// The number of all writes. It is the version of the last write, so no version comes back.
+    /// The total write count. Each write uses it as its version, so versions never recur.
     writes: u64,
 }
 
@@ -34,19 +34,19 @@ struct Row {
     text: String,
     version: u64,
     needed_until: ServerTime,
-    /// Its receivers notice when the row is replaced or deleted.
+    /// Notifies receivers when the row is replaced or deleted.
     watchers: watch::Sender<()>,
 }
 
 impl MemoryRegister {
-    /// An empty register.
+    /// Creates an empty register.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 }
 
-/// The clock of the server. A real backend takes the time from each answer.
+/// A real backend takes the server's time from each response.
 fn server_time() -> ServerTime {
     ServerTime(clock::wall_micros())
 }
@@ -134,7 +134,7 @@ impl fmt::Display for MemoryRegister {
     }
 }
 
-/// The values contain the ids of claims, so they are not shown.
+/// Omits the values, because they contain claim ids.
 impl fmt::Debug for MemoryRegister {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("MemoryRegister")

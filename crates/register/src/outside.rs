@@ -1,8 +1,8 @@
-//! The waiters whose lease only this handle keeps: they found no place in the line, or they yield
-//! to a holder and may lapse meanwhile.
+//! Waiters whose lease exists only in this handle, either because the queue had no room or because
+//! they are yielding to a holder and their stored lease may expire.
 //!
-//! Their renewals succeed without a write. This is safe, because the owner learns of a grant only
-//! from a write that the same task decides later.
+//! Their renewals succeed without a write. This is safe because the owner only learns of a grant
+//! through a later write by the same task.
 
 use std::collections::BTreeMap;
 
@@ -14,9 +14,9 @@ pub(crate) struct Outsiders(BTreeMap<ClaimId, Outsider>);
 
 #[derive(Default)]
 struct Outsider {
-    /// The claims that were ahead of it, if it had a place.
+    /// The claims that were ahead of it, if it was in the queue.
     ahead: Option<Vec<ClaimId>>,
-    /// Whether a write has carried it.
+    /// Whether any write has included it.
     was_sent: bool,
 }
 
@@ -25,7 +25,7 @@ impl Outsiders {
         self.0.contains_key(&id)
     }
 
-    /// Keeps the place that a waiter has in this line.
+    /// Saves a waiter's queue position.
     pub(crate) fn keep_place(&mut self, id: ClaimId, state: &RegisterState) {
         let ahead = state.line.iter().map(|entry| entry.id).take_while(|it| *it != id).collect();
         self.0.insert(id, Outsider { ahead: Some(ahead), was_sent: true });
@@ -35,7 +35,7 @@ impl Outsiders {
         self.0.iter().filter_map(|(id, it)| Some((*id, it.ahead.clone()?))).collect()
     }
 
-    /// Notes that a write carries an operation.
+    /// Records that a write includes `operation`.
     pub(crate) fn sends(&mut self, operation: &Operation) {
         if let Operation::Enter(ticket, ..) = operation
             && let Some(outsider) = self.0.get_mut(&ticket.claim.id)
@@ -44,13 +44,13 @@ impl Outsiders {
         }
     }
 
-    /// Whether the register has never had this claim.
+    /// Whether this claim has never been in the register.
     pub(crate) fn was_never_sent(&self, id: ClaimId) -> bool {
         self.0.get(&id).is_some_and(|it| !it.was_sent)
     }
 
-    /// Notes the answer of the rules, and returns the answer for the caller. `was_sent` says that
-    /// an earlier write carried the operation.
+    /// Records the rules' response, and returns the response for the caller. `was_sent` is true if
+    /// an earlier write included the operation.
     pub(crate) fn answer(
         &mut self,
         operation: &Operation,

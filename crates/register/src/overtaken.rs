@@ -1,5 +1,5 @@
-//! A slow write that another write has overtaken. Some services keep the loser of a race waiting
-//! for seconds, and a read tells of the conflict sooner.
+//! Detects that a slow write has lost a race. Some services keep the loser waiting for seconds, so
+//! a read can reveal the conflict sooner.
 
 use std::time::Duration;
 
@@ -12,17 +12,17 @@ use crate::pending::Pending;
 use crate::register::Register;
 use crate::service::{Service, Snapshot};
 
-/// The fate of a write that is still under way, as a read shows it.
+/// What a read reveals about an in-flight write.
 pub(crate) enum Overtaken {
-    /// Its version is gone, so it can only end in a conflict.
+    /// Its expected version is gone, so it can only conflict.
     Certainly,
-    /// The register has other contents, but the read may be stale.
+    /// The register has changed, but the read may be stale.
     Probably,
 }
 
-/// Watches the write of `batch`, which has this `nonce`, if a caller has no time to wait for the
-/// conflict. A holder would lose its lease, and a limiter would take contention for an outage.
-/// `None` if only the answer to the write can tell.
+/// Polls the register during the write with `nonce`, if a caller cannot wait for a slow conflict: a
+/// holder would lose its lease, and a rate limiter would mistake contention for an outage. Returns
+/// `None` if only the write's response can settle the outcome.
 pub(crate) async fn watch<R: Register>(
     service: &Service<R>,
     key: &Key,
@@ -38,7 +38,7 @@ pub(crate) async fn watch<R: Register>(
         None => return None,
     };
     let sent = base.view.estimate(clock::now());
-    // The first write of a handle begins with this, which would otherwise be cut off each time.
+    // A handle's first write starts with `prepare`, which would otherwise be cancelled every time.
     service.prepare().await.ok()?;
     tokio::time::sleep(patience).await;
     loop {
@@ -58,12 +58,12 @@ pub(crate) async fn watch<R: Register>(
     }
 }
 
-/// Whether `read` shows a later version of the register than `base`, with no clean-up since the
-/// write was `sent`, on the server's clock.
+/// Whether `read` shows a later version than `base`, with no cleanup since the write was `sent` (in
+/// server time).
 ///
-/// Each write of the record draws a fence, so a stale read has no greater fence. But a register
-/// begins again without a fence and without nonces after a clean-up. The clean-up waits for
-/// [`IDLE`] after the last write, so both writes must be recent.
+/// Each record write issues a fencing token, so a stale read cannot show a greater one. However,
+/// cleanup resets a register's token and nonces. It waits for [`IDLE`] after the last write, so
+/// both writes must be recent.
 fn follows(read: &View, base: &View, sent: Duration) -> bool {
     read.state().is_some_and(|state| {
         base.state().is_none_or(|base| state.fence > base.fence)
@@ -71,7 +71,7 @@ fn follows(read: &View, base: &View, sent: Duration) -> bool {
     })
 }
 
-/// A read is part of a write if it has to be confirmed.
+/// Includes reads, because a read may need a write to confirm it.
 const fn races_for_the_record(pending: &Pending) -> bool {
     use Operation::{Read, Write};
     matches!(pending.operation(), Some(Read | Write(Condition::Unchanged(_), _)))

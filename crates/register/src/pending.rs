@@ -1,4 +1,4 @@
-//! A request that the task of a key has taken, and how urgent it is.
+//! A request that a key's worker has dequeued, and the rules for its priority.
 
 use std::time::Duration;
 
@@ -13,22 +13,22 @@ use crate::lane::{About, Reply, Request};
 use crate::throttle::Priority;
 use crate::traffic::Route;
 
-/// No request yields for longer, however many holders are late.
+/// The maximum time that a request yields, however many holders are late.
 const LONGEST_YIELD: Duration = Duration::from_secs(4);
 /// How long a key is assumed to stay busy after a snapshot showed a queue.
 const STILL_BUSY: Duration = Duration::from_secs(5);
 
 pub(crate) struct Pending {
     pub(crate) request: Request,
-    /// Its writes without an acknowledgement: the nonce, and the answer if that write arrived.
+    /// Its unacknowledged writes: each nonce, and the response if that write was applied.
     pub(crate) writes: Vec<(u64, Response)>,
-    /// The nonces in the register before the first of them that had an unknown outcome.
+    /// The register's nonces before the first write with an unknown outcome.
     pub(crate) before: Option<Nonces>,
-    /// Whether a write for it has failed or met a conflict. It then troubles no further batch.
+    /// Whether one of its writes failed or conflicted, which excludes it from backend batches.
     pub(crate) is_repeated: bool,
     /// Whether it has yielded for long enough.
     pub(crate) insists: bool,
-    /// The place of the caller, if the request goes on without a caller.
+    /// Keeps the reply channel open for a background request, which has no caller.
     unheard: Option<oneshot::Receiver<Reply>>,
 }
 
@@ -44,7 +44,7 @@ impl Pending {
         }
     }
 
-    /// A request of the task itself.
+    /// Creates a request on the worker's own behalf.
     pub(crate) fn in_background(operation: Operation, made: Moment) -> Self {
         let (reply, replied) = oneshot::channel();
         let request = Request { operation: Some(operation), about: About::LocalClaim, made, reply };
@@ -75,8 +75,8 @@ impl Pending {
     }
 }
 
-/// The route of the next read or write for these requests. A batch serves only a key where no claim
-/// stays, because its renewal would wait behind that batch.
+/// Chooses the route for the next read or write. A key is only batched if no claim stays in its
+/// queue, because that claim's renewal would wait behind the batch.
 pub(crate) fn route(requests: &[Pending], view: &View) -> Route {
     let leaves = |entry: &LineEntry| {
         let mut operations = requests.iter().filter_map(Pending::operation);
@@ -121,7 +121,7 @@ impl Request {
         }
     }
 
-    /// That claim in the line.
+    /// The queue entry of the claim whose lease the request extends.
     pub(crate) fn entry<'a>(&self, view: &'a View) -> Option<&'a LineEntry> {
         let ticket = self.leased()?;
         let mut line = view.state()?.line.iter();
@@ -132,7 +132,7 @@ impl Request {
         matches!(self.operation, Some(Operation::Renew(_) | Operation::RenewHold(_)))
     }
 
-    /// The TTL of a claim that enters.
+    /// The TTL of an entering claim.
     pub(crate) fn ttl(&self) -> Option<Duration> {
         match &self.operation {
             Some(Operation::Enter(_, _, terms)) => terms.as_ref().map(|terms| terms.ttl),
@@ -140,7 +140,7 @@ impl Request {
         }
     }
 
-    /// Whether it is of a claim that does not hold, or only follows the key.
+    /// Whether the request is for a claim that does not hold, or only refreshes the snapshot.
     pub(crate) fn is_of_a_waiter(&self, view: &View) -> bool {
         match &self.operation {
             Some(Operation::Enter(..) | Operation::Renew(_)) => {
@@ -165,9 +165,9 @@ impl Request {
         line.iter().any(|it| it.id == ticket.claim.id && it.fence.is_some())
     }
 
-    /// Whether it can be delayed while reads are throttled. The delay ignores the caller's deadline,
-    /// so it only applies if the key was just seen busy, and never to the first waiter in the queue.
-    /// A claim of another handle may be a hold that this handle has not seen yet.
+    /// Whether it can be delayed while reads are throttled. The delay ignores the caller's
+    /// deadline, so it only applies if the key was just seen busy, and never to the first waiter in
+    /// the queue. Another handle's claim may be a hold that this handle has not seen yet.
     fn can_back_off(&self, view: &View) -> bool {
         let line = view.state().map_or(&[][..], |state| &state.line);
         let is_next =
@@ -182,11 +182,12 @@ impl Request {
         is_patient && !is_next && self.is_of_a_waiter(view)
     }
 
-    /// Whether its write waits for a late holder. The requests of holders never wait, and neither
-    /// do those that take a claim out of the line.
+    /// Whether its write may wait for a late holder. Holders' requests and requests that remove a
+    /// claim from the queue never wait.
     pub(crate) fn may_yield(&self, view: &View) -> bool {
         match &self.operation {
-            // Its write only stops a late request to enter. In a crowd, many claims end this way.
+            // If the claim is not queued, the write only invalidates a delayed request to enter.
+            // That is common under contention.
             Some(Operation::Leave(ticket)) => {
                 let mut line = view.state().into_iter().flat_map(|state| &state.line);
                 !line.any(|entry| entry.id == ticket.claim.id)
@@ -201,14 +202,14 @@ impl Request {
         }
     }
 
-    /// When it has waited for long enough. The lease of a claim runs meanwhile.
+    /// When the request stops yielding. A claim's lease keeps running while it yields.
     pub(crate) fn patient_until(&self, view: &View) -> Moment {
         let share = self.entry(view).map(|entry| entry.ttl / 8).or(self.ttl().map(|ttl| ttl / 2));
         self.made + share.map_or(LONGEST_YIELD, |share| share.min(LONGEST_YIELD))
     }
 
-    /// Whether this answer denies a claim that another handle may just have written. A stale read
-    /// would give the same answer.
+    /// Whether the response denies a claim that another handle may have just written, as a stale
+    /// read would.
     pub(crate) fn is_denied_by(&self, answer: &Response) -> bool {
         let is_about_a_claim =
             !matches!(self.operation, Some(Operation::Write(Condition::Unchanged(_), _)));

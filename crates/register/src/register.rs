@@ -1,4 +1,4 @@
-//! The trait that a backend implements: one versioned value for each key.
+//! The trait that backends implement: one versioned value per key.
 
 use std::fmt;
 use std::time::Duration;
@@ -12,32 +12,35 @@ use leasehold_store::findings::Examine;
 use leasehold_store::property::{Properties, Property};
 use leasehold_store::store::{Guarantees, LeaseScope};
 
-/// A service that keeps one value for each key, and replaces it only if it has not changed.
+/// A service that stores one value per key and supports compare-and-set.
 ///
-/// `Display` shows the URL without its secrets. Each future may be dropped at any await. A method
-/// sends its request once: switch the retries of the driver off, and give each request a time
-/// limit. If a write may have arrived, its failure says [`Failure::outcome_unknown`]. If the
-/// service asks for fewer requests, the failure is [`throttled`](crate::throttled).
+/// Implementations must follow these rules:
+///
+/// - `Display` shows the URL without secrets.
+/// - Any future may be dropped at any await point.
+/// - Each method sends its request once, with a timeout. Disable the driver's retries.
+/// - If a failed write may have been applied, mark it with [`Failure::outcome_unknown`].
+/// - If the service rate limits a request, mark the failure with [`throttled`](crate::throttled).
 #[async_trait]
 pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
-    /// Names one write of one key. It never comes back, also not after a deletion. A hash of the
-    /// value is enough, because each value has random bytes.
+    /// Identifies one write to one key. A version must never recur, even after a deletion. A hash
+    /// of the value is enough, because every value contains random bytes.
     type Version: Clone + Send + Sync + 'static;
 
-    /// The limits of the service. This does no IO.
+    /// Returns the service's limits, without doing any IO.
     fn profile(&self) -> Profile;
 
-    /// Makes the service ready for writes, and refuses a service that cannot keep the promises of
-    /// [`Register::swap`]. The store calls this before its first write, until it has succeeded.
+    /// Prepares the service for writes, and fails if it cannot provide the guarantees of
+    /// [`Register::swap`]. The store calls this before its first write, until it succeeds.
     async fn prepare(&self) -> Result<(), Failure> {
         Ok(())
     }
 
-    /// The value of a key, and the time of the server. It may come before [`Register::prepare`].
+    /// Reads a key's value and the server's time. May be called before [`Register::prepare`].
     async fn read(&self, key: &Key) -> Result<Loaded<Self::Version>, Failure>;
 
-    /// Writes `value` if the key still has the version `expected`, in one atomic step. `None`
-    /// expects that the key has no value. With `Some`, a key without a value is a conflict.
+    /// Atomically writes `value` if the key still has the version `expected`. `None` requires that
+    /// the key has no value. With `Some`, a missing value is a conflict.
     async fn swap(
         &self,
         key: &Key,
@@ -45,43 +48,45 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
         value: Value<'_>,
     ) -> Result<Swapped<Self::Version>, Failure>;
 
-    /// The keys that begin with `prefix` and have a value, in any order. It may omit keys that
-    /// nobody has written for 25 hours, because only a freeze lasts so long. It should omit keys
-    /// without claims, if it can find them at the server: their text contains `"line":[]`.
+    /// Lists the keys that start with `prefix` and have a value, in any order.
+    ///
+    /// It may omit keys that have not been written for 25 hours, because only a freeze lasts that
+    /// long. If the server can filter, it should omit keys without claims, whose value contains
+    /// `"line":[]`.
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Self::Version>>, Failure>;
 
-    /// All keys that begin with `prefix` and whose value is still needed, and perhaps others. A move
-    /// to another store needs this.
+    /// Lists all keys that start with `prefix` and whose value is still needed. It may include
+    /// other keys too. Moving to another store requires this method.
     async fn list_all(&self, _prefix: &str) -> Result<Vec<Key>, Failure> {
         Err(Failure::new(ErrorKind::Unsupported, "this store cannot list them"))
     }
 
-    /// Resolves when the key may have another version than `seen`. This is a hint: it may come
-    /// early, or never. Only a service with [`Profile::watches`] needs it.
+    /// Resolves when the key's version may differ from `seen`. This is only a hint, so it may
+    /// resolve early or never. Implement it if you set [`Profile::watches`].
     async fn changed(&self, _key: &Key, _seen: &Self::Version) -> Result<(), Failure> {
         std::future::pending().await
     }
 
-    /// Up to `most` keys that leasehold created, and whose [`Value::needed_until`] may be earlier
-    /// than `before` (microseconds, as in [`ServerTime`]). The store reads each key before it
-    /// deletes the key. A service without [`Register::delete`] returns no keys.
+    /// Returns up to `most` keys that leasehold created and whose [`Value::needed_until`] may be
+    /// earlier than `before` (in microseconds, like [`ServerTime`]). The store reads each key
+    /// before deleting it. A backend without [`Register::delete`] returns no keys.
     async fn idle(&self, _before: u64, _most: usize) -> Result<Vec<Key>, Failure> {
         Ok(Vec::new())
     }
 
-    /// Deletes the value if the key still has the version `expected`, in one atomic step. Returns
-    /// whether it did.
+    /// Atomically deletes the value if the key still has the version `expected`. Returns whether it
+    /// was deleted.
     async fn delete(&self, _key: &Key, _expected: &Self::Version) -> Result<bool, Failure> {
         Ok(false)
     }
 
-    /// [`Register::read`], in one request with the reads of other keys. A busy handle tries this
-    /// first, but never for a renewal. With `None`, the store sends the read alone.
+    /// Like [`Register::read`], but shares one request with reads of other keys. A busy handle
+    /// tries this first, except for renewals. Return `None` to make the store send a separate read.
     async fn read_in_batch(&self, _key: &Key) -> Result<Option<Loaded<Self::Version>>, Failure> {
         Ok(None)
     }
 
-    /// The same for [`Register::swap`]. `None` means that nothing was written.
+    /// The batched form of [`Register::swap`]. `None` means that nothing was written.
     async fn swap_in_batch(
         &self,
         _key: &Key,
@@ -91,8 +96,8 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
         Ok(None)
     }
 
-    /// The same for [`Register::delete`]. Returns whether a batch took the request. A batch may
-    /// leave a key for the next clean-up.
+    /// The batched form of [`Register::delete`]. Returns whether a batch accepted the request. A
+    /// batch may leave a key for the next cleanup.
     async fn delete_in_batch(
         &self,
         _key: &Key,
@@ -102,43 +107,44 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
     }
 }
 
-/// The limits and the abilities of a service.
+/// A service's limits and capabilities.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Profile {
-    /// The promises of the store. With [`Property::ForeignClients`], [`Stored::shown`] counts.
+    /// The store's properties. [`Stored::shown`] is used with [`Property::ForeignClients`].
     pub properties: Properties,
-    /// The shortest TTL.
+    /// The minimum TTL.
     pub min_ttl: Duration,
-    /// The step of the server's clock: a second for the header `Date`.
+    /// The resolution of the server's clock, such as one second for the `Date` header.
     pub resolution: Duration,
-    /// The greatest difference between the clocks of the service's own servers and proxies.
+    /// The maximum clock skew between the service's own servers and proxies.
     pub skew: Duration,
-    /// The most claims in the line of a key. Further claims wait outside, without a rank.
+    /// The maximum number of claims in a key's queue. Additional claims wait outside it, unordered.
     pub longest_line: usize,
-    /// The pause between two reads of the next waiter, if nothing wakes it.
+    /// The polling interval of the first waiter in the queue, if nothing wakes it.
     pub poll: Duration,
-    /// Whether the service has [`Register::changed`].
+    /// Whether the backend implements [`Register::changed`].
     pub watches: bool,
-    /// A holder reads its key if it has not seen the key for so long, to learn of a revocation.
+    /// How long a holder goes without seeing its key before it reads it to detect a revocation.
     pub look: Duration,
-    /// Whether a read may miss an acknowledged write. The store then confirms each answer by a
-    /// write. Without this, no answer is older than the last write of its handle, but a stale read
-    /// may cause a needless refusal, and an old answer about a line or a record.
+    /// Whether a read may miss an acknowledged write. If set, the store confirms every response
+    /// with a write. If not set, no response is older than the handle's last write, but a stale
+    /// read may cause an unnecessary rejection or return an outdated queue or record.
     ///
-    /// With this, reads race like writes. So under heavy contention a rate limiter may get no answer
-    /// for a second, and `Away::Open` then lets calls through. No built-in backend sets it.
+    /// Confirmed reads compete like writes. Under heavy contention, a rate limiter may therefore
+    /// get no response for a second, and `Away::Open` then lets calls through. No built-in backend
+    /// sets this.
     pub stale_reads: bool,
-    /// The least time between two writes that the service takes for one key. A handle also learns
+    /// The minimum interval that the service allows between writes to one key. A handle also infers
     /// it from throttled writes.
     pub write_interval: Duration,
-    /// Whether [`Register::swap`] obeys [`Value::between`]. Without this, a fence can fall if the
-    /// service goes back to a version that a handle saw within the TTL.
+    /// Whether [`Register::swap`] enforces [`Value::between`]. If not, fencing tokens can decrease
+    /// when the service rolls back to a version that a handle saw within the TTL.
     pub checks_time: bool,
 }
 
 impl Profile {
-    /// A service with one clock that is read in steps of `resolution`.
+    /// Creates the profile of a service with a single clock of the given `resolution`.
     #[must_use]
     pub const fn new(properties: Properties, resolution: Duration) -> Self {
         Self {
@@ -156,7 +162,7 @@ impl Profile {
         }
     }
 
-    /// The abilities of a store over such a service.
+    /// Returns the guarantees of a store built on this service.
     #[must_use]
     pub const fn guarantees(&self) -> Guarantees {
         let mut guarantees = Guarantees::new(self.min_ttl, LeaseScope::Claim);
@@ -164,11 +170,11 @@ impl Profile {
         guarantees.lapse_delay = self.bounds().lapse_delay();
         guarantees.clock_uncertainty = self.skew.saturating_add(self.resolution);
         guarantees.longest_line = self.longest_line;
-        // Each key has its own request, and its failure must not cost the holds of other keys.
+        // Each key has its own request, whose failure must not affect holds on other keys.
         guarantees.renew_batch = 1;
         guarantees.reserves = true;
         guarantees.freezes = true;
-        // Only the server's clock ends a short lease, and its heartbeats need many writes.
+        // Only the server's clock expires a short lease, and its heartbeats need many writes.
         guarantees.shortens = self.resolution.as_secs() == 0 && self.write_interval.is_zero();
         guarantees.answers_slowly = true;
         guarantees.tells_time_left = self.bounds().is_exact();
@@ -186,16 +192,16 @@ impl Profile {
     }
 }
 
-/// The clock of the server at a moment between a request and its answer, in microseconds since
-/// 1970. It is rounded down to [`Profile::resolution`].
+/// The server's time at some point between a request and its response, in microseconds since 1970.
+/// It is rounded down to [`Profile::resolution`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ServerTime(pub u64);
 
 impl ServerTime {
-    /// Reads the value of the HTTP header `Date`.
+    /// Parses an HTTP `Date` header value.
     #[must_use]
     pub fn from_http_date(date: &str) -> Option<Self> {
-        // Only `clock` names the wall clock of this machine, and its epoch.
+        // Only the `clock` module may refer to the system clock and its epoch.
         let epoch = httpdate::parse_http_date("Thu, 01 Jan 1970 00:00:00 GMT").ok()?;
         httpdate::parse_http_date(date).ok()?.duration_since(epoch).ok().map(Self::from)
     }
@@ -213,71 +219,71 @@ impl From<ServerTime> for Duration {
     }
 }
 
-/// The answer to [`Register::read`].
+/// The result of [`Register::read`].
 #[derive(Debug, Clone)]
 pub struct Loaded<V> {
     /// `None` if the key has no value.
     pub stored: Option<Stored<V>>,
-    /// The time of the answer.
+    /// The server's time in the response.
     pub time: ServerTime,
 }
 
-/// The value of a key.
+/// A key's stored value.
 #[derive(Debug, Clone)]
 pub struct Stored<V> {
     /// The text of the last [`Value`]. It is empty if another program created the key.
     pub text: String,
     /// The condition for the next write.
     pub version: V,
-    /// The holder that the service shows to other programs, as they or we wrote it last.
+    /// The holder that other programs see, as last written by them or by leasehold.
     pub shown: Option<Foreign>,
 }
 
-/// One write.
+/// A value to write.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct Value<'a> {
-    /// The state of the key, as JSON. The service keeps it unchanged.
+    /// The key's state as JSON, which the service must store unchanged.
     pub text: &'a str,
-    /// The time of the write, estimated from the last answer of the server.
+    /// The time of the write, estimated from the server's last response.
     pub time: ServerTime,
-    /// The end of the last claim and of the record, and at least `time`, rounded up to ten minutes.
-    /// Keep it for [`Register::idle`].
+    /// When all claims and the record have expired. It is at least `time`, and is rounded up to ten
+    /// minutes. Store it for [`Register::idle`].
     pub needed_until: ServerTime,
-    /// The holder that other programs must see. A service without such programs ignores it.
+    /// The holder that other programs must see. Ignore it if no other programs share the locks.
     pub leading: Leading<'a>,
-    /// A further condition, only with [`Profile::checks_time`]: unless the server's clock is between
-    /// these times in the same step, the write is a conflict.
+    /// An additional condition, used only with [`Profile::checks_time`]. The write must conflict
+    /// unless the server's clock is within this range, checked atomically with the write.
     pub between: Option<(ServerTime, ServerTime)>,
 }
 
 impl<'a> Value<'a> {
-    /// A write that leaves the shown holder as it is.
+    /// Creates a value that leaves the holder shown to other programs unchanged.
     #[must_use]
     pub const fn new(text: &'a str, time: ServerTime) -> Self {
         Self { text, time, needed_until: time, leading: Leading::Untouched, between: None }
     }
 }
 
-/// The answer to [`Register::swap`].
+/// The result of [`Register::swap`].
 #[derive(Debug, Clone)]
 pub enum Swapped<V> {
     /// The value was written.
     Written {
         /// The condition for the next write.
         version: V,
-        /// The time of the answer.
+        /// The server's time in the response.
         time: ServerTime,
     },
     /// The condition was false, and nothing was written.
     Conflict,
 }
 
-/// A key in the answer to [`Register::list`].
+/// An entry returned by [`Register::list`].
 #[derive(Debug, Clone)]
 pub struct Listed<V> {
     /// The key.
     pub key: Key,
-    /// Its value and the time, if the answer had them. Otherwise the store reads the key.
+    /// The value and server time, if the listing included them. Otherwise the store reads the key.
     pub loaded: Option<Loaded<V>>,
 }

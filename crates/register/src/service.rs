@@ -1,4 +1,4 @@
-//! The requests of one handle to its service, in the terms of the rules, and the clean-up.
+//! Sends a handle's reads and writes to the backend, and deletes idle registers.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
@@ -17,15 +17,15 @@ use crate::register::{Loaded, Register, ServerTime, Stored, Swapped, Value};
 use crate::throttle::patiently;
 use crate::traffic::{Route, Traffic};
 
-/// The step of [`Value::needed_until`]: ten minutes, in microseconds.
+/// The granularity of [`Value::needed_until`]: ten minutes, in microseconds.
 const COARSE: u64 = 600_000_000;
 
-/// A handle cleans up at its first new key, and then after so many. It deletes up to twice as many
-/// registers each time, so the clean-up keeps pace with any number of new keys.
+/// Cleanup runs on a handle's first new key, and then after every this many. Each run deletes up to
+/// twice as many registers, so it keeps up with any creation rate.
 const CREATIONS: usize = 16;
-/// How many registers are deleted at the same time. A short process creates fewer.
+/// The number of concurrent deletions. A short-lived process creates fewer registers than this.
 const DELETIONS: usize = 4;
-/// The most clean-ups that are merged into one, which then deletes so many times as much.
+/// The maximum number of cleanups merged into one run, which scales its limits accordingly.
 const MERGED: usize = 16;
 
 pub(crate) struct Service<R> {
@@ -33,30 +33,30 @@ pub(crate) struct Service<R> {
     traffic: Traffic,
     prepared: OnceCell<()>,
     creations: AtomicUsize,
-    /// Clean-ups take turns, because they would all find the same keys.
+    /// Serializes cleanups, because they would all find the same keys.
     cleaning: Mutex<()>,
-    /// How many clean-ups wait for their turn.
+    /// The number of waiting cleanups.
     due: AtomicUsize,
     has_updated: AtomicBool,
 }
 
-/// A register as this handle saw it last.
+/// A register as this handle last saw it.
 #[derive(Clone)]
 pub(crate) struct Snapshot<V> {
     pub(crate) view: View,
     /// `None` if there is no register.
     pub(crate) version: Option<V>,
     pub(crate) nonces: Nonces,
-    /// It differs between two versions, which cannot be compared themselves.
+    /// Distinguishes versions, because `V` is not comparable.
     pub(crate) digest: u64,
 }
 
-/// A write that was decided.
+/// A write that is ready to send.
 pub(crate) struct Proposal {
     pub(crate) update: Update,
     pub(crate) nonce: u64,
     pub(crate) nonces: Nonces,
-    /// The hint for the claims that it renews.
+    /// The latency hint for the claims that it renews.
     pub(crate) pace: Pace,
     pub(crate) between: Option<(ServerTime, ServerTime)>,
 }
@@ -81,12 +81,12 @@ impl<R: Register> Service<R> {
         self.prepared.get_or_try_init(|| patiently(|| self.register.prepare())).await.copied()
     }
 
-    /// Whether the service has ever taken an update of this handle.
+    /// Whether this handle has ever updated an existing register.
     pub(crate) fn has_updated(&self) -> bool {
         self.has_updated.load(Ordering::Relaxed)
     }
 
-    /// Reads a register. `earlier` knows since when its beats have been seen.
+    /// Reads a register. `earlier` records when each beat was first seen.
     pub(crate) async fn read(
         &self,
         key: &Key,
@@ -122,7 +122,7 @@ impl<R: Register> Service<R> {
         self.snapshot(key, loaded, sent, earlier)
     }
 
-    /// The snapshot in the answer to a request that was `sent` then.
+    /// Builds a snapshot from the response to a request that started at `sent`.
     pub(crate) fn snapshot(
         &self,
         key: &Key,
@@ -145,7 +145,8 @@ impl<R: Register> Service<R> {
         Ok(Snapshot { view, version: Some(version), nonces, digest })
     }
 
-    /// Replaces the register of `base`. `None` is a conflict. Also returns how long this took.
+    /// Replaces `base`. Returns the new snapshot, or `None` on a conflict, and the write's
+    /// duration.
     pub(crate) async fn swap(
         &self,
         route: Route,
@@ -158,7 +159,7 @@ impl<R: Register> Service<R> {
         let text = format::encode(key, &update.state, nonces, pace_of);
         let value_at = |sent: Moment| {
             let mut value = Value::new(&text, base.view.estimate(sent).into());
-            // Most writes then leave the index on this time alone.
+            // Rounding means that most writes do not have to update an index on this time.
             let needed_until = value.time.max(update.state.needed_until().into());
             value.needed_until = ServerTime(needed_until.0.div_ceil(COARSE).saturating_mul(COARSE));
             (value.leading, value.between) = (update.leading(), *between);
@@ -187,10 +188,10 @@ impl<R: Register> Service<R> {
         Ok((Some(Snapshot { view, version: Some(version), nonces: nonces.clone(), digest }), took))
     }
 
-    /// Notes that this handle wrote a key that was absent or idle, at this time of the server.
+    /// Records a write to an absent or idle key at server time `time`, and starts a cleanup if due.
     ///
-    /// A short process would end before its clean-up. So the first call waits for the first
-    /// deletions, but for no longer than `patience`.
+    /// A short-lived process would exit before its cleanup, so the first call waits up to
+    /// `patience` for the first deletions.
     pub(crate) async fn takes_up(self: &Arc<Self>, time: Duration, patience: Duration) {
         let earlier = self.creations.fetch_add(1, Ordering::Relaxed);
         if !earlier.is_multiple_of(CREATIONS) {
@@ -253,7 +254,7 @@ fn digest(nonces: &Nonces, shown: Option<&Foreign>) -> u64 {
     hasher.finish()
 }
 
-/// A random number for one write.
+/// Generates a random number that identifies one write.
 pub(crate) fn nonce() -> Result<u64, Failure> {
     let failed = |error| {
         Failure::new(ErrorKind::Unavailable, "could not generate a random number").because(error)

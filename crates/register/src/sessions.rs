@@ -1,5 +1,5 @@
-//! The sessions of a handle. The service knows nothing of them, because each claim has its own
-//! lease. A handle remembers their terms for new claims, and their claims for `close`.
+//! A handle's sessions. The service does not store them, because each claim has its own lease. The
+//! handle keeps their terms for new claims, and their claims for `close`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,13 +8,13 @@ use leasehold_core::{Claim, ClaimId, Moment, SessionId, Terms};
 use leasehold_store::clock;
 use sha2::{Digest as _, Sha256};
 
-/// With fewer sessions than this, none is forgotten.
+/// Sessions are only pruned once there are this many.
 const MANY: usize = 256;
 
 #[derive(Default)]
 pub(crate) struct Sessions {
     by_id: HashMap<SessionId, Session>,
-    /// The number of sessions at which the lapsed ones are forgotten.
+    /// The session count that triggers the next pruning.
     prune_at: usize,
 }
 
@@ -22,7 +22,7 @@ struct Session {
     terms: Terms,
     is_closed: bool,
     used: Moment,
-    /// The claims that may be in a line, each with whether it was granted and not left.
+    /// The claims that may be queued, each with whether it currently holds.
     claims: BTreeMap<ClaimId, (Claim, bool)>,
 }
 
@@ -30,7 +30,7 @@ impl Sessions {
     pub(crate) fn open(&mut self, id: SessionId, terms: Terms) {
         let used = clock::now();
         if self.by_id.len() >= self.prune_at.max(MANY) {
-            // Another process may have ended a detached claim. Nobody closes its session here then.
+            // If another process releases a detached claim, its session is never closed here.
             let has_lapsed = |it: &Session| it.used + it.terms.ttl + it.terms.ttl < used;
             self.by_id.retain(|_, it| !((it.terms.detached || it.is_closed) && has_lapsed(it)));
             self.prune_at = self.by_id.len() * 2;
@@ -38,7 +38,7 @@ impl Sessions {
         self.by_id.insert(id, Session { terms, is_closed: false, used, claims: BTreeMap::new() });
     }
 
-    /// Notes a claim that enters. Returns the terms, if the session is open in this handle.
+    /// Records an entering claim. Returns the terms if the session is open in this handle.
     pub(crate) fn enters(&mut self, id: &SessionId, claim: &Claim) -> Option<Terms> {
         let session = self.by_id.get_mut(id).filter(|session| !session.is_closed)?;
         session.used = clock::now();
@@ -46,7 +46,7 @@ impl Sessions {
         Some(session.terms.clone())
     }
 
-    /// Notes a renewal. Returns whether the claim was granted.
+    /// Records a renewal. Returns whether the claim was granted.
     pub(crate) fn renews(&mut self, id: &SessionId, claim: ClaimId) -> bool {
         let Some(session) = self.by_id.get_mut(id) else { return false };
         session.used = clock::now();
@@ -79,7 +79,7 @@ impl Sessions {
         self.by_id.get(id).and_then(|it| it.claims.get(&claim)).is_some_and(|(_, holds)| *holds)
     }
 
-    /// Admits no further claim to a session, and returns the claims that are to be left.
+    /// Closes a session to new claims, and returns the claims to release.
     pub(crate) fn close(&mut self, id: &SessionId) -> Vec<Claim> {
         let Some(session) = self.by_id.get_mut(id) else { return Vec::new() };
         session.is_closed = true;
@@ -91,7 +91,7 @@ impl Sessions {
     }
 }
 
-/// A register has only a hash of the session, so its readers cannot make the token of a hold.
+/// A register stores only a hash of the session id, so readers cannot forge a hold's token.
 pub(crate) fn ticket(session: &SessionId, claim: &Claim) -> ClaimTicket {
     let hash = Sha256::digest(session.as_str());
     let session = hash.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte));

@@ -1,4 +1,4 @@
-//! The contract in the terms of a register.
+//! Implements the [`Store`] contract on top of a register.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -27,22 +27,21 @@ use crate::throttle::patiently;
 use crate::traffic::AT_ONCE;
 use crate::{follow, worker};
 
-/// How many holds of a session are followed. The others learn of a revocation by their renewal.
+/// The maximum number of watched holds per session. The others detect a revocation on renewal.
 const FOLLOWED: usize = 16;
-/// How often new holds are followed. A shorter hold costs no watch.
+/// How often new holds start being watched. Shorter holds avoid the cost of a watch.
 const FOLLOW_EVERY: Duration = Duration::from_secs(1);
-/// A claim outside the line learns of room by reading. It enters again after this time at the
-/// latest.
+/// A claim outside the queue polls for room, but re-enters after this time at the latest.
 const RECHECK_OUTSIDE: Duration = Duration::from_secs(20);
 
-/// A [`Store`] over a [`Register`]. Its clones are the same handle.
+/// A [`Store`] built on a [`Register`]. Clones share the same handle.
 pub struct RegisterStore<R: Register> {
     service: Arc<Service<R>>,
     lanes: Arc<Mutex<Lanes<R::Version>>>,
     sessions: Arc<Mutex<Sessions>>,
 }
 
-/// The contents of an answer of this kind. The rules give each operation one kind of answer.
+/// Unwraps a response variant. The rules return one fixed variant for each operation.
 macro_rules! answer {
     ($kind:ident, $answer:expr) => {
         match $answer {
@@ -53,13 +52,13 @@ macro_rules! answer {
 }
 
 impl<R: Register> RegisterStore<R> {
-    /// A store over this register. This does no IO.
+    /// Creates a store on `register`, without doing any IO.
     pub fn new(register: R) -> Self {
         let lanes = Arc::new(Mutex::new(Lanes::new()));
         Self { service: Arc::new(Service::new(register)), lanes, sessions: Arc::default() }
     }
 
-    /// The register.
+    /// Returns the underlying register.
     #[must_use]
     pub fn register(&self) -> &R {
         &self.service.register
@@ -69,7 +68,7 @@ impl<R: Register> RegisterStore<R> {
         self.lanes.lock().of(key)
     }
 
-    /// Queues an operation at once, and returns the future of its answer.
+    /// Queues an operation immediately, and returns a future for its response.
     fn ask<'a>(
         &'a self,
         attempt: &'static str,
@@ -93,8 +92,8 @@ impl<R: Register> RegisterStore<R> {
         }
     }
 
-    /// Fails if more such claims may hold than a line has room for. The others would be told that
-    /// the slots are taken. Readers have no number.
+    /// Fails if a semaphore allows more holders than fit in the queue, because the excess callers
+    /// would be told that all slots are taken. Read locks are exempt.
     fn ensure_slots(&self, claim: &Claim) -> Result<()> {
         let (slots, most) = (claim.limit() / claim.units(), self.register().profile().longest_line);
         if slots == u32::MAX || usize::try_from(slots).is_ok_and(|slots| slots <= most) {
@@ -109,7 +108,7 @@ impl<R: Register> RegisterStore<R> {
     }
 
     async fn renew_one(&self, session: &SessionId, claim: &Claim, is_hold: bool) -> Result<bool> {
-        // After a failover, the service may have a hold in line again.
+        // After a failover, the service may show a hold as waiting again.
         let is_hold = self.sessions.lock().renews(session, claim.id) || is_hold;
         let renew = if is_hold { Operation::RenewHold } else { Operation::Renew };
         let about = About::claim(self.sessions.lock().is_local(session));
@@ -121,7 +120,7 @@ impl<R: Register> RegisterStore<R> {
         Ok(is_renewed)
     }
 
-    /// The keys with `prefix` that have such a claim, in order.
+    /// Returns the sorted keys with `prefix` that have a claim matching `is_wanted`.
     async fn keys_with(&self, prefix: &str, is_wanted: fn(&Party) -> bool) -> Result<Vec<Key>> {
         let sent = clock::now();
         let listed = patiently(|| self.register().list(prefix)).await;
@@ -144,7 +143,7 @@ impl<R: Register> RegisterStore<R> {
         Ok(keys)
     }
 
-    /// The time that is left of the record of a key.
+    /// Returns the time until a key's record expires.
     async fn time_left(&self, key: Key) -> Result<Option<(Key, Duration)>> {
         let read = self.service.read(&key, &View::default()).await;
         let view =
@@ -212,7 +211,7 @@ impl<R: Register> Store for RegisterStore<R> {
         let claims = self.sessions.lock().close(session);
         let leaving =
             stream::iter(claims).map(|claim| async move { self.leave(session, &claim).await });
-        // One failure must not keep the other keys blocked.
+        // One failure must not leave the other keys locked.
         let left: Vec<_> = leaving.buffer_unordered(AT_ONCE).collect().await;
         left.into_iter().try_for_each(|left| left.map(drop))?;
         self.sessions.lock().forget(session);
@@ -224,7 +223,7 @@ impl<R: Register> Store for RegisterStore<R> {
             self.ensure_slots(claim)?;
         }
         let entering = {
-            // The lock keeps a `close` from queueing its release ahead of this request.
+            // The mutex stops `close` from queueing its release ahead of this request.
             let mut sessions = self.sessions.lock();
             let terms = sessions.enters(session, claim);
             let operation = Operation::Enter(ticket(session, claim), enter, terms);
@@ -246,7 +245,7 @@ impl<R: Register> Store for RegisterStore<R> {
         place
     }
 
-    /// Never tells the grant itself: only an acknowledged write proves a hold.
+    /// Never returns the grant itself, because only an acknowledged write proves a hold.
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
         let waited = follow::until_turn(&self.service, &self.lane(&claim.key), claim.id).await;
         waited.map(|()| None).map_err(|failure| failure.during("wait for", self, Some(&claim.key)))
@@ -335,7 +334,7 @@ impl<R: Register> Store for RegisterStore<R> {
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         match self.ask("inspect", key, Operation::Inspect).await {
-            // A user who may only read cannot remove lapsed claims.
+            // A read-only user cannot remove expired claims.
             Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Full) => {
                 let read = self.service.read(key, &View::default()).await.map_err(|_| error)?;
                 let bounds = self.service.bounds();

@@ -1,4 +1,4 @@
-//! Requests that a service refuses because it wants fewer of them.
+//! Retries and backoff for throttled requests.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,15 +7,15 @@ use leasehold_core::Moment;
 use leasehold_store::failure::Failure;
 use leasehold_store::random;
 
-/// How often a throttled request is repeated, if nothing else changes.
+/// How many times a throttled request is retried if nothing else changes.
 pub(crate) const REPEATS: u32 = 4;
-/// After a longer `Retry-After`, the caller gets the failure.
+/// A longer `Retry-After` fails the request.
 pub(crate) const LONGEST_WAIT: Duration = Duration::from_secs(5);
-/// The interval of the services that limit the writes of one key: Google Cloud Storage and R2.
+/// The per-key write interval of Google Cloud Storage and R2.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Two throttled writes within this time show such a limit, and for this time.
+/// Two throttled writes within this window indicate a per-key limit, which is assumed for as long.
 const REMEMBERED: Duration = Duration::from_mins(2);
-/// How often a holder retries a throttled request, and its longest pause.
+/// A holder's retry count and maximum delay for a throttled request.
 pub(crate) const HOLDER_RETRIES: (u32, Duration) = (30, Duration::from_millis(150));
 /// The range of a waiter's delay after a throttled read.
 const READ_DELAYS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
@@ -31,19 +31,19 @@ impl fmt::Display for Throttled {
 
 impl std::error::Error for Throttled {}
 
-/// Marks the failure of a request that the service throttled, such as an answer with status 429 or
-/// 503. The store repeats the request after a pause. This replaces the source of the failure.
+/// Marks a failure as throttling, such as a 429 or 503 response, so that the store retries the
+/// request after a delay. This replaces the failure's source.
 #[must_use]
 pub fn throttled(failure: Failure, retry_after: Option<Duration>) -> Failure {
     failure.because(Throttled(retry_after.unwrap_or_default()))
 }
 
-/// The least pause after a throttled request. `None` for another failure.
+/// The minimum delay after a throttled request, or `None` for any other failure.
 pub(crate) fn retry_after(failure: &Failure) -> Option<Duration> {
     failure.source.as_ref()?.downcast_ref::<Throttled>().map(|it| it.0)
 }
 
-/// Sends a request, and repeats it a few times while it is throttled.
+/// Sends a request, and retries it a few times while it is throttled.
 pub(crate) async fn patiently<T, F: Future<Output = Result<T, Failure>>>(
     send: impl Fn() -> F,
 ) -> Result<T, Failure> {
@@ -61,7 +61,7 @@ pub(crate) async fn patiently<T, F: Future<Output = Result<T, Failure>>>(
     send().await
 }
 
-/// The last two throttled writes of a key, the later one last.
+/// The times of a key's last two throttled writes, oldest first.
 #[derive(Default)]
 pub(crate) struct Throttling([Option<Moment>; 2]);
 
@@ -70,7 +70,7 @@ impl Throttling {
         self.0 = [self.0[1], Some(now)];
     }
 
-    /// The time between two writes that the service seems to demand.
+    /// The write interval that the service appears to enforce.
     pub(crate) fn interval(&self, now: Moment) -> Duration {
         if self.0[0].is_some_and(|at| now < at + REMEMBERED) { INTERVAL } else { Duration::ZERO }
     }
@@ -121,13 +121,12 @@ impl ReadBackoff {
     }
 }
 
-/// A random time between `longest` and its half.
+/// A random duration between half of `longest` and `longest`.
 pub(crate) fn jittered(longest: Duration) -> Duration {
     random::backoff((longest, longest)).next_wait()
 }
 
-/// The pause after a throttled write, on a service with this interval. A waiter pauses for longer
-/// than a holder, so that the holder gets the next write.
+/// The delay after a throttled write. Waiters wait longer, so that the holder gets the next write.
 pub(crate) fn pause(is_waiter: bool, interval: Duration, retry_after: Duration) -> Duration {
     let least = (interval * 21 / 20).max(INTERVAL / 4).max(retry_after);
     if is_waiter { least + jittered(least) } else { least }

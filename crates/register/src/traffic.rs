@@ -1,4 +1,4 @@
-//! How many requests of a handle are under way, and which of them share a batch.
+//! Limits a handle's concurrent requests, and decides when to batch them.
 
 use std::time::Duration;
 
@@ -7,23 +7,23 @@ use leasehold_store::clock;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// How many single requests of a handle are under way at the same time, and how many renewals.
+/// The concurrency limit for unbatched requests. Renewals have a separate limit of the same size.
 pub(crate) const AT_ONCE: usize = 32;
-/// The same for the requests that may share a batch.
+/// The concurrency limit for requests that may be batched.
 const IN_BATCHES: usize = 256;
-/// So many requests are faster side by side than in batches that take turns.
+/// Up to this many requests are faster in parallel than in sequential batches.
 const FEW: usize = 8;
-/// How long a handle stays busy. The callers of a batch get their answers together, so the first of
-/// them finds no other request under way.
+/// How long a handle stays busy. A batch's callers all resume together, so the first of them would
+/// otherwise see no requests in flight.
 const BUSY: Duration = Duration::from_millis(50);
 
-/// The way of a request to the service.
+/// How a request is sent to the service.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Route {
-    /// In a batch, if the handle is busy and the service has batches.
+    /// Batched, if the handle is busy and the backend supports it.
     Batch,
     Alone,
-    /// Alone, and past the backlog of the other routes.
+    /// Unbatched, bypassing the backlog of the other routes.
     Renewal,
 }
 
@@ -40,7 +40,7 @@ impl Traffic {
         Self { batched, single, renewals, busy_until: Mutex::default() }
     }
 
-    /// Counts a request until the permit is dropped. Also returns whether it should try a batch.
+    /// Counts a request as in flight until the permit is dropped. Also returns whether to batch it.
     pub(crate) async fn begin(&self, route: Route) -> (Option<SemaphorePermit<'_>>, bool) {
         if route != Route::Batch {
             return (None, false);
@@ -53,7 +53,7 @@ impl Traffic {
         (permit, now < *busy_until)
     }
 
-    /// Waits until a request may be sent alone.
+    /// Waits for a permit to send an unbatched request.
     pub(crate) async fn alone(&self, route: Route) -> Option<SemaphorePermit<'_>> {
         let permits = if route == Route::Renewal { &self.renewals } else { &self.single };
         permits.acquire().await.ok()

@@ -1,5 +1,5 @@
-//! The task of a key. It merges all pending operations into one write, and repeats the write after
-//! a conflict. It ends when no request is left.
+//! The worker task for one key. It merges all pending operations into one write, retries after a
+//! conflict, and exits when no requests are left.
 
 mod pauses;
 
@@ -20,17 +20,17 @@ use crate::register::Register;
 use crate::service::{self, Proposal, Service, Snapshot};
 use crate::throttle::{self, Priority, jittered};
 
-/// How often a write is repeated after an unknown outcome.
+/// How many times a write is retried after an unknown outcome.
 const REPEATS: u32 = 2;
-/// If several sessions stand in a line, an older snapshot than this has probably been replaced.
+/// If several sessions are queued, a snapshot older than this is probably outdated.
 const SHARED: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
-/// The longest wait for a clean-up. A limiter needs its whole answer within a second.
+/// The maximum wait for a cleanup. A rate limiter needs its response within a second.
 const CLEAN_UP: Duration = Duration::from_millis(400);
-/// A service is broken if it refuses the version that it shows so often, and for so long.
+/// A service is considered broken after rejecting its current version this often and for this long.
 const STANDSTILL: (u32, Duration) = (4, Duration::from_secs(5));
 
-/// Queues a request at once. Dropping the future withdraws it, unless it was sent.
+/// Queues a request immediately. Dropping the future cancels it, unless it was already sent.
 pub(crate) fn submit<R: Register>(
     service: &Arc<Service<R>>,
     lane: &Arc<Lane<R::Version>>,
@@ -59,15 +59,15 @@ pub(crate) fn submit<R: Register>(
     }
 }
 
-/// The end of one attempt.
+/// The outcome of one attempt.
 enum Attempt {
-    /// The next attempt follows at once, if requests are left.
+    /// Any remaining requests are attempted immediately.
     Over,
     /// Another client wrote between our read and our write.
     Outrun,
-    /// The service wants no request for this time.
+    /// The service requested this delay.
     Throttled(Duration),
-    /// A holder of another client needs quiet, at most until this moment.
+    /// Writes are delayed for another client's holder, until this time at the latest.
     Yields(Moment),
 }
 
@@ -75,7 +75,7 @@ struct Worker<R: Register> {
     service: Arc<Service<R>>,
     lane: Arc<Lane<R::Version>>,
     batch: Vec<Pending>,
-    /// How many writes in a row had an unknown outcome.
+    /// Consecutive writes with an unknown outcome.
     unknowns: u32,
     /// How many requests were throttled since another client last changed the register.
     throttles: u32,
@@ -84,7 +84,7 @@ struct Worker<R: Register> {
     is_done: bool,
 }
 
-/// A runtime that ends drops its tasks. Their callers must not wait for ever.
+/// A runtime drops its tasks on shutdown, which must not leave callers waiting forever.
 impl<R: Register> Drop for Worker<R> {
     fn drop(&mut self) {
         if !self.is_done {
@@ -128,14 +128,13 @@ impl<R: Register> Worker<R> {
         }
     }
 
-    /// Takes the new requests, and answers those that need no service. Returns `false` if there is
-    /// no work.
+    /// Dequeues new requests, and completes those that need no IO. Returns whether work remains.
     fn refill(&mut self) -> bool {
         let last = self.lane.last();
         let state = &mut *self.lane.state.lock();
         self.batch.extend(state.queue.drain(..).map(Pending::new));
         self.batch.retain(|pending| !pending.request.reply.is_closed());
-        // An earlier request may be about to bring the claim into the line.
+        // An earlier request may be about to add the claim to the queue.
         let is_alone = self.batch.len() == 1;
         for pending in std::mem::take(&mut self.batch) {
             match pending.operation() {
@@ -175,7 +174,7 @@ impl<R: Register> Worker<R> {
             let (nonce, bounds, now) = (service::nonce()?, profile.bounds(), clock::now());
             let mut writer = self.writer();
             writer.must_confirm = must_confirm;
-            // The time in an old answer may be behind a fence that the service has lost since.
+            // The time in an old response may be behind a fencing token that the service has lost.
             let presumed = (profile.checks_time && !is_read).then(|| base.view.presumed(now));
             writer.presumed_time = presumed.as_ref().map(|it| it.start);
             let plan = writer.decide(&base.view, self.operations(), &bounds, now, nonce);
@@ -217,7 +216,7 @@ impl<R: Register> Worker<R> {
         }
     }
 
-    /// Gives the clean-up its turn, because the key was absent or idle.
+    /// Triggers a cleanup if one is due, after a write to an absent or idle key.
     async fn take_up(&self, view: &View) {
         let ttls = self.requests().filter_map(Request::ttl);
         let patience = ttls.map(|ttl| ttl / 8).fold(CLEAN_UP, Duration::min);
@@ -269,7 +268,7 @@ impl<R: Register> Worker<R> {
                 && last.view.is_recent(now, ttl, &self.service.bounds()))
     }
 
-    /// Reads the register. The inner error says why the attempt ends without a snapshot.
+    /// Reads the register. The inner error is the attempt's outcome if there is no snapshot.
     async fn read(
         &mut self,
         last: &Snapshot<R::Version>,
@@ -293,8 +292,8 @@ impl<R: Register> Worker<R> {
         let mut unacknowledged = self.batch.iter().flat_map(|pending| &pending.writes).rev();
         if let Some((nonce, _)) = unacknowledged.find(|(nonce, _)| read.nonces.contains(*nonce)) {
             read.view.wrote(*nonce);
-            // The next write replaces this nonce. Otherwise each lost answer would push the nonce
-            // of another writer out of the register.
+            // The next write replaces this nonce. Otherwise each lost response would evict another
+            // writer's nonce.
             self.lane.state.lock().nonce = Some(*nonce);
         }
         // A write that is applied but always fails would otherwise be retried forever.
@@ -340,7 +339,7 @@ impl<R: Register> Worker<R> {
         Proposal { update, nonce, nonces, pace, between: None }
     }
 
-    /// Sends a write. The inner error says why it has to be decided again.
+    /// Sends a write. The inner error says why it must be decided again.
     async fn write(
         &mut self,
         base: &Snapshot<R::Version>,
@@ -385,7 +384,7 @@ impl<R: Register> Worker<R> {
         self.batch.iter_mut().for_each(|pending| pending.is_repeated = true);
         let is_unknown = was_copied || failure.as_ref().is_some_and(|it| !it.had_no_effect());
         self.lane.state.lock().is_in_doubt = was_in_doubt || is_unknown;
-        // A conflict may be the answer to a copy of this write that a proxy has sent.
+        // A conflict may be the response to a duplicate of this write, sent by a proxy.
         if is_unknown || failure.is_none() {
             let carried = self.batch.iter_mut().filter(|it| it.request.operation.is_some());
             for (pending, answer) in carried.zip(answers.unwrap_or_default()) {
@@ -414,7 +413,7 @@ impl<R: Register> Worker<R> {
         if repeats { Ok(Attempt::Outrun) } else { Err(failure) }
     }
 
-    /// Fails if the service goes on refusing the version that it shows.
+    /// Fails if the service keeps rejecting the version that it reports as current.
     fn after_conflict(&mut self, base: &Snapshot<R::Version>) -> Result<Attempt, Failure> {
         self.unknowns = 0;
         let (mut state, now) = (self.lane.state.lock(), clock::now());
@@ -441,18 +440,18 @@ impl<R: Register> Worker<R> {
         Err(Failure::new(kind, detail))
     }
 
-    /// Answers the operations that must not be repeated, if one of their writes has arrived.
+    /// Completes non-idempotent operations if `read` shows that one of their writes was applied.
     fn recognise_writes(&mut self, read: &Snapshot<R::Version>) {
         let (nonces, line) = (&read.nonces, read.view.state().map_or(&[][..], |state| &state.line));
         for pending in std::mem::take(&mut self.batch) {
             let arrived = pending.writes.iter().find(|(nonce, _)| nonces.contains(*nonce));
-            // A claim that is still there shows that its release has not arrived.
+            // If the claim is still queued, its release was not applied.
             let is_known = pending.before.as_ref().is_none_or(|it| nonces.reach_back_to(it))
                 || matches!(pending.operation(), Some(Operation::Leave(ticket))
                     if line.iter().any(|entry| entry.id == ticket.claim.id));
             match arrived.map(|(_, answer)| answer.clone()) {
                 Some(answer) if pending.answers_once() => self.answer(pending, answer),
-                // The claim has left its place, and a repetition would name another rank.
+                // The claim has left the queue, so a retry would report a different rank.
                 Some(answer @ Response::Place(Place::Refused(_))) => self.answer(pending, answer),
                 None if pending.answers_once() && !is_known => {
                     let detail = "the response to a write was lost. Try again";
@@ -480,10 +479,10 @@ impl<R: Register> Worker<R> {
         }
     }
 
-    /// Delivers the answers of a write that announced this pace.
+    /// Delivers the responses to a write that carried the latency hint `announced`.
     async fn conclude(&mut self, view: &View, answers: Vec<Response>, announced: Pace) {
-        // If the write was much slower, the others must learn this before they write. A write that
-        // is sent at once is ahead of theirs.
+        // If the write was much slower than announced, other clients must learn that before they
+        // write. An immediate renewal gets ahead of them.
         let took = self.lane.state.lock().trip.0;
         let again = self.requests().filter(|request| request.is_local()).find_map(|request| {
             let hold = request.entry(view).filter(|entry| entry.fence.is_some())?;
@@ -496,7 +495,7 @@ impl<R: Register> Worker<R> {
         if let Some(again) = again {
             self.batch.push(again);
         } else if has_renewed && took > SLOW {
-            // The caller may have repeated a slow renewal, and withdraws the repetition.
+            // The caller may have retried a slow renewal, so give it time to cancel the retry.
             tokio::time::sleep(SLOW / 25).await;
         }
     }
@@ -511,7 +510,7 @@ impl<R: Register> Worker<R> {
         snapshot
     }
 
-    /// Sends no write, and answers the requests that can do without a write.
+    /// Yields to a late holder, and completes the requests that need no write.
     fn give_way(&mut self, writer: &Writer, base: &Snapshot<R::Version>, until: Moment) -> Attempt {
         self.excuse_renewals(true);
         let (view, bounds, now) = (&base.view, self.service.bounds(), clock::now());
@@ -555,7 +554,7 @@ impl<R: Register> Worker<R> {
         if self.batch.is_empty() { Attempt::Over } else { Attempt::Yields(until) }
     }
 
-    /// Keeps the place of a claim in this handle, if it is local and waits in the line.
+    /// Saves the queue position of a local, waiting claim in this handle. Returns whether it did.
     fn keeps_place(&self, request: &Request, view: &View) -> bool {
         let entry = request.entry(view).filter(|entry| entry.fence.is_none());
         let waiter = entry.zip(view.state()).filter(|_| request.is_local() && !view.is_behind());
@@ -564,8 +563,7 @@ impl<R: Register> Worker<R> {
         true
     }
 
-    /// Answers the renewals of waiters that have waited for long enough, or `all` of them. Their
-    /// writes follow in the background.
+    /// Acknowledges waiters' overdue renewals, or `all` of them, and writes them in the background.
     fn excuse_renewals(&mut self, all: bool) {
         let (last, now) = (self.lane.last(), clock::now());
         for pending in std::mem::take(&mut self.batch) {

@@ -1,4 +1,4 @@
-//! How long the task of a key pauses after a conflict or a throttled request.
+//! The worker's delays after a conflict or a throttled request.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::pending::priority;
 use crate::register::Register;
 use crate::throttle::{self, HOLDER_RETRIES, Priority, jittered};
 
-/// After so many conflicts in a row, holders pause too, because they compete with each other.
+/// After this many consecutive conflicts, holders also back off, as they compete with each other.
 const HASTY: u32 = 4;
 
 impl<R: Register> Worker<R> {
@@ -53,8 +53,8 @@ impl<R: Register> Worker<R> {
         self.pause(pause).await;
     }
 
-    /// Pauses after a conflict, in units of the time that the attempt `took`. Claims that wait give
-    /// way, so that they starve no holder.
+    /// Backs off after a conflict, in multiples of the time that the attempt `took`. Waiters back
+    /// off first, so that they do not starve a holder.
     pub(super) async fn back_off(&self, conflicts: u32, took: Duration) {
         let doubled = |times: u32| took.max(Duration::from_millis(1)) * (1 << times.min(6));
         let last = self.lane.last();
@@ -76,7 +76,7 @@ impl<R: Register> Worker<R> {
         self.pause(jittered(longest)).await;
     }
 
-    /// Pauses. If only waiters pause, any other request ends the pause.
+    /// Sleeps for `pause`. If only waiters are pending, any other request interrupts the sleep.
     async fn pause(&self, pause: Duration) {
         let (last, only_waits) = (self.lane.last(), self.only_waits());
         self.pause_until(pause, |request| only_waits && !request.is_of_a_waiter(&last.view)).await;
