@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses DynamoDB URLs and their options.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use leasehold_store::error::Result;
 use leasehold_store::url::{StoreUrl, invalid};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// AWS publishes no bound for the clocks behind the `Date` header, so this is the same as for S3.
+/// AWS publishes no skew bound for the `Date` header, so this matches the S3 default.
 const SKEW: Duration = Duration::from_secs(5);
 
 pub(crate) const OPTIONS: &[&str] =

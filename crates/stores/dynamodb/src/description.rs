@@ -48,7 +48,7 @@ pub(crate) enum Replication {
     Strong,
     /// Every region checks a condition against its own copy, and the last writer wins.
     Eventual,
-    /// The operation that would tell was rejected, usually for lack of a permission.
+    /// The named operation was rejected, usually for lack of permission.
     Unknown(&'static str),
 }
 

@@ -1,4 +1,4 @@
-//! The `doctor` checks: the table's replication, the permissions, and the checks for every register.
+//! The `doctor` checks: replication, permissions, and the checks that all registers share.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ impl Table {
         Ok(found)
     }
 
-    /// Tests the permissions that a lock can do without, so the test lock would not miss them.
+    /// Tests the permissions that locking does not need, which the test lock would not detect.
     async fn missing_permissions(&self) -> Result<Vec<Finding>, Failure> {
         let scan = self.wire.sample_idle(PROBE, 1, ServerTime(0)).await.map(drop);
         let delete = self.wire.delete(PROBE, "no item has this version").await.map(drop);

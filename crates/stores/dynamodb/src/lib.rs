@@ -13,7 +13,7 @@ use leasehold_store::Descriptor;
 
 pub use self::store::Table;
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes this store's URL scheme and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("DynamoDB", &["dynamodb"], |url| {
         Ok(Arc::new(Dynamodb::new(Table::new(url)?)))

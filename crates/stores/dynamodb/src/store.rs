@@ -1,4 +1,4 @@
-//! A table as a register: one item for each key, and conditional writes.
+//! A table as a register: one item per key, updated with conditional writes.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::description::Replication;
 use crate::wire::{Filter, Item, Wire};
 
-/// The properties of this store. The README has their conditions.
+/// This store's properties. The README lists their conditions.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -26,7 +26,7 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveCrash,
 ]);
 
-/// A key for requests that only test the table. Nothing writes it.
+/// A key for requests that only test the table. It is never written.
 pub(crate) const PROBE: &str = "leasehold:probe";
 pub(crate) const USE_SAFE_TABLE: &str =
     "Use a table without replicas, or a global table whose MultiRegionConsistency is STRONG";
@@ -42,8 +42,8 @@ pub struct Table {
 }
 
 impl Table {
-    /// The table in `url`, with the credentials and the region from the environment. This only
-    /// parses and checks the URL. No IO happens before the store is used.
+    /// Creates a table handle from `url`, using the credentials and region from the environment.
+    /// This only parses and validates the URL. No IO happens until the store is used.
     ///
     /// # Errors
     ///
@@ -130,7 +130,7 @@ impl Register for Table {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<String>>, Failure> {
-        // The store reads a damaged item again, and can then report its key.
+        // The store rereads a corrupt item, so that it can report the key.
         let listed = |(item, time): (Item, ServerTime)| {
             let loaded = stored(&item).ok().map(|stored| Loaded { stored: Some(stored), time });
             Some(Listed { key: key_of(&item)?, loaded })
@@ -149,7 +149,7 @@ impl Register for Table {
         let count = most.saturating_mul(SAMPLED).max(1);
         let items = self.wire.sample_idle(&token()?, count, ServerTime(before)).await?;
         let mut keys: Vec<_> = items.iter().filter_map(key_of).collect();
-        // In a small table, the sample wraps around and meets its own start.
+        // In a small table, the sample wraps around and overlaps itself.
         keys.sort();
         keys.dedup();
         keys.truncate(most);

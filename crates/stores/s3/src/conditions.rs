@@ -1,5 +1,5 @@
-//! How a service treats the conditions of writes. Some services ignore them, and some refuse a true
-//! condition if its `ETag` has quotes.
+//! Probes how a service handles conditional writes. Some services ignore conditions, and some
+//! reject a matching `ETag` if it is quoted.
 
 use std::collections::HashSet;
 use std::sync::OnceLock;
@@ -13,12 +13,12 @@ use parking_lot::Mutex;
 use crate::config::Cloud;
 use crate::wire::{Version, Wire};
 
-/// The object on which the conditions are tried. No key has this name.
+/// The object used for probing. No key maps to this name.
 pub(crate) const PROBE: &str = "leasehold.probe";
-/// The cure for a service that ignores a condition.
+/// The advice for a service that ignores a condition.
 pub(crate) const UPGRADE: &str = "Upgrade it (MinIO to RELEASE.2025-09-07T16-13-09Z or later), or \
                                   use a different store (for Google Cloud Storage, use gs://)";
-/// How many refused versions a handle remembers.
+/// How many rejected versions a handle remembers.
 const REMEMBERED: usize = 4096;
 
 /// A write whose condition is false.
@@ -29,20 +29,20 @@ enum FalseWrite {
     MissingObject,
 }
 
-/// The false writes with one form of a version.
+/// The probe state for one `ETag` form.
 #[derive(Default)]
 struct Probe {
-    /// These are not sent again, so a probe ends also where an object takes one write a second.
+    /// Rejected writes are not resent, so a probe finishes even at one write per second per object.
     refused: Mutex<HashSet<FalseWrite>>,
-    /// Another probe could leave another object.
+    /// Cached, because probing again could leave another object behind.
     fault: OnceLock<String>,
 }
 
 impl Probe {
-    /// Returns the first condition that the service has ignored.
+    /// Describes the first condition that the service ignored, if any.
     async fn run(&self, wire: &Wire, wrong: &Version) -> Result<Option<&str>, Failure> {
         use FalseWrite::{MissingObject, SecondCreation, WrongVersion};
-        // A faulty service creates this object, so the next probe needs another name.
+        // A faulty service creates this object, so each probe needs a new name.
         let missing = &format!("{PROBE}.{:016x}", random::seed());
         let send = |write| async move {
             let name = if write == MissingObject { missing } else { PROBE };
@@ -77,7 +77,7 @@ impl Probe {
             } else if creates && has_created {
                 "replaced an object that was required not to exist (If-None-Match)".to_owned()
             } else {
-                // The first creation in a bucket rightly succeeds. Only then is there a version.
+                // The first create in a bucket is valid. Only then is there a version to test.
                 if creates {
                     has_created = true;
                     self.refused.lock().remove(&WrongVersion);
@@ -93,7 +93,7 @@ impl Probe {
 
 /// The form of an `ETag` in a condition.
 enum EtagForm {
-    /// No update has succeeded yet. These versions were refused with their quotes.
+    /// No update has succeeded yet. These versions were rejected in quoted form.
     Unknown(HashSet<Version>),
     Quoted,
     /// Ceph and Spaces (<https://github.com/slatedb/slatedb/issues/1818>).
@@ -106,7 +106,7 @@ impl Default for EtagForm {
     }
 }
 
-/// The knowledge of a handle about its service.
+/// What a handle has learned about its service.
 #[derive(Default)]
 pub(crate) struct Conditions {
     quoted: Probe,
@@ -115,13 +115,13 @@ pub(crate) struct Conditions {
 }
 
 impl Conditions {
-    /// Sends three writes whose conditions are false, and returns how the service has failed.
+    /// Sends three writes with false conditions, and describes the fault if one is accepted.
     pub(crate) async fn ignored(&self, wire: &Wire) -> Result<Option<&str>, Failure> {
         self.quoted.run(wire, &wire.impossible_version()).await
     }
 
-    /// [`Wire::put`] with the form of the version that the service takes. A version that comes
-    /// again after its refusal was probably right, so it is then tried without its quotes.
+    /// Calls [`Wire::put`] with the `ETag` form that the service accepts. If a rejected version is
+    /// passed again, it was probably correct, so it is tried without quotes.
     pub(crate) async fn put(
         &self,
         wire: &Wire,
@@ -144,7 +144,7 @@ impl Conditions {
             (EtagForm::Unknown(_), Swapped::Written { .. }) => {
                 *form = if is_bare { EtagForm::Bare } else { EtagForm::Quoted };
             }
-            // 409 tells of a race, and not of the condition.
+            // A 409 indicates a race, and says nothing about the condition.
             (EtagForm::Unknown(refused), Swapped::Conflict) if !is_bare && status == 412 => {
                 if refused.len() >= REMEMBERED {
                     refused.clear();
@@ -156,7 +156,7 @@ impl Conditions {
         Ok(swapped)
     }
 
-    /// A service may take a malformed condition for no condition, so this form needs its own probe.
+    /// A service may ignore a malformed condition, so unquoted `ETag`s need their own probe.
     async fn checks_bare_etags(&self, wire: &Wire) -> Result<bool, Failure> {
         self.bare.refused.lock().insert(FalseWrite::SecondCreation);
         match self.bare.run(wire, &bare(&wire.impossible_version())).await {
@@ -166,13 +166,13 @@ impl Conditions {
         }
     }
 
-    /// Finds the form out on the object of the probe. Writes that race could not find it out.
+    /// Detects the `ETag` form on the probe object, because racing writes could not detect it.
     pub(crate) async fn wants_bare_etags(&self, wire: &Wire) -> bool {
         let stored = wire.get(PROBE).await.ok().and_then(|loaded| loaded.stored);
         if let Some(stored) = stored.filter(|_| wire.config.cloud == Cloud::Aws) {
             let update = || self.put(wire, PROBE, Some(&stored.version), "{}");
             if matches!(update().await, Ok(Swapped::Conflict)) {
-                // The test lock tells of a failure.
+                // The test lock will report any failure.
                 let _ = update().await;
             }
         }

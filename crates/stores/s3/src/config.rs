@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses bucket URLs and their options.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use crate::endpoint::{self, Endpoint};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const SKEW: Duration = Duration::from_secs(5);
-/// The name of an object has at most 1,024 bytes, and the key needs up to 255 of them.
+/// Object names are limited to 1,024 bytes, and the key needs up to 255 of them.
 const LONGEST_FOLDER: usize = 512;
 
 pub(crate) const OPTIONS: &[&str] =
@@ -42,7 +42,7 @@ impl Cloud {
     }
 }
 
-/// The parts of a URL that say how to reach a service. They override the environment.
+/// The connection settings in a URL, which override the environment.
 pub struct Access {
     /// An AWS access key and its secret.
     pub(crate) login: Authenticator,
@@ -52,7 +52,7 @@ pub struct Access {
 }
 
 impl Access {
-    /// Reads the options `endpoint`, `region` and `ca`.
+    /// Parses the `endpoint`, `region` and `ca` options.
     pub fn read(login: Authenticator, options: &mut Options) -> Result<Self> {
         Ok(Self {
             login,
@@ -92,23 +92,23 @@ fn word(text: &str) -> Option<String> {
     endpoint::is_word(text).then(|| text.to_owned())
 }
 
-/// Where a bucket is, and how to speak to it. The environment adds to this at the first use.
+/// A bucket's location and settings. The environment supplies the rest on first use.
 pub(crate) struct Config {
     pub(crate) cloud: Cloud,
     pub(crate) bucket: String,
-    /// Empty, or with a slash at its end.
+    /// Either empty or ends with a slash.
     pub(crate) folder: String,
     pub(crate) access: Access,
-    /// The storage account of Azure.
+    /// The Azure storage account.
     pub(crate) account: Option<String>,
-    /// Whether the bucket is a part of the host's name, and not of the path.
+    /// Whether the bucket name goes in the host name instead of the path.
     pub(crate) is_virtual: bool,
     pub(crate) timeout: Duration,
     pub(crate) skew: Duration,
 }
 
 impl Config {
-    /// Reads a URL. Does no IO.
+    /// Parses a URL. Does no IO.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         let (cloud, known): (_, &[_]) = match url.scheme {
@@ -121,7 +121,7 @@ impl Config {
         let (mut bucket, mut login) = (url.hosts, Authenticator::default());
         match (cloud, &url.user) {
             (Cloud::Aws, _) => login = Authenticator::of_user(&url, &mut options, None)?,
-            // Azure writes CONTAINER@ACCOUNT.blob.core.windows.net.
+            // Azure's format is CONTAINER@ACCOUNT.blob.core.windows.net.
             (Cloud::Azure, Some(container)) if !url.has_colon && url.hosts.contains('.') => {
                 bucket = container;
                 options.add("account", url.hosts.split('.').take(1).collect())?;
@@ -170,7 +170,7 @@ fn folder(path: &str) -> Result<String> {
     Ok(path.split_terminator('/').flat_map(|part| [part, "/"]).collect())
 }
 
-/// The URL without its login, and with the options that say where the bucket is.
+/// The URL without credentials, and with only the options that locate the bucket.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme = match self.cloud {

@@ -1,4 +1,4 @@
-//! The address of a service, and the facts that its name tells.
+//! Parses a service endpoint, and infers the provider and region from its host name.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -6,30 +6,30 @@ use std::net::IpAddr;
 use http::Uri;
 use leasehold_store::findings::Finding;
 
-/// The form of an endpoint, for errors.
+/// The expected endpoint format, for error messages.
 pub(crate) const FORM: &str = "a URL such as https://HOST:PORT, without credentials or options";
 
-/// Whether a region or an account can be a part of a host's name.
+/// Whether a region or account name is safe to use in a host name.
 pub(crate) fn is_word(text: &str) -> bool {
     text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter))
 }
 
-/// The address of a service. It contains no secret.
+/// A service's address. It contains no secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Endpoint {
     pub(crate) is_tls: bool,
     /// The host, and the port unless it is the default.
     pub(crate) authority: String,
-    /// Without a slash at its end.
+    /// Has no trailing slash.
     path: String,
 }
 
 impl Endpoint {
-    /// Some providers print their endpoints without a scheme.
+    /// The scheme is optional, because some providers omit it.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) = text.split_once("://").unwrap_or(("https", text));
         let url = reqwest::Url::parse(&format!("{scheme}://{rest}")).ok()?;
-        // The driver panics for an address that one of its two parsers refuses.
+        // The driver panics if either of its two URL parsers rejects the address.
         url.as_str().parse::<Uri>().ok()?;
         let is_valid = matches!(url.scheme(), "http" | "https") && !rest.contains(['@', '?', '#']);
         is_valid.then(|| Self {
@@ -70,7 +70,7 @@ impl Endpoint {
         }
     }
 
-    /// The URL of a bucket of S3. Providers print endpoints with and without the bucket.
+    /// Builds an S3 bucket's URL. Some providers already include the bucket in the endpoint.
     pub(crate) fn of_bucket(&self, bucket: &str, is_virtual: bool) -> String {
         let rest = self.authority.strip_prefix(&format!("{bucket}."));
         let is_in_host = rest.is_some_and(|rest| {

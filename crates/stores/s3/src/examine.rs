@@ -1,4 +1,4 @@
-//! Judges a service by its answers, because no request tells how it keeps its promises.
+//! The `doctor` checks. They test the service's behavior, because no API reports its guarantees.
 
 use std::time::Duration;
 
@@ -22,10 +22,11 @@ impl Bucket {
     async fn judge(&self) -> Result<Examination, Failure> {
         let endpoint = self.0.endpoint()?;
         let server = Examined::new(&endpoint.authority);
-        // The test lock would not notice that this right is missing.
+        // The test lock would not detect a missing list permission.
         self.0.list(PROBE, LISTED_FOR).await?;
         if self.1.ignored(&self.0).await.is_err_and(|failure| failure.kind.is_transient()) {
-            // The first probe in a bucket creates its object, and writes to it again.
+            // The first probe in a bucket creates an object and rewrites it, which may be
+            // throttled.
             tokio::time::sleep(WRITE_INTERVAL).await;
         }
         let (server, mut findings) = if let Some(fault) = self.1.ignored(&self.0).await? {

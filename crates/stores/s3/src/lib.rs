@@ -17,7 +17,7 @@ use leasehold_store::error::Result;
 use leasehold_store::property::{Properties, Property};
 
 use self::conditions::Conditions;
-// The hidden items are for the DynamoDB store, which logs in to AWS in the same way.
+// The hidden items let the DynamoDB store share the AWS authentication code.
 #[doc(hidden)]
 pub use self::config::Access;
 use self::config::Config;
@@ -25,7 +25,7 @@ use self::config::Config;
 pub use self::wire::{Answer, AwsClient, environment};
 use self::wire::{Variables, Wire};
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// This store's properties. The README lists their conditions.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -36,7 +36,7 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveCrash,
 ]);
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes this store's URL schemes and how to open them.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind =
         Descriptor::new("S3", &["s3", "gs", "az"], |url| Ok(Arc::new(S3::new(Bucket::new(url)?))));
@@ -51,22 +51,22 @@ pub const DESCRIPTOR: Descriptor = {
 /// A handle to the locks in a bucket. See the [module's documentation](self).
 pub type S3 = RegisterStore<Bucket>;
 
-/// A prefix in a bucket, of which `S3::new` makes a store.
+/// A prefix in a bucket. Pass it to `S3::new` to create a store.
 pub struct Bucket(Wire, Conditions);
 
 impl Bucket {
-    /// The bucket in `url`, with the credentials that the environment names. This only parses and
-    /// checks; no IO happens before the store is used.
+    /// Creates a bucket from `url`, using credentials from the environment. This only parses and
+    /// validates the URL. No IO happens until the store is used.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read.
+    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is invalid.
     pub fn new(url: &str) -> Result<Self> {
         Self::with_variables(url, environment())
     }
 
-    /// The same with these variables in place of the environment, for a program that uses several
-    /// accounts.
+    /// Like [`Bucket::new`], but reads `variables` instead of the environment. Use it in a program
+    /// that works with several accounts.
     ///
     /// # Errors
     ///

@@ -1,5 +1,5 @@
-//! The names of the objects. Different keys have different names, also on a server that ignores
-//! case or cleans paths. The keys with a prefix are found by the beginning of their names.
+//! Maps keys to object names. Distinct keys get distinct names, even on servers that ignore case or
+//! normalize paths. A key prefix maps to a name prefix, for listing.
 
 use std::fmt::Write as _;
 
@@ -7,20 +7,20 @@ use leasehold_core::Key;
 use sha2::{Digest as _, Sha256};
 
 const SUFFIX: &str = ".leasehold";
-/// With a hash and the suffix, a name has 255 bytes. A server that keeps files allows no more.
+/// With the hash and suffix, this makes 255 bytes, the limit on file-backed servers.
 const LONGEST_HEAD: usize = 180;
 
-/// The meaning of an object's name.
+/// The result of parsing an object name.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Key(Key),
-    /// Only the object contains the whole key.
+    /// The name is truncated, so only the object contains the full key.
     Shortened,
-    /// The object belongs to no key.
+    /// The object does not belong to a key.
     Other,
 }
 
-/// Servers differ in how often they decode `%`, so `=` stands in its place.
+/// Escapes with `=`, because servers differ in how many times they decode `%`.
 fn escape(text: &str) -> String {
     text.bytes().fold(String::new(), |mut name, byte| {
         if matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_') {
@@ -32,7 +32,7 @@ fn escape(text: &str) -> String {
     })
 }
 
-/// The beginning of the names of all keys that begin with `prefix`.
+/// The name prefix shared by all keys that start with `prefix`.
 pub(crate) fn head(prefix: &str) -> String {
     let mut head = escape(prefix);
     head.truncate(LONGEST_HEAD);
@@ -69,7 +69,7 @@ mod tests {
 
     use super::*;
 
-    /// Stored data depend on these names.
+    /// Stored data depends on these names.
     #[test]
     fn names_stay_as_they_are() {
         let name = |text: &str| of(&Key::new(text).unwrap());

@@ -1,4 +1,4 @@
-//! A bucket as a register: one object for each key, and conditional writes.
+//! A bucket as a register: one object per key, updated with conditional writes.
 
 use std::time::Duration;
 
@@ -16,13 +16,13 @@ use crate::names::{self, Named};
 use crate::wire::Version;
 use crate::{Bucket, PROPERTIES};
 
-/// Google Cloud Storage and R2 answer more frequent writes to one object with 429.
+/// Google Cloud Storage and R2 return 429 for more frequent writes to one object.
 pub(crate) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// Older objects have no claims.
+/// Listings skip objects older than this, because only a freeze lasts that long.
 pub(crate) const LISTED_FOR: Duration = Duration::from_hours(25);
 
 impl Bucket {
-    /// The key of a shortened name is in its object.
+    /// Reads the object to find the key if its name is truncated.
     async fn listed(&self, name: &str, size: u64) -> Result<Option<Listed<Version>>, Failure> {
         Ok(match names::read(name) {
             Named::Key(key) => may_have_claims(&key, size).then_some(Listed { key, loaded: None }),
@@ -46,7 +46,7 @@ impl Register for Bucket {
         if self.0.is_rate_limited() {
             profile.write_interval = WRITE_INTERVAL;
         }
-        // All claims of a key have to share these writes.
+        // All claims on a key share one write per second.
         if self.0.config.cloud == Cloud::Google {
             (profile.min_ttl, profile.longest_line) = (Duration::from_secs(15), 4);
         }

@@ -1,4 +1,4 @@
-//! The requests to a bucket. Only this module and its parts know `object_store`.
+//! Sends requests to a bucket. Only this module and its submodules use `object_store`.
 
 mod answer;
 mod aws;
@@ -34,14 +34,14 @@ use self::login::{Connection, Driver};
 use crate::config::{Cloud, Config};
 use crate::endpoint::Endpoint;
 
-/// The condition of a write: an `ETag`, or a generation of Google Cloud Storage.
+/// A write's condition: an `ETag`, or a Google Cloud Storage generation.
 pub(crate) type Version = String;
 
 pub(crate) struct Wire {
     pub(crate) config: Config,
     variables: Variables,
     link: Link<dyn Driver>,
-    /// Some services refuse a checksum, so it is sent only to a bucket that has demanded it.
+    /// Some services reject checksums, so they are only sent once the bucket has required one.
     sends_checksums: AtomicBool,
 }
 
@@ -51,7 +51,7 @@ impl Wire {
         Self { config, variables, link, sends_checksums: AtomicBool::new(false) }
     }
 
-    /// Whether the bucket has demanded a checksum, as a bucket with Object Lock does.
+    /// Whether the bucket has required a checksum, as buckets with Object Lock do.
     pub(crate) fn sends_checksums(&self) -> bool {
         self.sends_checksums.load(Ordering::Relaxed)
     }
@@ -60,7 +60,7 @@ impl Wire {
         Ok(self.connection()?.endpoint.clone())
     }
 
-    /// Whether an object takes only one write a second. This does no IO.
+    /// Whether each object accepts only one write per second. Does no IO.
     pub(crate) fn is_rate_limited(&self) -> bool {
         let kept = self.link.current();
         let endpoint =
@@ -68,7 +68,7 @@ impl Wire {
         self.config.cloud == Cloud::Google || endpoint.is_some_and(Endpoint::is_r2)
     }
 
-    /// A version in the form of the service, which no object has.
+    /// A well-formed version that no object has.
     pub(crate) fn impossible_version(&self) -> Version {
         match self.config.cloud {
             Cloud::Aws => format!("\"{}\"", "0".repeat(32)),
@@ -101,7 +101,7 @@ impl Wire {
         Ok(Loaded { stored, time: answer.time()? })
     }
 
-    /// Writes if the object has the version `expected`, or with `None` if there is no object.
+    /// Writes if the object has the version `expected`. `None` requires that it does not exist.
     pub(crate) async fn put(
         &self,
         name: &str,
@@ -111,7 +111,7 @@ impl Wire {
         Ok(self.put_with_status(name, expected, text).await?.0)
     }
 
-    /// The same, with the status of the answer.
+    /// Like `put`, but also returns the HTTP status.
     pub(crate) async fn put_with_status(
         &self,
         name: &str,
@@ -143,7 +143,8 @@ impl Wire {
         }
     }
 
-    /// The names that begin with `head`, and the sizes, of the objects written within `age`.
+    /// Returns the name and size of each object that starts with `head` and was written within
+    /// `age`.
     pub(crate) async fn list(
         &self,
         head: &str,
@@ -177,16 +178,16 @@ impl Wire {
         }
     }
 
-    /// Deletes an object that belongs to no key. Returns whether it did: the right is optional.
+    /// Deletes a probe object. Returns whether that worked, since delete permission is optional.
     pub(crate) async fn delete(&self, name: &str) -> bool {
         let (Ok(path), Ok(connection)) = (self.path(name), self.connection()) else { return false };
         let delete = || tokio::time::timeout(self.config.timeout, connection.driver.delete(&path));
-        // Nobody else will delete the object, so one failure is not final.
+        // Retry once, because nothing else will delete the object.
         matches!(delete().await, Ok(Ok(()))) || matches!(delete().await, Ok(Ok(())))
     }
 
-    /// Sends a request. It is sent again only after a refusal that a new connection may cure: the
-    /// files may have newer keys, or the bucket wants a checksum.
+    /// Sends a request. It is only resent after a rejection that reconnecting may fix: the
+    /// credential files may have been updated, or the bucket requires a checksum.
     async fn ask<T, F>(
         &self,
         request: &impl Fn(Arc<Connection>, Extensions) -> F,
@@ -232,9 +233,9 @@ impl Wire {
 
     fn version(&self, e_tag: Option<String>, generation: Option<String>) -> Option<Version> {
         let version = if self.config.cloud == Cloud::Google { generation } else { e_tag };
-        // A proxy that compresses marks the tag as weak, and no condition would match it then.
+        // A compressing proxy marks the tag as weak, and a weak tag never matches a condition.
         let version = version.map(|version| version.trim_start_matches("W/").to_owned());
-        // A server may take an empty condition for no condition.
+        // A server may ignore an empty condition.
         version.filter(|version| !version.trim_matches('"').is_empty())
     }
 }

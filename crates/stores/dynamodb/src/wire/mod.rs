@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 
 use crate::description::{Description, KEY, Replication};
 
-/// How often a write is retried while another write is modifying the item, and the range of the delays.
+/// The retry count and delay range for a write that collides with another write.
 const CONTENTION_RETRIES: (u32, (Duration, Duration)) =
     (3, (Duration::from_millis(25), Duration::from_millis(100)));
-/// How often a later page of a scan is retried, and the range of the delays.
+/// The retry count and delay range for scan pages after the first.
 const PAGE_RETRIES: (u32, (Duration, Duration)) =
     (5, (Duration::from_millis(250), Duration::from_secs(2)));
 
-/// An item, with the attributes that the request asked for.
+/// An item with the requested attributes.
 #[derive(Deserialize)]
 pub(crate) struct Item(Value);
 
@@ -44,7 +44,7 @@ impl Item {
     }
 }
 
-/// The items that a listing returns. DynamoDB reads and bills the others too.
+/// Selects the items that a listing returns. DynamoDB still reads and bills the others.
 #[derive(Clone, Copy)]
 pub(crate) struct Filter<'a> {
     pub(crate) prefix: &'a str,
@@ -83,7 +83,7 @@ impl Wire {
         Self { table, client: AwsClient::new("dynamodb", access, timeout, variables) }
     }
 
-    /// Finds out how the table is replicated. Fails if it is missing or has the wrong key schema.
+    /// Determines how the table is replicated. Fails if it is missing or has the wrong key schema.
     pub(crate) async fn replication(&self) -> Result<Replication, Failure> {
         #[derive(Deserialize)]
         #[serde(rename_all = "PascalCase")]
@@ -132,8 +132,8 @@ impl Wire {
         Ok((item, time))
     }
 
-    /// Writes an item if its version is `expected`, or with `None` if it does not exist. Returns
-    /// `None` for a conflict.
+    /// Writes an item if its version is `expected`, where `None` requires that it does not exist.
+    /// Returns `None` on a conflict.
     pub(crate) async fn put(
         &self,
         key: &str,
@@ -190,8 +190,8 @@ impl Wire {
         self.read("Scan", input.clone()).await
     }
 
-    /// Examines up to `count` consecutive items, and returns those that are not needed from
-    /// `before` on. The scan starts at the hash of the key `start`, and wraps around.
+    /// Examines up to `count` consecutive items, and returns those whose `needed_until` is earlier
+    /// than `before`. The scan starts at the hash of the key `start`, and wraps around.
     pub(crate) async fn sample_idle(
         &self,
         start: &str,
@@ -226,8 +226,8 @@ impl Wire {
         self.parse(operation, &body, &answer).map_err(without_effect)
     }
 
-    /// A read is sent again if its connection broke. This is common after a process was frozen, as
-    /// on Lambda, because the server has closed the idle connections meanwhile.
+    /// Resends a read if its connection broke. This is common after a process was frozen, as on
+    /// Lambda, because the server has since closed the idle connections.
     async fn send_read(&self, operation: &str, input: Value) -> Result<(Vec<u8>, Answer), Failure> {
         match self.send(operation, input.clone()).await {
             // Unlike a timeout, a broken connection has an underlying error.
@@ -281,7 +281,7 @@ impl Wire {
     }
 }
 
-/// The URL without its login, and with the options that say where the table is.
+/// The URL without credentials, and with only the options that locate the table.
 impl fmt::Display for Wire {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "dynamodb://{}{}", self.table, self.client)

@@ -1,4 +1,4 @@
-//! The facts of an answer that contain no secret.
+//! Parses a response's status, error and time, leaving out any secrets.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use percent_encoding::percent_decode_str;
 use crate::config::Cloud;
 use crate::endpoint;
 
-/// The codes for credentials that are wrong or have expired.
+/// The error codes for invalid or expired credentials.
 const BAD_CREDENTIALS: &str = "InvalidAccessKeyId SignatureDoesNotMatch ExpiredToken InvalidToken \
     TokenRefreshRequired InvalidSecurity AuthenticationFailed InvalidAuthenticationInfo \
     UnrecognizedClientException InvalidSignatureException IncompleteSignatureException \
     ExpiredTokenException MissingAuthenticationTokenException";
 /// The code for a signature whose time is too far from the server's.
 const SKEWED: &str = "RequestTimeTooSkewed";
-/// The most characters of a reason. AWS names the user, the right and the resource in it.
+/// The maximum characters in a reason, in which AWS names the user, permission and resource.
 const LONGEST_REASON: usize = 400;
 
 /// The parts of a response that are safe to show.
@@ -26,11 +26,11 @@ const LONGEST_REASON: usize = 400;
 pub struct Answer {
     /// The HTTP status.
     pub status: u16,
-    /// The code of an error, such as `NoSuchKey`. It is empty if the answer has no code.
+    /// The error code, such as `NoSuchKey`, or an empty string.
     pub code: String,
     /// The first line of the service's message. It may be empty.
     pub reason: String,
-    /// The region of the bucket, if S3 names it.
+    /// The bucket's region, if S3 reports it.
     pub(super) region: Option<String>,
     /// The value of the `Retry-After` header.
     pub retry_after: Option<Duration>,
@@ -39,7 +39,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// A message that repeats one of the `secrets` is left out.
+    /// Drops the error message if it contains one of `secrets`.
     pub(super) fn new(head: &http::response::Parts, body: &[u8], secrets: &[String]) -> Self {
         let header = |name: &str| head.headers.get(name)?.to_str().ok();
         let word = |text: &str| {
@@ -58,7 +58,7 @@ impl Answer {
             has_body: !body.is_empty(),
             time: header("date").and_then(ServerTime::from_http_date),
         };
-        // A message about credentials may also have a part of them.
+        // A message about credentials may quote part of them.
         if !answer.has_bad_credentials() && !secrets.iter().any(|it| message.contains(it)) {
             let line = message.trim().lines().next().unwrap_or_default().trim_end_matches('.');
             answer.reason =
@@ -74,7 +74,7 @@ impl Answer {
         self.time.ok_or_else(|| Failure::new(ErrorKind::Unsupported, detail))
     }
 
-    /// A missing bucket and the page of a web server have the same status.
+    /// A missing bucket or an unrelated web server also returns 404.
     pub(super) fn is_missing_object(&self) -> bool {
         let is_bare = self.code.is_empty() && !self.has_body;
         self.status == 404 && (is_bare || matches!(&*self.code, "NoSuchKey" | "BlobNotFound"))
@@ -95,7 +95,7 @@ impl Answer {
         })
     }
 
-    /// An error that quotes the response and continues with `advice`.
+    /// Builds an error that quotes the response, followed by `advice`.
     #[must_use]
     pub fn failure(&self, kind: ErrorKind, advice: &str) -> Failure {
         let Self { status, code, reason, .. } = self;
@@ -109,7 +109,7 @@ impl Answer {
         self.status == 401 || (is_named && (400..500).contains(&self.status))
     }
 
-    /// S3 has no code of its own for the checksum that Object Lock demands.
+    /// S3 has no dedicated error code for the checksum that Object Lock requires.
     pub(super) fn wants_checksum(&self) -> bool {
         let reason = self.reason.to_lowercase();
         let is_named = ["content-md5", "x-amz-checksum"].iter().any(|it| reason.contains(it));
@@ -117,7 +117,7 @@ impl Answer {
     }
 }
 
-/// The tokens and the signature of a request.
+/// Returns a request's tokens and signature.
 pub(super) fn secrets_of<B>(request: &http::Request<B>) -> Vec<String> {
     let header = |name: &str| request.headers().get(name)?.to_str().ok();
     let authorization = header(AUTHORIZATION.as_str()).map(|text| text.trim_end_matches('='));

@@ -52,16 +52,16 @@ impl AwsClient {
         Ok(self.connection()?.driver.region.clone())
     }
 
-    /// The endpoint as a server for `doctor`, and a finding if it lacks TLS.
+    /// Returns the server entry for `doctor`, and a finding if the endpoint lacks TLS.
     pub fn server(&self) -> Result<(Examined, Option<Finding>), Failure> {
         let endpoint = &self.connection()?.endpoint;
         Ok((Examined::new(&endpoint.authority), endpoint.tls_finding()))
     }
 
-    /// Calls the operation `target`, and returns the body of the response with its other parts.
+    /// Calls the operation `target`, and returns the response's body and metadata.
     ///
-    /// If the credentials or the signature are rejected, the request had no effect, and is sent once
-    /// more with reloaded credentials. Both can expire while a process is frozen.
+    /// If the credentials or the signature are rejected, the request had no effect, and is sent
+    /// once more with reloaded credentials. Both can expire while a process is frozen.
     pub async fn call(&self, target: &str, body: &str) -> Result<(Vec<u8>, Answer), Failure> {
         let request = |connection, extensions| self.post(connection, extensions, target, body);
         let connection = self.connection()?;

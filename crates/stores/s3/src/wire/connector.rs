@@ -1,5 +1,5 @@
-//! The HTTP client of the driver. The driver hides the status and the header `Date` of an answer,
-//! so this client notes them for the request that it belongs to.
+//! The driver's HTTP client. It records each response's status and `Date` header, which the driver
+//! does not expose.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,17 +20,17 @@ use parking_lot::Mutex;
 use super::answer::{Answer, secrets_of};
 use crate::endpoint::Endpoint;
 
-/// A value or a page of a list is far smaller.
+/// Far larger than any value or listing page.
 const LONGEST_BODY: usize = 16 << 20;
-/// S3 closes a connection that was idle for about 20 s. A write that meets this end is lost.
+/// S3 closes connections after about 20 s of inactivity, and a write that races the close is lost.
 const IDLE: Duration = Duration::from_secs(15);
-/// How long a read goes on after its caller has gone.
+/// How long a read continues after its caller cancels it.
 const DRAIN: Duration = Duration::from_secs(2);
 /// The transient errors that STS reports with status 400.
 const STS_RETRYABLE: [&str; 4] =
     ["Throttling", "ThrottlingException", "RequestLimitExceeded", "IDPCommunicationError"];
 
-/// How far a request to the bucket has come.
+/// The progress of a bucket request.
 #[derive(Debug, Clone, Default)]
 pub(super) enum Progress {
     /// The driver has no credentials yet.
@@ -41,7 +41,7 @@ pub(super) enum Progress {
     Answered(Answer),
 }
 
-/// Travels with one request to the bucket. Requests for credentials do not have it.
+/// Attached to each bucket request, but not to requests for credentials.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Exchange(Arc<Mutex<Progress>>);
 
@@ -57,7 +57,7 @@ impl Exchange {
     }
 }
 
-/// A request for credentials has failed. This cause is found again in the error of the driver.
+/// A failed request for credentials. It is later recovered from the driver's error chain.
 #[derive(Debug)]
 pub(super) struct NoCredentials(pub(super) Failure);
 
@@ -77,11 +77,11 @@ impl std::error::Error for NoCredentials {}
 
 #[derive(Debug, Clone)]
 pub(super) struct Connector {
-    /// For TLS to another machine. It obeys `HTTPS_PROXY` and `NO_PROXY`.
+    /// For TLS to a remote host. Honors `HTTPS_PROXY` and `NO_PROXY`.
     far: reqwest::Client,
-    /// For all other requests. No proxy may see the answers of the instance metadata.
+    /// For all other requests. Instance metadata responses must never pass through a proxy.
     near: reqwest::Client,
-    /// The only host that may be asked, if the credentials need no other.
+    /// The only allowed host, if no other host is needed for credentials.
     only: Option<String>,
 }
 
@@ -117,8 +117,8 @@ impl Connector {
         })
     }
 
-    /// Sends a read, which may finish although its caller gives up. A read that is cut off costs
-    /// its connection, and makes `SeaweedFS` block the writes of other objects for many seconds.
+    /// Sends a read that may finish after its caller gives up. Aborting a read closes its
+    /// connection, and makes `SeaweedFS` block writes to other objects for many seconds.
     async fn read(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
         let (connector, (mut reply, replied)) = (self.clone(), tokio::sync::oneshot::channel());
         tokio::spawn(async move {
@@ -136,7 +136,7 @@ impl Connector {
             .map_err(|_| Failure::new(ErrorKind::Unavailable, "the runtime has shut down"))?
     }
 
-    /// The whole answer, so that a broken body is no answer at all.
+    /// Buffers the whole response, so that a truncated body is treated as no response.
     async fn send(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
         let (scheme, host) = (request.uri().scheme_str().unwrap_or_default(), host_of(&request));
         let allowed = |to: &Endpoint| self.only.as_ref().is_none_or(|only| *only == to.authority);
@@ -155,7 +155,7 @@ impl Connector {
                 return Err(Failure::new(ErrorKind::Corrupt, detail).outcome_unknown());
             }
         }
-        // The driver needs the length, and a proxy may have sent chunks.
+        // The driver needs the length, but a proxy may have used chunked encoding.
         head.headers.insert(http::header::CONTENT_LENGTH, body.len().into());
         Ok((Answer::new(&head, &body, &secrets), HttpResponse::from_parts(head, body.into())))
     }

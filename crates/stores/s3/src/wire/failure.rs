@@ -1,4 +1,4 @@
-//! The meaning of a refusal, and its cure.
+//! Translates error responses, and says what to do about them.
 
 use std::error::Error as StdError;
 
@@ -10,7 +10,7 @@ use super::answer::Answer;
 use super::connector::NoCredentials;
 use crate::config::{Cloud, Config};
 
-/// The codes of Google, Azure and R2 for an object that may not be replaced.
+/// The Google, Azure and R2 error codes for an immutable object.
 const RETAINED: [&str; 5] = [
     "RetentionPolicyNotMet",
     "ObjectUnderActiveHold",
@@ -19,7 +19,7 @@ const RETAINED: [&str; 5] = [
     "ObjectLockedByBucketPolicy",
 ];
 
-/// A read has no effect, however it ends.
+/// Marks a failure as having had no effect, which is true of any read.
 pub(super) fn of_a_read(failure: Failure) -> Failure {
     Failure { effect: Effect::None, ..failure }
 }
@@ -79,7 +79,7 @@ pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Fail
             ErrorKind::Invalid,
             &format!("it rejected the request to {attempt} in this bucket"),
         ),
-        // A proxy may answer for a server that restarts, and then a wait has to go on.
+        // A proxy may respond for a server that is restarting, so waiters must keep waiting.
         _ => failure(
             ErrorKind::Unavailable,
             "this response is not from a bucket. Check the endpoint",
@@ -88,7 +88,7 @@ pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Fail
     }
 }
 
-/// The cure for a missing bucket.
+/// The advice for a missing bucket.
 fn creation(Config { cloud, bucket, .. }: &Config) -> String {
     let command = match cloud {
         Cloud::Aws => "aws s3 mb s3://",
@@ -98,7 +98,7 @@ fn creation(Config { cloud, bucket, .. }: &Config) -> String {
     format!("the bucket {bucket} does not exist. Create it: {command}{bucket}")
 }
 
-/// The least rights that all verbs need.
+/// The minimum permissions that cover every subcommand.
 fn rights(Config { cloud, bucket, folder, .. }: &Config) -> String {
     match cloud {
         Cloud::Aws => format!(
@@ -110,7 +110,7 @@ fn rights(Config { cloud, bucket, folder, .. }: &Config) -> String {
     }
 }
 
-/// The driver got no credentials, so it sent nothing. Without an `error`, the time was over.
+/// The failure for a request that was never sent for lack of credentials. `None` means a timeout.
 pub(super) fn of_credentials(error: Option<&object_store::Error>) -> Failure {
     let first = error.map(|error| error as &(dyn StdError + 'static));
     let mut causes = std::iter::successors(first, |error| (*error).source());
@@ -125,7 +125,7 @@ pub(super) fn of_credentials(error: Option<&object_store::Error>) -> Failure {
     }
 }
 
-/// The instance metadata have never given credentials.
+/// The failure to report if the instance metadata service has never returned credentials.
 pub(super) fn no_instance(cloud: Cloud, cause: Failure) -> Failure {
     let detail = "no credentials were found, including in the instance metadata";
     Failure::new(ErrorKind::Denied, format!("{detail}. To log in, {}", cloud.login_hint()))

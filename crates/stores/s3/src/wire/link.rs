@@ -1,4 +1,4 @@
-//! The connection that a handle keeps, and its replacement after the credentials were rejected.
+//! Caches a handle's connection, and replaces it when its credentials are rejected.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,7 +20,8 @@ pub(super) struct Link<D: ?Sized> {
     timeout: Duration,
     kept: Mutex<Option<Arc<Connection<D>>>>,
     has_had_credentials: AtomicBool,
-    /// Whether the files name another endpoint than the first connection had.
+    /// Whether the configuration files now specify a different endpoint than the first
+    /// connection's.
     is_outdated: AtomicBool,
 }
 
@@ -45,9 +46,9 @@ impl<D: ?Sized> Link<D> {
         Ok(Arc::clone(kept.insert(connect()?)))
     }
 
-    /// Reads the files again. The handle stays with its endpoint, because a bucket or table of the
-    /// same name elsewhere has other locks. It also sends no keys there that are meant for another
-    /// service.
+    /// Reloads the configuration files. The handle never changes its endpoint, because a bucket or
+    /// table with the same name elsewhere has different locks. If the endpoint has changed, the new
+    /// credentials are not used either, since they are meant for another service.
     pub(super) fn reconnect(
         &self,
         refused: &Arc<Connection<D>>,
@@ -67,8 +68,8 @@ impl<D: ?Sized> Link<D> {
         kept.clone()
     }
 
-    /// Sends a request once. The errors of the driver go no further, because they may contain a
-    /// signed URL or a token that the server repeats. So the answer tells what went wrong.
+    /// Sends a request once. Driver errors are discarded, because they may contain a signed URL or
+    /// a token echoed by the server. Errors are derived from the response instead.
     pub(super) async fn send<T, F>(
         &self,
         connection: &Arc<Connection<D>>,
@@ -93,7 +94,7 @@ impl<D: ?Sized> Link<D> {
             (Progress::Unsent, outcome) => {
                 let error = outcome.ok().and_then(Result::err);
                 let failure = failure::of_credentials(error.as_ref());
-                // Most machines have no instance metadata, and a wait for them would never end.
+                // Most machines have no instance metadata service, so retrying would never end.
                 let is_first = !self.has_had_credentials.load(Ordering::Relaxed);
                 if connection.source == Source::Instance && is_first {
                     return Err(failure::no_instance(self.cloud, failure));

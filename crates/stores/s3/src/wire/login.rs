@@ -1,5 +1,5 @@
-//! The credentials of a cloud. The source is chosen here and not by the driver, which would fall
-//! back to the instance metadata whenever a variable is missing.
+//! Finds each cloud's credentials. The source is chosen here, because the driver would fall back to
+//! the instance metadata whenever a variable is missing.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ pub fn environment() -> impl Iterator<Item = (String, String)> {
         .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()))
 }
 
-/// The environment. An empty variable counts as not set.
+/// The environment variables. Empty ones are treated as unset.
 pub(crate) struct Variables(BTreeMap<String, String>);
 
 impl Variables {
@@ -40,7 +40,7 @@ impl Variables {
         names.iter().find_map(|name| self.0.get(*name)).map(String::as_str)
     }
 
-    /// The file that a variable names, or else this file in the home directory.
+    /// The path in the variable `name`, or else `at_home` in the home directory.
     pub(super) fn file(&self, name: &str, at_home: &str) -> Option<PathBuf> {
         let usual =
             || self.get(&[folders::HOME_VARIABLE]).map(|home| Path::new(home).join(at_home));
@@ -51,11 +51,11 @@ impl Variables {
 /// Where the credentials come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Source {
-    /// They are at hand.
+    /// Provided directly, so no request is needed.
     Given,
-    /// From a service that the environment names.
+    /// From a service configured in the environment.
     Service,
-    /// From the instance metadata, as the last resort.
+    /// From the instance metadata, as a last resort.
     Instance,
 }
 
@@ -74,7 +74,7 @@ pub(super) fn denied(detail: impl Into<String>) -> Failure {
     Failure::new(ErrorKind::Denied, detail)
 }
 
-/// The instance metadata as a source. Their credentials are only for the hosts of the cloud itself.
+/// Selects the instance metadata, whose credentials may only be sent to the cloud's own hosts.
 pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
     let is_in = |domains: &[&str]| domains.iter().any(|domain| to.authority.ends_with(domain));
     let is_own = match cloud {
@@ -94,7 +94,7 @@ pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
     )))
 }
 
-/// The endpoint of the URL, or else `otherwise`.
+/// The URL's endpoint, falling back to `otherwise`.
 pub(super) fn endpoint(access: &Access, otherwise: &str) -> Result<Endpoint, Failure> {
     access.endpoint.clone().or_else(|| Endpoint::parse(otherwise)).ok_or_else(|| {
         let detail = format!("the endpoint in the environment is not {}", endpoint::FORM);
@@ -102,15 +102,15 @@ pub(super) fn endpoint(access: &Access, otherwise: &str) -> Result<Endpoint, Fai
     })
 }
 
-/// The driver panics for a secret that no header can contain.
+/// The driver panics on a secret that is not a valid header value.
 pub(super) fn checked(secret: &str) -> Result<&str, Failure> {
     let is_plain = secret.bytes().all(|byte| matches!(byte, b' '..=b'~'));
     let detail = "a key or token contains a line break or another invalid character";
     if is_plain { Ok(secret) } else { Err(denied(detail)) }
 }
 
-/// Builds a driver that sends each request once. `fault` is shown in place of the driver's error,
-/// which may quote a secret.
+/// Builds a driver with retries disabled. `fault` replaces the driver's error, which may quote a
+/// secret.
 pub(super) fn build<D>(
     (endpoint, source): (Endpoint, Source),
     ca: Option<&Path>,
@@ -172,7 +172,7 @@ pub(super) fn azure(config: &Config, variables: &Variables) -> Result<Arc<Connec
                       AZURE_STORAGE_ACCOUNT";
         Failure::new(ErrorKind::Invalid, detail)
     })?;
-    // The endpoint of another account would be another store.
+    // Ignore a connection string's endpoint for a different account, which is a different store.
     let named = part("BlobEndpoint").filter(|_| part("AccountName").is_none_or(|it| it == account));
     let usual = format!("{account}.blob.{}", part("EndpointSuffix").unwrap_or("core.windows.net"));
     let endpoint = endpoint(&config.access, named.unwrap_or(&usual))?;

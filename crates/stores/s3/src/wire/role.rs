@@ -1,5 +1,6 @@
-//! Credentials that a service gives for a time. In their last minutes the driver asks for new ones
-//! before each request, and fails with that service. A renewal must not depend on it.
+//! Caches temporary credentials. Shortly before they expire, the driver refreshes them on every
+//! request and fails if the issuing service is down. Lease renewals must not depend on that
+//! service.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,15 +16,15 @@ use tokio::time::timeout;
 
 use super::connector::NoCredentials;
 
-/// The driver asks for new credentials at least so long before the old ones expire.
+/// The driver starts refreshing credentials at least this long before they expire.
 const MARGIN: Duration = Duration::from_mins(4);
-/// How long a request waits for new credentials while the old ones serve.
+/// How long a request waits for new credentials while the old ones are still valid.
 const SHORT: Duration = Duration::from_millis(200);
-/// How long the service may take.
+/// The timeout for fetching credentials.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 type Provider<T> = Arc<dyn CredentialProvider<Credential = T>>;
-/// Credentials, and when the driver gave them.
+/// Credentials, and when the driver returned them.
 type Given<T> = (Arc<T>, Moment);
 
 struct Lasting<T> {
@@ -32,7 +33,7 @@ struct Lasting<T> {
     last: Arc<Mutex<Option<Given<T>>>>,
 }
 
-/// The credentials of `service`, or its last ones while it fails.
+/// Wraps `service` to fall back to its last credentials while it fails, for up to [`MARGIN`].
 pub(super) fn lasting<T: Send + Sync + 'static>(service: &Provider<T>) -> Provider<T> {
     let service = Arc::clone(service);
     Arc::new(Lasting { service, attempts: Flights::default(), last: Arc::default() })
