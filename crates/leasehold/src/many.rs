@@ -1,4 +1,4 @@
-//! Many keys at once: all or nothing, without a deadlock.
+//! Acquires several locks at once, all or nothing and without deadlocks.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -19,36 +19,37 @@ use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
 use crate::session::{self, Acquired, Hold, PROMPT, Request};
 
-/// With more locks than this, a request for each costs more than a rejected attempt at all of them.
+/// Above this many locks, one request per lock costs more than a rejected atomic attempt.
 const FEW: usize = 4;
 
-/// The result of an attempt at several locks.
+/// The result of trying to acquire several locks.
 #[derive(Debug)]
 pub enum AttemptAll<G = Guard> {
-    /// All locks were free. The caller has them now, in the order in which it named them.
+    /// All locks were acquired. The guards are in the order in which the locks were passed.
     Held(Vec<G>),
-    /// Other claims are ahead on this key, and perhaps on others. The caller holds nothing.
+    /// Other claims are ahead on this key, and possibly on others. The caller holds nothing.
     Refused(Key, Ahead),
 }
 
-/// Several locks at once.
+/// Acquiring several locks at once.
 impl Client {
-    /// Locks several keys: all of them or none. Callers may name the keys in any order without a
-    /// deadlock. The guards are in the order of `locks`. Each lock may have its own share: a mutex,
-    /// a reader, units of a semaphore.
+    /// Acquires all of `locks`, or none of them. Callers can pass the keys in any order without
+    /// deadlocking, and the guards are returned in that order. You can mix mutexes, read locks and
+    /// semaphore units.
     ///
-    /// If all keys are free, one request locks them in one step. This works over `SQLite` and
-    /// `memory:` always, over PostgreSQL and one Redis server for up to 256 keys, over etcd for up
-    /// to 100, and over a Redis Cluster if all keys are in one slot (`{account}/1`, `{account}/2`).
+    /// If all keys are free, one request locks them atomically. This always works on `SQLite` and
+    /// `memory:`. It works for up to 256 keys on PostgreSQL and a single Redis server, for up to
+    /// 100 on etcd, and on Redis Cluster if all keys are in one slot (`{account}/1`,
+    /// `{account}/2`).
     ///
-    /// If one key is not free, the call waits for this key and holds no other, so that others can
-    /// use them meanwhile. Then it tries the rest one by one. After it was passed over three times,
-    /// it [keeps some locks](crate::guide::many) while it waits, so it does not starve. If a lock
-    /// is lost during the wait, it is taken again.
+    /// If a key is busy, the call waits for it without holding the other keys, so that they stay
+    /// available. It then tries the rest one by one. To avoid starvation, after being passed over
+    /// three times it [keeps some locks](crate::guide::many) while it waits. A lock that is lost
+    /// during the wait is reacquired.
     ///
-    /// Up to four keys whose recent waits in this client were all brief are acquired in order
-    /// instead, which needs fewer requests. The call then keeps the earlier keys only during its
-    /// first 250 ms.
+    /// If there are at most four keys and this client's recent waits for all of them were brief,
+    /// they are acquired in order instead, which needs fewer requests. The call then keeps the
+    /// earlier keys only during its first 250 ms.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -66,8 +67,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if a key is named twice. Otherwise as for [`Lock::lock`], with the
-    /// key that failed. Nothing is held then; the claims are released in the background.
+    /// [`ErrorKind::Invalid`] if a key appears twice, or any error from [`Lock::lock`] for the key
+    /// that failed. After an error, nothing is held and the claims are released in the background.
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         self.wait_for_all(&locks, &LastGrant::default()).await
@@ -87,7 +88,7 @@ impl Client {
         let busy = match tried {
             Ok(Together::Held(guards)) => return Ok(as_named(&order, guards)),
             Ok(Together::Refused(at, _)) => Some(at),
-            // The wait goes on through this trouble and reports it.
+            // The wait below retries and reports transient errors.
             Err(error) if !error.is_transient() => return Err(error),
             Ok(Together::Apart) | Err(_) => None,
         };
@@ -114,8 +115,8 @@ impl Client {
         Ok(as_named(&order, guards))
     }
 
-    /// Like [`Client::lock_all`], but waits at most for `wait`. It is cancel safe in the same way.
-    /// It also fails like [`Lock::lock_within`].
+    /// Like [`Client::lock_all`], but waits for at most `wait`. It has the same cancel safety, and
+    /// can also return the errors of [`Lock::lock_within`].
     pub async fn lock_all_within(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -141,7 +142,7 @@ impl Client {
         // `{:?}` escapes control characters, so that a hostile key cannot write to a terminal.
         let keys: Vec<_> = locks.iter().map(|lock| format!("{:?}", lock.key())).collect();
         let missed = format!("{} were not all granted", keys.join(", "));
-        // The request for the next key is too young to show that the store is silent.
+        // The request for the next key is too recent to show that the store is unresponsive.
         if last_grant.lock().is_some_and(|at| clock::now().since(at) < PROMPT) {
             let detail = format!("{missed} within {}", exact(wait));
             return Err(first.handle().error(ErrorKind::TimedOut, "lock all keys", detail));
@@ -150,22 +151,21 @@ impl Client {
         Err(first.handle().ran_out(wanted, wait, "lock all keys", &missed))
     }
 
-    /// Like [`Client::lock_all`], but does not wait. Returns `None`, and holds nothing, if one of
-    /// the keys is not free: another client holds it, waits for it, or tries it at this moment.
+    /// Like [`Client::lock_all`], but does not wait. Returns `None` and holds nothing if another
+    /// client holds, is waiting for or is currently trying any of the keys.
     ///
-    /// If the store locks all keys in one step, a refused try disturbs nobody. If several clients
-    /// try the same free keys, one of them gets the keys. Otherwise the locks are tried one by one
-    /// in the order of their keys, and released at the first key that is not free. Then, too, one
-    /// of several clients gets the keys. Redlock is an exception: two clients that try the same key
-    /// may refuse each other.
+    /// If the store locks all keys atomically, a failed attempt does not affect other clients.
+    /// Otherwise the locks are tried one by one in key order, and released at the first busy key.
+    /// Either way, if several clients try the same free keys, one of them gets all the keys. The
+    /// exception is Redlock, where two clients that try the same key may both fail.
     ///
     /// Cancel safe like [`Lock::lock`], for each of the locks.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if a key is named twice; [`ErrorKind::Lost`] if a hold was lost
-    /// before the store had answered for the others. Otherwise as for [`Lock::try_lock`], with the
-    /// key that failed. Nothing is held then; the claims are released in the background.
+    /// [`ErrorKind::Invalid`] if a key appears twice, [`ErrorKind::Lost`] if one lock was lost
+    /// before the store responded for the others, or any error from [`Lock::try_lock`] for the key
+    /// that failed. After an error, nothing is held and the claims are released in the background.
     pub async fn try_lock_all(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -176,7 +176,7 @@ impl Client {
         })
     }
 
-    /// Like [`Client::try_lock_all`], but also returns a key that is not free, and its holder.
+    /// Like [`Client::try_lock_all`], but on failure returns a busy key and its holder.
     pub async fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let order = in_order(&locks)?;
@@ -189,7 +189,7 @@ impl Client {
     }
 }
 
-/// Makes keys cold when it is dropped, so that a failed or cancelled wait counts as a long one.
+/// Marks keys as cold on drop, so that a failed or cancelled wait is treated as a long one.
 struct Cooling<'a> {
     hot_keys: &'a HotKeys,
     locks: &'a [Lock],
@@ -203,10 +203,10 @@ impl Drop for Cooling<'_> {
     }
 }
 
-/// The result of one step for several locks.
+/// The result of an atomic attempt on several locks.
 enum Together {
     Held(Vec<Guard>),
-    /// The index of a lock that is not free.
+    /// The index of a busy lock.
     Refused(usize, Ahead),
     Apart,
 }
@@ -215,12 +215,12 @@ fn guards(locks: &[&Lock], holds: Vec<Hold>, asked: Option<Moment>) -> Vec<Guard
     locks.iter().zip(holds).map(|(lock, hold)| lock.guard(hold, asked)).collect()
 }
 
-/// Takes all of `locks` in one step if they are free. Otherwise takes none of them.
+/// Acquires all of `locks` atomically if they are free, and none of them otherwise.
 async fn try_together(locks: &[&Lock]) -> Result<Together> {
     let Some(handle) = locks.first().map(|lock| lock.handle()) else {
         return Ok(Together::Held(Vec::new()));
     };
-    // One step belongs to one session.
+    // An atomic attempt cannot span sessions.
     if !locks.iter().all(|lock| Arc::ptr_eq(lock.handle(), handle)) {
         return Ok(Together::Apart);
     }
@@ -238,23 +238,23 @@ async fn try_together(locks: &[&Lock]) -> Result<Together> {
     })
 }
 
-/// When the last wait for one of the keys ended with its grant.
+/// When the call last got a key that it had waited for.
 type LastGrant = parking_lot::Mutex<Option<Moment>>;
 
-/// The guards so far, by the index of their lock.
+/// The guards acquired so far, by lock index.
 type Taken = BTreeMap<usize, Guard>;
 
-/// How a call continues if it did not get all locks in one step.
+/// How a call continues if it did not get all locks atomically.
 #[derive(Clone, Copy)]
 enum FirstWait {
-    /// It waits for the lock that is known to be busy, if there is one, and holds nothing meanwhile.
+    /// Wait for the lock that is known to be busy, if any, while holding nothing.
     For(Option<usize>),
-    /// It waits for one lock after the other, and keeps the earlier ones until this time.
+    /// Wait for each lock in turn, and keep the earlier ones until this time.
     InOrder(Moment),
 }
 
-/// Waits for a busy lock, and tries the others, until all are held at the same time. `locks` and the
-/// guards are in the order of their ranks.
+/// Alternately waits for a busy lock and tries the others, until all are held. `locks` and the
+/// guards are sorted by rank.
 async fn wait_for_each(
     locks: &[&Lock],
     first: FirstWait,
@@ -290,7 +290,7 @@ async fn wait_for_each(
         }
         let lost = take_lost(&mut taken);
         let Some(key) = lost.first().map(Guard::key) else {
-            // The work begins only now.
+            // `max_hold` starts when the caller has all locks.
             taken.values().for_each(Guard::count_from_now);
             return Ok(taken.into_values().collect());
         };
@@ -301,8 +301,8 @@ async fn wait_for_each(
     Err(error)
 }
 
-/// Acquires the locks in order. At `until`, it releases the earlier locks, and stops after the wait
-/// that is in progress.
+/// Acquires the locks in order. At `until`, releases the earlier locks and stops after the current
+/// wait.
 async fn wait_in_order(
     locks: &[&Lock],
     until: Moment,
@@ -316,7 +316,7 @@ async fn wait_in_order(
     Ok(())
 }
 
-/// Tries the missing locks in their order. Returns the first one that needs a wait.
+/// Tries the missing locks in order. Returns the first one that must be waited for.
 async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize>> {
     for (at, lock) in locks.iter().enumerate() {
         if taken.contains_key(&at) {
@@ -328,14 +328,14 @@ async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize
                 taken.insert(at, guard);
             }
             Err(error) if !error.is_transient() => return Err(error),
-            // The wait goes on through this trouble and reports it.
+            // The wait retries and reports transient errors.
             Ok(None) | Err(_) => return Ok(Some(at)),
         }
     }
     Ok(None)
 }
 
-/// Waits for one lock, and gives each of the others back after `kept_for`, as in [`keep`].
+/// Waits for one lock, and releases each of the others after `kept_for`. See [`keep`].
 async fn wait_for(
     locks: &[&Lock],
     wanted: usize,
@@ -357,7 +357,7 @@ async fn wait_for(
     give_back(returned).await;
     limited.sort_by_key(|(until, ..)| Reverse(*until));
     let granted = {
-        // A hold that goes back in any case is no part of a deadlock.
+        // Locks with a time limit are released anyway, so they cannot be part of a deadlock.
         let mut waiting = pin!(locks[wanted].lock_after(&kept));
         loop {
             let Some(&(until, ..)) = limited.last() else { break waiting.await };
@@ -376,21 +376,20 @@ async fn wait_for(
     Ok(())
 }
 
-/// Removes the holds that are lost. This looks at all of them, so it must not be done for each of
-/// thousands of locks.
+/// Removes and returns the lost guards. This scans all guards, so do not call it once per lock.
 fn take_lost(taken: &mut Taken) -> Vec<Guard> {
     #[cfg(test)]
     tests::LOOKS.set(tests::LOOKS.get() + 1);
     taken.extract_if(.., |_, guard| guard.check().is_err()).map(|(_, guard)| guard).collect()
 }
 
-/// Releases the guards before the caller goes on, so that they do not block others for longer. If a
-/// release fails, it is repeated in the background.
+/// Waits for the releases, so that the locks do not block other clients any longer. Failed releases
+/// are retried in the background.
 async fn give_back(held: Vec<Guard>) {
     join_all(held.into_iter().map(Guard::release)).await;
 }
 
-/// Tries one key after the other, and holds nothing if one is not free.
+/// Tries each key in turn, and releases everything if one is busy.
 async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
     let mut held = Vec::with_capacity(locks.len());
     for lock in order.iter().map(|at| &locks[*at]) {
@@ -406,24 +405,23 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
         give_back(held).await;
         return given_up;
     }
-    // The store may have taken a long time to answer for the later keys.
+    // The store may have been slow to respond for the later keys.
     for guard in &held {
         guard.check()?;
     }
-    // The work begins only now.
+    // `max_hold` starts when the caller has all locks.
     held.iter().for_each(Guard::count_from_now);
     Ok(AttemptAll::Held(as_named(order, held)))
 }
 
-/// Brings the guards from `order` into the order of the locks.
+/// Reorders the guards from `order` to the order in which the caller passed the locks.
 fn as_named(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
     let mut named: Vec<_> = order.iter().zip(held).collect();
     named.sort_unstable_by_key(|(at, _)| **at);
     named.into_iter().map(|(_, guard)| guard).collect()
 }
 
-/// The indexes of the locks in the order of their keys. Keys are compared byte by byte, which is
-/// the same on every machine.
+/// Returns the lock indexes sorted by key. Keys compare bytewise, so all machines agree.
 fn in_order(locks: &[Lock]) -> Result<Vec<usize>> {
     locks.iter().try_for_each(Lock::ensure_no_contest)?;
     let mut order: Vec<usize> = (0..locks.len()).collect();
@@ -444,7 +442,7 @@ mod tests {
     use super::*;
 
     thread_local! {
-        /// How often all holds were looked at.
+        /// How many times all guards were scanned.
         pub(super) static LOOKS: Cell<usize> = const { Cell::new(0) };
     }
 
@@ -461,7 +459,7 @@ mod tests {
         assert!(taken.keys().eq([&1]));
     }
 
-    /// Once, each lock looked at all holds before it, and made a timer for each of them.
+    /// Regression test: each lock used to scan all earlier guards and create a timer for each.
     #[tokio::test]
     async fn a_lock_costs_no_look_at_the_locks_before_it() {
         let client = Client::open("memory:").unwrap();

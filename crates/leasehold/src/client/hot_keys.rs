@@ -1,8 +1,8 @@
-//! The keys that recently made a `lock_all` wait, but only briefly.
+//! Tracks hot keys, which recently made a `lock_all` call wait, but only briefly.
 //!
-//! For such a key, an attempt to take all keys in one step nearly always fails, and giving up one
-//! key to wait for another only sends the caller to the back of a short queue. Acquiring the keys in
-//! order needs fewer requests.
+//! With hot keys, an atomic attempt on all keys nearly always fails, and releasing one key to wait
+//! for another only sends the caller to the back of a short queue. Acquiring the keys in order
+//! needs fewer requests.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,8 +10,8 @@ use std::time::Duration;
 use leasehold_core::{Key, Moment};
 use parking_lot::Mutex;
 
-/// A call that takes less than this has waited briefly. A caller that acquires hot keys in order
-/// also keeps its earlier keys for at most this long after the start of its call.
+/// The upper bound on a brief wait. It also limits how long a caller that acquires hot keys in
+/// order keeps its earlier keys, measured from the start of the call.
 pub(crate) const BRIEF: Duration = Duration::from_millis(250);
 
 /// How long a key is assumed to be busy after the store rejected an attempt on it.
@@ -23,7 +23,7 @@ const HOT: Duration = Duration::from_secs(5);
 /// How many keys a client remembers.
 const MOST: usize = 32;
 
-/// What a client knows about the keys of a call.
+/// What a client knows about contention on a call's keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Heat {
     /// The keys may be free, or may be held for a long time.
@@ -34,7 +34,7 @@ pub(crate) enum Heat {
     Busy,
 }
 
-/// The hot keys of a client, each with the time of its last rejection.
+/// A client's hot keys, each with the time of its last brief wait.
 #[derive(Debug, Default)]
 pub(crate) struct HotKeys(Mutex<VecDeque<(Key, Moment)>>);
 

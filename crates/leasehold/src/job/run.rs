@@ -1,32 +1,33 @@
-//! A run of a job, as callers see it.
+//! The public description of a job run.
 
 use std::time::Duration;
 
 use leasehold_core::Fence;
 
-/// A run of a job. Times are durations since 1970, by the store's clock if it has one.
+/// One run of a job. Times are durations since 1970, on the store's clock if it has one.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Run {
-    /// The period: a version, or the milliseconds since 1970 at which the period began.
+    /// The period's identifier: a version, or its start time in milliseconds since 1970.
     pub period: String,
-    /// When the period began; `None` for a version.
+    /// When the period started, or `None` for a version.
     pub period_begins: Option<Duration>,
     /// The state of the run.
     pub state: RunState,
     /// The client that ran the job.
     pub owner: String,
-    /// The fence of the run.
+    /// The run's fencing token.
     pub fence: Option<Fence>,
-    /// When the run began.
+    /// When the run started.
     pub started: Duration,
-    /// When the run ended; `None` while it runs, and if its runner died.
+    /// When the run ended, or `None` if it is still running or its runner died.
     pub ended: Option<Duration>,
-    /// Whether the run succeeded; `None` as for `ended`, and if the run was interrupted.
+    /// Whether the run succeeded, or `None` if it is still running, was interrupted or its runner
+    /// died.
     pub ok: Option<bool>,
     /// The exit code, if a program exited or could not start.
     pub code: Option<i32>,
-    /// The number of the signal, if the run failed because a signal killed its program.
+    /// The signal number, if the run failed because a signal killed its program.
     pub signal: Option<i32>,
     /// Whether the run failed because it reached
     /// [`max_hold`](crate::ClientBuilder::max_hold).
@@ -37,9 +38,9 @@ pub struct Run {
     pub failure_reason: Option<String>,
     /// How many runs of this period failed.
     pub failures: u32,
-    /// When the next period begins, if there is one.
+    /// When the next period starts, if there is one.
     pub next: Option<Duration>,
-    /// Whether only the release 2145e984 has run the job, as far as the lists of jobs say.
+    /// Whether, according to the job indexes, only release 2145e984 has run the job.
     #[doc(hidden)]
     pub is_former: bool,
 }
@@ -48,25 +49,26 @@ pub struct Run {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub enum RunState {
-    /// The run is under way.
+    /// The run is in progress.
     #[default]
     Running,
-    /// The work is done.
+    /// The work completed successfully.
     Succeeded,
-    /// The run ended, and the work is not done.
+    /// The run ended without completing the work.
     Failed,
-    /// The run was given up. The next client runs the job.
+    /// The runner gave up the run, so the next client runs the job.
     Interrupted,
-    /// The runner died or lost the lock. The next client runs the job, unless too many runners
-    /// died in a row.
+    /// The runner died or lost the lock. The next client runs the job, unless too many consecutive
+    /// runners have died.
     Died,
-    /// Nobody ran the period. A [`Run`] has this state only if its job has never run. It then tells
-    /// of the first client that came too late.
+    /// No client ran the job in this period. A [`Run`] only has this state if the job has never
+    /// run, and then describes the first client that arrived too late.
     Missed,
 }
 
 impl RunState {
-    /// The name in lower case: `running`, `succeeded`, `failed`, `interrupted`, `died` or `missed`.
+    /// Returns the lowercase name: `running`, `succeeded`, `failed`, `interrupted`, `died` or
+    /// `missed`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {

@@ -1,4 +1,5 @@
-//! The run of this client. Its work is reported here, and `core::job` decides what is recorded.
+//! This client's run of a job. The caller reports its result here, and `core::job` decides what to
+//! record.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,23 +19,23 @@ use crate::recorder::Recorder;
 use crate::session::{ClaimEnd, Handle};
 use crate::{clock, metrics, records};
 
-/// The right to run the job now. If it is dropped without a result, the next client runs the job,
-/// as if this process had died.
+/// The right to run a job now. If it is dropped without a result, the next client runs the job, as
+/// if this process had died.
 ///
-/// After three deaths in a row, each further death counts as a failure. A run also counts as dead
-/// if it lost its lock. Otherwise a job that kills its runners would go from one to the next for
-/// ever. A run that reaches [`max_hold`](crate::ClientBuilder::max_hold) has failed at that moment,
-/// whatever its work does afterwards.
+/// After three consecutive runs have died, each additional one is treated as a failure. Otherwise a
+/// job that crashes its runners would move from one to the next forever. A run that loses its lock
+/// is also considered to have died. A run that reaches [`max_hold`](crate::ClientBuilder::max_hold)
+/// fails at that moment, whatever its work does afterwards.
 #[derive(Debug)]
 #[must_use = "dropping a turn lets the next caller run the job"]
 pub struct Turn {
     guard: Guard,
     state: JobState,
-    /// When the run began, on the store's clock and on ours.
+    /// When the run started, on the store's clock and on the local clock.
     began: (Duration, Moment),
     /// Whether the write of `state` may still arrive late.
     certainty: Certainty,
-    /// Whether [`Turn::check`] has told the work of a loss.
+    /// Whether [`Turn::check`] has reported a loss to the caller.
     has_told_loss: AtomicBool,
     failure_reason: Mutex<Option<String>>,
     recorder: Option<Arc<Recorder>>,
@@ -42,7 +43,7 @@ pub struct Turn {
 }
 
 impl Turn {
-    /// Records the beginning of a run. `was_one_off` is of the state before it.
+    /// Records the start of a run. `was_one_off` refers to the previous state.
     pub(super) async fn begin(
         guard: Guard,
         state: JobState,
@@ -50,8 +51,8 @@ impl Turn {
         was_one_off: bool,
         recorder: Option<Arc<Recorder>>,
     ) -> Result<Self> {
-        // The run may be recorded and not begin: the caller gives up, or the answer is lost. Such a
-        // run must not count as a death.
+        // The run may be recorded but never start, if the caller cancels or the response is lost.
+        // That must not be recorded as a dead runner.
         let unbegun = state.clone().ended(began.0, Outcome::Interruption, None).record();
         guard.if_dropped(ClaimEnd::AfterRecord(Box::new(unbegun)));
         let certainty = guard.write(&state.record()).await?;
@@ -62,7 +63,7 @@ impl Turn {
         if state.past().after == Some(0) {
             listing.before_first_run().await;
         }
-        // The store may have taken a long time to answer.
+        // The store may have been slow to respond.
         if let Err(lost) = guard.check() {
             guard.entry().take_overrun();
             return Err(lost);
@@ -89,65 +90,65 @@ impl Turn {
         }
     }
 
-    /// The hold of the run.
+    /// Returns the guard for the run's lock.
     pub const fn guard(&self) -> &Guard {
         &self.guard
     }
 
-    /// Leaves the run without a result, as dropping it does, and returns its hold. The caller can
-    /// then wait for the release.
+    /// Abandons the run without a result, as dropping it does, and returns the guard so that you
+    /// can await the release.
     pub fn into_guard(self) -> Guard {
         self.guard
     }
 
-    /// The fencing token of this run, as [`Guard::fence`].
+    /// Returns the run's fencing token. See [`Guard::fence`].
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.guard.fence()
     }
 
-    /// As [`Guard::check`].
+    /// Checks that the lock is still held. See [`Guard::check`].
     pub fn check(&self) -> Result<()> {
         self.guard.check().inspect_err(|_| self.has_told_loss.store(true, Ordering::Relaxed))
     }
 
-    /// How many runs failed in this period before this one.
+    /// Returns how many earlier runs failed in this period.
     #[must_use]
     pub const fn failures(&self) -> u32 {
         self.state.failures
     }
 
-    /// Records that the work is done, and releases the lock. This is also possible while the client
-    /// [closes](crate::Client::close).
+    /// Records that the work succeeded, and releases the lock. This also works while the client is
+    /// [closing](crate::Client::close).
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the success was recorded. If not, the next client
-    /// runs the job, but not before the deadline of this hold, or before the end of this process if
-    /// the store notices that (`SQLite`).
+    /// If you drop the future, the success may or may not be recorded. If it is not, the next
+    /// client runs the job, but only after this hold's deadline, or after this process exits if the
+    /// store detects that (`SQLite`).
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the hold was lost: another client may also have done the work, or
-    /// will do it. Also if the store cannot be reached: the success may be recorded or not, as
-    /// after dropping the future.
+    /// Returns [`ErrorKind::Lost`] if the lock was lost, in which case another client may also have
+    /// done the work or will do it. Also fails if the store is unreachable. The success may then be
+    /// recorded or not, as if the future had been dropped.
     pub async fn succeed(self) -> Result<()> {
         self.end(true, None).await
     }
 
-    /// Records that the work failed, and releases the lock. This is also possible after a loss, if
-    /// the reason is [`ClientBuilder::max_hold`](crate::ClientBuilder::max_hold).
+    /// Records that the work failed, and releases the lock. This also works after the lock was lost
+    /// to [`ClientBuilder::max_hold`](crate::ClientBuilder::max_hold).
     ///
-    /// Its cancel safety and its errors are those of [`Turn::succeed`].
+    /// See [`Turn::succeed`] for cancel safety and errors.
     pub async fn fail(self) -> Result<()> {
         self.end(false, None).await
     }
 
-    /// Like [`Turn::fail`], and records why the work failed. The reason appears in the job's status,
-    /// in its history and in the [`ErrorKind::JobFailed`] error of later callers.
+    /// Like [`Turn::fail`], and records why the work failed. The reason appears in the job's
+    /// status, in its history and in the [`ErrorKind::JobFailed`] error of later callers.
     ///
-    /// Only the first line is stored, up to 200 bytes. Passwords and query values in URLs are removed
-    /// and control characters are escaped, but other secrets are not detected. If
+    /// Only the first line is stored, up to 200 bytes. Passwords and query values in URLs are
+    /// removed and control characters are escaped, but other secrets are not detected. If
     /// [history](crate::ClientBuilder::history) is off, `TYPE: MESSAGE` is stored as `TYPE`.
     pub async fn fail_with(self, reason: &str) -> Result<()> {
         self.set_failure_reason(reason);
@@ -160,31 +161,32 @@ impl Turn {
         *self.failure_reason.lock() = failure::to_store(reason, self.recorder.is_some());
     }
 
-    /// Like [`Turn::fail`], for a program that the signal with this number has killed.
+    /// Like [`Turn::fail`], for a program that was killed by `signal`.
     pub async fn fail_by_signal(mut self, signal: i32) -> Result<()> {
         self.state.signal = Some(signal);
         self.end(false, None).await
     }
 
-    /// Gives the work back, for example because this process must end. The next client runs the
-    /// job. Records this if the store answers soon, and returns whether the hold was still ours.
+    /// Gives up the run so that the next client runs the job, for example because this process is
+    /// shutting down. Records the interruption if the store responds quickly, and returns whether
+    /// the lock was still held.
     ///
-    /// Its cancel safety and its errors are those of [`Guard::release`].
+    /// See [`Guard::release`] for cancel safety and errors.
     pub async fn give_up(self) -> Result<Released> {
         let (outcome, code) = (self.decide(WorkEnd::Stopped), self.state.code);
         Box::pin(self.record_and_release(outcome, code)).await.1
     }
 
-    /// Like [`Turn::give_up`], for a program that could not start here. Records the exit code that
-    /// a shell has for the cause, such as 127.
+    /// Like [`Turn::give_up`], for a program that could not start on this machine. Records `code`,
+    /// the exit code that a shell would report, such as 127.
     pub async fn give_up_with_code(mut self, code: i32) -> Result<Released> {
         self.state.code = Some(code);
         self.give_up().await
     }
 
-    /// Records the end of the work, with the exit code of a program, and releases the lock.
+    /// Records the work's result and a program's exit code, and releases the lock.
     ///
-    /// Its cancel safety and its errors are those of [`Turn::succeed`].
+    /// See [`Turn::succeed`] for cancel safety and errors.
     pub async fn end(mut self, ok: bool, code: Option<i32>) -> Result<()> {
         self.state.reason = self.failure_reason.get_mut().take();
         let outcome = match self.decide(Some(ok).into()) {
@@ -208,8 +210,8 @@ impl Turn {
         let certainty = turn.certainty;
         let released = turn.release(Some(ok)).await;
         match certainty {
-            // The end is recorded, and the hold was ours until then. If the release failed, the TTL
-            // ends the hold.
+            // The result was recorded while the lock was held. If the release failed, the lease
+            // will expire.
             Certainty::Done => Ok(()),
             Certainty::MayComeAgain => {
                 released?;
@@ -218,7 +220,7 @@ impl Turn {
         }
     }
 
-    /// Sets the reason if a function of the caller failed, and returns whether it succeeded.
+    /// Returns whether the caller's function succeeded, and sets the failure reason if not.
     pub(crate) fn note_result<E>(&self, ended: &thread::Result<Result<(), E>>) -> bool {
         match ended {
             Ok(Ok(())) => return true,
@@ -232,8 +234,8 @@ impl Turn {
         false
     }
 
-    /// Ends the run after a function of the caller. If the function has heard of a loss, it may
-    /// have returned early.
+    /// Finishes the run after the caller's function. If that function saw a loss, it may have
+    /// returned early, so the run is given up.
     pub(crate) async fn end_work(self, has_returned: bool) -> Result<()> {
         if !self.has_told_loss.load(Ordering::Relaxed) {
             return Box::pin(self.end(has_returned, None)).await;
@@ -243,13 +245,13 @@ impl Turn {
     }
 
     fn decide(&self, work: WorkEnd) -> Option<Outcome> {
-        // If the session has taken its record, the clock shows the signal of `max_hold` below.
+        // If the session already took the overrun record, `tenure` shows the `max_hold` signal.
         self.guard.entry().take_overrun();
         Outcome::of(work, self.guard.tenure())
     }
 
-    /// Ends a run whose work was cut off, without a long wait for the store. Returns whether the
-    /// outcome is recorded. If not, the run looks like that of a dead runner, and is also repeated.
+    /// Finishes an aborted run without waiting long for the store. Returns whether the outcome was
+    /// recorded. If not, the runner appears to have died, and the job is also run again.
     async fn record_and_release(
         self,
         outcome: Option<Outcome>,
@@ -274,7 +276,7 @@ impl Turn {
         (is_recorded, self.release(outcome.and_then(Outcome::ok)).await)
     }
 
-    /// Whether the session has recorded this end, before it released the hold.
+    /// Whether the session recorded this result before it released the lock.
     async fn has_recorded(&self, ended: &JobState) -> bool {
         let read = records::read::<JobState>(self.guard.handle(), self.guard.key(), state::KIND);
         matches!(read.await, Ok((Some(found), _)) if found.is_of(ended) && found.remembers(ended))
@@ -286,7 +288,7 @@ impl Turn {
         let key = guard.key().clone();
         let releasing = async {
             let released = guard.release().await;
-            // The wait comes after the release, so that it blocks nobody.
+            // Wait for the job index only after the release, to avoid blocking other clients.
             if released.is_ok() || ok.is_some() {
                 listing.finish(ok != Some(true)).await;
             }
@@ -302,7 +304,7 @@ impl Turn {
     }
 }
 
-/// The record after a run that `began` with `state`.
+/// Returns the job's state after a run that started with `state`.
 fn ended(
     guard: &Guard,
     state: &JobState,
@@ -311,7 +313,7 @@ fn ended(
     code: Option<i32>,
 ) -> JobState {
     let mut state = state.clone();
-    // The session and the runner write the same record of an overrun.
+    // The session and the runner must write identical records for an overrun.
     let (at, code) = if outcome == Outcome::Overrun {
         state.signal = None;
         (guard.entry().capped_at(), None)
@@ -321,9 +323,9 @@ fn ended(
     state.ended(began.saturating_add(at.since(here)), outcome, code)
 }
 
-/// Makes sure that the end of the run is recorded. The write of its beginning was cut off and may
-/// have arrived late, after the end was written. It cannot arrive any more, because the hold has
-/// ended.
+/// Ensures that the run's result is recorded. The write that started the run was interrupted, and
+/// may have arrived late and overwritten the result. It can no longer be applied, because the lock
+/// has been released.
 async fn confirm(handle: &Handle, key: &Key, ended: &JobState) -> Result<()> {
     loop {
         let (found, reading) = records::read::<JobState>(handle, key, state::KIND).await?;

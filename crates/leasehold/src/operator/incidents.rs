@@ -1,5 +1,5 @@
-//! The incidents of all keys, for those who read them: the log, and the dead holders of the watched
-//! keys. Also the budget of the history.
+//! Reads a store's incidents by combining the incident log with crashed holders of watched keys.
+//! Also sets the history's size limit.
 
 use std::time::Duration;
 
@@ -17,60 +17,61 @@ use crate::recorder::stored::{self, HOLD_AGE, StoredHold};
 use crate::recorder::{budget, watch_list};
 use crate::session::Handle;
 
-/// The gap before the first record. The CLI recognizes it in the response of a gateway.
+/// The gap before recording started. The CLI matches this wording in gateway responses.
 pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
-/// How many watched keys are read at the same time.
+/// How many watched keys are read concurrently.
 const AT_ONCE: usize = 16;
-/// The CLI also recognizes this wording in the response of a gateway.
+/// The CLI also matches this wording in gateway responses.
 const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
                           turned off, is older than 0.2.3, or could not write it";
 
-/// The holds and runs of all keys that ended badly. Times are durations since 1970, by the store's
-/// clock if it has one.
+/// The holds and job runs that ended abnormally, across all keys. Times are durations since 1970,
+/// on the store's clock if it has one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Incidents {
-    /// When they were read.
+    /// When the incidents were read.
     pub now: Duration,
-    /// The beginning of the time that the list is about.
+    /// The start of the time range that the list covers.
     pub since: Duration,
-    /// The incidents, the oldest first.
+    /// The incidents, oldest first.
     pub list: Vec<Incident>,
-    /// The room that the histories take.
+    /// The storage used by history.
     pub budget: HistoryBudget,
-    /// The times until which incidents may be missing, each with the reason.
+    /// Incidents may be missing up to each of these times, for the given reason.
     pub(crate) gaps: Vec<(Duration, &'static str)>,
-    /// When the first record of incidents began.
+    /// When incident recording first started.
     pub(crate) began: Option<Duration>,
 }
 
-/// The room of all histories of a store, in bytes.
+/// The storage for all history in a store, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct HistoryBudget {
-    /// An estimate of the room that they take.
+    /// The estimated current size.
     pub used: u64,
-    /// The room that they may take.
+    /// The size limit.
     pub limit: u64,
 }
 
-/// A hold or a run that ended badly, or a deadlock. A text that was cut ends with `…`.
+/// A hold or job run that ended abnormally, or a deadlock. Truncated strings end with `…`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Incident {
-    /// The kind of the incident.
+    /// The kind of incident.
     pub kind: IncidentKind,
-    /// The key. In a deadlock, a key that somebody waited for.
+    /// The key. For a deadlock, one of the keys being waited for.
     pub key: String,
-    /// The holder, the runner, or the waiter that noticed the deadlock.
+    /// The holder, the runner, or the waiter that detected the deadlock.
     pub owner: String,
-    /// When it happened, at the latest.
+    /// The latest time at which it may have happened.
     pub at: Duration,
-    /// When it happened, at the earliest. This is before `at` only if nobody saw the end of a hold.
+    /// The earliest time at which it may have happened. This is only before `at` if no client
+    /// observed the end of the hold.
     pub after: Duration,
     /// The exit code of a failed run, if a program was run and exited.
     pub code: Option<i32>,
-    /// The number of the signal that killed the program of a failed run.
+    /// The signal number, if a signal killed a failed run's program.
     pub signal: Option<i32>,
     /// Why a run failed: see [`Run::failure_reason`](crate::Run::failure_reason).
     pub failure_reason: Option<String>,
@@ -78,11 +79,12 @@ pub struct Incident {
     pub broken_by: Option<String>,
     /// The reason that the operator gave.
     pub reason: Option<String>,
-    /// The first eight keys of a deadlock, each with its holder, which waited for the next key.
+    /// The first eight keys in a deadlock cycle. Each is paired with its holder, which was waiting
+    /// for the next key.
     pub circle: Vec<(String, String)>,
-    /// How many earlier incidents of the same key and kind had no room for their details.
+    /// How many earlier incidents with the same key and kind were only counted, to save space.
     pub earlier: u64,
-    /// When the first of these happened; otherwise `at`.
+    /// When the first of the `earlier` incidents happened, or `at` if there are none.
     pub first: Duration,
 }
 
@@ -111,7 +113,7 @@ impl From<StoredIncident> for Incident {
 }
 
 impl Incident {
-    /// The incident of a run that ended badly. `later` has the runs after it.
+    /// Builds the incident for a run that ended abnormally. `later` contains the subsequent runs.
     fn of_run(job: &JobStatus, run: &PastRun, later: &[PastRun]) -> Option<Self> {
         let kind = match run.state {
             RunState::Failed => IncidentKind::Failed,
@@ -138,7 +140,7 @@ impl Incident {
         })
     }
 
-    /// Whether this incident is that of `run`, or counts it.
+    /// Whether this incident describes `run`, or includes it in `earlier`.
     fn tells_of(&self, run: &Self) -> bool {
         use IncidentKind::{Broken, Died, Lost};
         let is_alike = if run.kind == Died {
@@ -146,7 +148,7 @@ impl Incident {
         } else {
             self.kind == run.kind
         };
-        // The history times the end of a hold by another reading of the store's clock.
+        // The history dates the end of a hold with a separate reading of the store's clock.
         let slack = if run.kind == Died { Duration::from_secs(1) } else { Duration::ZERO };
         let (from, until) = (self.first.min(self.after), self.at.saturating_add(slack));
         is_alike
@@ -157,10 +159,10 @@ impl Incident {
 }
 
 impl Incidents {
-    /// The time that an operator wants to know about, unless the operator names another one.
+    /// The default time range for listing incidents.
     pub const USUAL: Duration = Duration::from_hours(24);
 
-    /// Only the incidents that happened at `time` or later, or may have.
+    /// Keeps only the incidents that happened, or may have happened, at or after `time`.
     #[must_use]
     pub fn since(mut self, time: Duration) -> Self {
         self.list.retain(|incident| time <= incident.at);
@@ -168,9 +170,9 @@ impl Incidents {
         self
     }
 
-    /// Only the incidents of the [usual](Self::USUAL) time. If the record is younger, the list is
-    /// about the time since its beginning. The record of a store that has lost its data is young
-    /// too: [`Incidents::since`] calls the time before it unknown.
+    /// Keeps only the incidents in the [default range](Self::USUAL), or since recording started if
+    /// that is later. Recording also restarts when a store loses its data. Use [`Incidents::since`]
+    /// instead to have the time before that reported as a gap.
     #[must_use]
     pub fn recent(self) -> Self {
         let usual = self.now.saturating_sub(Self::USUAL);
@@ -179,8 +181,8 @@ impl Incidents {
         recent
     }
 
-    /// Only the incidents of the keys that `is_wanted` accepts. A deadlock keeps the part of its
-    /// circle with such keys.
+    /// Keeps only the incidents whose key passes `is_wanted`. A deadlock keeps the part of its
+    /// cycle whose keys pass.
     #[must_use]
     pub fn of_keys(mut self, is_wanted: impl Fn(&str) -> bool) -> Self {
         self.list.retain_mut(|incident| {
@@ -195,7 +197,7 @@ impl Incidents {
         self
     }
 
-    /// Adds the bad runs of all jobs that no incident tells of. `None` if the jobs cannot be read.
+    /// Adds abnormal job runs that have no incident yet. Pass `None` if the jobs could not be read.
     #[doc(hidden)]
     #[must_use]
     pub fn with_jobs(mut self, jobs: Option<&Listing<JobStatus>>) -> Self {
@@ -220,15 +222,15 @@ impl Incidents {
         self
     }
 
-    /// How far back the record reaches without a gap. Missing job runs are detected, but not holds
-    /// that clients did not record.
+    /// Returns the time since which the record has no gaps. Missing job runs are detected, but
+    /// holds that clients did not record are not.
     #[must_use]
     pub fn complete_since(&self) -> Duration {
         self.gaps.iter().map(|(until, _)| *until).max().unwrap_or_default().min(self.now)
     }
 
-    /// The reasons why incidents after [`since`](field@Self::since) may be missing. Empty if the
-    /// list is complete.
+    /// Returns the reasons why incidents after [`since`](field@Self::since) may be missing. The
+    /// result is empty if the list is complete.
     #[must_use]
     pub fn gaps(&self) -> Vec<&'static str> {
         let gaps = self.gaps.iter().filter(|(until, _)| self.since < *until);
@@ -247,15 +249,17 @@ impl Incidents {
     }
 }
 
-/// The incidents of a store: see [`ClientBuilder::history`](crate::ClientBuilder::history).
+/// Reading a store's incidents. See [`ClientBuilder::history`](crate::ClientBuilder::history).
 impl Client {
-    /// The dead holders, the lost and broken holds, the failed runs and the deadlocks of the last
-    /// 30 days, of all keys. Only clients that keep a history report them. The bad runs that the
-    /// [jobs](Client::job_list) still know are added, in case a report was lost.
+    /// Returns the crashed holders, lost and broken holds, failed runs and deadlocks of the last 30
+    /// days, across all keys. Only clients with history enabled report incidents. In case a report
+    /// was lost, the result also includes abnormal runs that are still in the [job
+    /// list](Client::job_list).
     ///
-    /// Beside the jobs, this reads six records. It looks at no more keys than four of them can list: those whose
-    /// holds lasted a second or more. So a holder that dies within its first second may be missing,
-    /// and no gap says so. This waits about a second if a holder may have died just now.
+    /// In addition to the jobs, this reads six records and the keys listed in four of them. Those
+    /// list only keys that were held for at least a second, so a holder that crashes within its
+    /// first second may be missing without a gap being reported. If a holder may have just crashed,
+    /// the call waits for about a second.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -276,8 +280,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Unsupported`] for a store that keeps no records; and if the store, or one of
-    /// its shards, cannot be reached or refuses.
+    /// [`ErrorKind::Unsupported`] if the store does not support records. Also fails if the store or
+    /// one of its shards is unreachable or rejects the request.
     pub async fn incidents(&self) -> Result<Incidents> {
         let reported = self.reported_incidents().await?;
         match Box::pin(self.job_list("")).await {
@@ -286,7 +290,7 @@ impl Client {
         }
     }
 
-    /// [`Client::incidents`] without the jobs, for a caller that has their list already.
+    /// Like [`Client::incidents`], but without the jobs, for callers that have already listed them.
     #[doc(hidden)]
     pub async fn reported_incidents(&self) -> Result<Incidents> {
         let shards = try_join_all(self.handles().iter().map(|handle| of_a_shard(handle))).await?;
@@ -294,7 +298,7 @@ impl Client {
         let mut all =
             Incidents { now, since, list: Vec::new(), budget, gaps: Vec::new(), began: None };
         for mut shard in shards {
-            // A server that a move has made a shard still has the incidents of all keys.
+            // A server that became a shard in a move still has the incidents for all keys.
             shard.list.retain(|incident| !all.list.contains(incident));
             all.now = all.now.max(shard.now);
             all.list.extend(shard.list);
@@ -304,7 +308,7 @@ impl Client {
             all.budget.limit = all.budget.limit.saturating_add(shard.budget.limit);
         }
         all.list.sort_by_key(|incident| incident.at);
-        // The waiters of a deadlock report to the shards of their keys.
+        // Each waiter in a deadlock reports it to its own key's shard, so remove the duplicates.
         all.list.dedup_by(|one, other| {
             let is_alike = one.circle.len() == other.circle.len() && one.key != other.key;
             is_alike
@@ -315,16 +319,16 @@ impl Client {
         Ok(all)
     }
 
-    /// Sets the room that all histories of the store may take together, for all its clients.
-    /// Default: 32 MiB for each shard. Histories that exist stay until they expire.
+    /// Sets the total size limit for the store's history, for all clients. The default is 32 MiB
+    /// per shard. Existing history is kept until it expires.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the budget was changed.
+    /// If you drop the future, the limit may or may not have been changed.
     ///
     /// # Errors
     ///
-    /// As for [`Client::incidents`].
+    /// The same as [`Client::incidents`].
     pub async fn set_history_budget(&self, bytes: u64) -> Result<()> {
         const ATTEMPT: &str = "set the history size limit";
         for handle in self.handles() {
@@ -341,7 +345,7 @@ impl Client {
 async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
     const ALWAYS: u64 = u64::MAX;
     ensure_history(handle, "read the incidents")?;
-    // A client logs the incidents of a key before it takes the key off the list.
+    // A client logs a key's incidents before removing it from the watch list, so read the log last.
     let (pages, ledger) = futures::try_join!(watch_list::read(handle), budget::read(handle))?;
     let listed = pages.iter().flat_map(|page| &page.body).flat_map(|page| &page.keys);
     let keys = listed.filter_map(|(key, _)| Key::new(key).ok()).collect();
@@ -379,7 +383,7 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
     })
 }
 
-/// The incidents in the histories of these keys, and whether a history could not be read.
+/// Returns the incidents in these keys' histories, and whether any history was unreadable.
 async fn look_at(handle: &Handle, mut keys: Vec<Key>) -> Result<(Vec<LogChange>, bool)> {
     let (mut found, mut is_partial) = (Vec::new(), false);
     for is_last in [false, true] {
@@ -401,7 +405,7 @@ async fn look_at(handle: &Handle, mut keys: Vec<Key>) -> Result<(Vec<LogChange>,
     Ok((found, is_partial))
 }
 
-/// The incidents of a key, and the time for which the end of a hold may still be on its way.
+/// Returns a key's incidents, and how long to wait if a hold's end may still be being written.
 async fn of_a_key(handle: &Handle, key: Key) -> (Key, Result<(Vec<LogChange>, Option<Duration>)>) {
     let looking = async {
         let (history, _) = stored::read(handle, &key).await?;
