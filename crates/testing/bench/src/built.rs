@@ -1,4 +1,4 @@
-//! The programs and the engines that Cargo has built beside the benchmark.
+//! Locates the binaries and engines that Cargo built alongside the benchmark.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).unwrap()
 }
 
-/// A file of the same profile. Cargo puts it into the folder above that of this benchmark.
+/// Returns a build artifact of the same profile, from the benchmark's parent directory.
 pub(crate) fn built(name: &str) -> PathBuf {
     let file = env::current_exe().unwrap().ancestors().nth(2).unwrap().join(name);
     let what_to_do = "run the build that docs/performance/README.md names";
@@ -18,14 +18,13 @@ pub(crate) fn built(name: &str) -> PathBuf {
     file
 }
 
-/// The program `leasehold` as users have it: a copy of the file that Cargo built. The linker writes
-/// that file through a mapping, so the kernel keeps it in small pages, and each start of the
-/// program takes milliseconds longer.
+/// A copy of the `leasehold` binary, as users would install it. The linker writes the original
+/// through a memory map, so the kernel caches it in small pages and it starts milliseconds slower.
 pub(crate) struct Installed(TempDir);
 
 impl Installed {
     pub(crate) fn copy() -> Self {
-        // This is a folder on a disk. The folder for temporary files is often in memory.
+        // Use a directory on disk, because the temp directory is often in memory.
         let installed = Self(tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
         std::fs::copy(built("leasehold"), installed.program()).unwrap();
         installed

@@ -1,4 +1,4 @@
-//! The callers of the library, and of a program that locks.
+//! `Caller` implementations for the library and for command-line tools.
 
 use std::process::{self, Stdio};
 use std::sync::LazyLock;
@@ -9,7 +9,7 @@ use tokio::process::Command;
 
 use crate::turn::Caller;
 
-/// A key that nobody has locked before, like that of an order.
+/// Returns a key that has never been locked, like an order id.
 pub(crate) fn new_key() -> String {
     static PREFIX: LazyLock<String> = LazyLock::new(|| format!("orders/{}", process::id()));
     static NUMBER: AtomicU64 = AtomicU64::new(0);
@@ -29,7 +29,7 @@ impl Caller for Lock {
     }
 }
 
-/// The command is that of a program that takes a lock and runs `true`.
+/// The command must take a lock and run `true`.
 impl Caller for Command {
     async fn pair(&mut self) {
         // With a terminal, `leasehold` would hand it to the command and take it back.

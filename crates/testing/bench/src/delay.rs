@@ -1,8 +1,8 @@
-//! A proxy that adds a round trip of a network to each answer of a server.
+//! A proxy that adds network latency to each server response.
 //!
-//! The proxy of the tests uses a sleeping thread for each answer. With hundreds of connections,
-//! that would slow down a lock with a connection for each caller. Here one thread reads all
-//! connections, and one more sends all answers when they are due.
+//! The test proxy uses a sleeping thread per response, which would penalize locks that need one
+//! connection per caller. Here, one thread reads all connections and another sends the responses
+//! when they are due.
 
 use std::io::{self, ErrorKind};
 use std::net::Ipv4Addr;
@@ -21,7 +21,7 @@ pub(crate) const NEAR: &str = "loopback";
 pub(crate) const FAR: &str = "1 ms";
 const ROUND_TRIP: Duration = Duration::from_millis(1);
 
-/// The connections that may wait for the proxy: all callers connect at once.
+/// The listen backlog. It is large because all callers connect at once.
 const BACKLOG: u32 = 4096;
 
 struct Answer {
@@ -30,7 +30,7 @@ struct Answer {
     bytes: Vec<u8>,
 }
 
-/// The proxy. It ends with this value.
+/// The proxy, which stops on drop.
 pub(crate) struct Delay {
     /// The URL of the server through the proxy.
     pub(crate) url: String,
@@ -51,7 +51,7 @@ impl Delay {
         let entered = runtime.enter();
         runtime.spawn(accept(socket.listen(BACKLOG).unwrap(), server.parse().unwrap(), answers));
         drop(entered);
-        // The timers of Tokio end only at whole milliseconds.
+        // Use a thread, because Tokio's timers have millisecond resolution.
         thread::spawn(move || waiting.iter().for_each(|answer| send(&answer)));
         Self { url: format!("{host}:{}{path}", port.number()), _port: port, runtime: Some(runtime) }
     }
@@ -92,7 +92,7 @@ async fn relay(client: TcpStream, server: u16, answers: mpsc::Sender<Answer>) ->
     }
 }
 
-/// All answers have the same delay, so they are due in the order in which they came.
+/// All responses have the same delay, so they are due in arrival order.
 fn send(answer: &Answer) {
     thread::sleep(ROUND_TRIP.saturating_sub(answer.came.elapsed()));
     let mut rest = &answer.bytes[..];

@@ -1,13 +1,13 @@
-//! How long the measurement takes.
+//! Selects between a full benchmark and a quick smoke test.
 
 use std::time::Duration;
 
 /// How long the measurement takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effort {
-    /// For figures.
+    /// Produces meaningful results.
     Full,
-    /// Runs everything once. The figures are of no use.
+    /// Runs everything once. The results are meaningless.
     Quick,
 }
 
@@ -19,13 +19,13 @@ impl Effort {
         }
     }
 
-    /// The rounds that count in a comparison. One more round before them warms up. On a shared
-    /// machine, the ratio of a single round can be wrong by half.
+    /// The measured rounds in a comparison, after one warm-up round. On a shared machine, a single
+    /// round's ratio can be off by half.
     pub(crate) const fn rounds(self) -> usize {
         self.choose(15, 1)
     }
 
-    /// The same for a figure that is compared with nothing.
+    /// The measured rounds for a result that has no comparison.
     pub(crate) const fn rounds_alone(self) -> usize {
         self.choose(3, 1)
     }

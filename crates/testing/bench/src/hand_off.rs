@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use crate::partner::Partner;
 
-/// The environment variable that makes this program the other process.
+/// The environment variable that makes this binary run as the waiter.
 const WAITER: &str = "LEASEHOLD_BENCH_WAITER";
 /// The key that the other process waits for.
 const KEY: &str = "hand-off";
@@ -18,9 +18,8 @@ pub(crate) fn is_waiter() -> bool {
     std::env::var_os(WAITER).is_some()
 }
 
-/// The milliseconds of so many hand-offs. This process holds until the other one says that it
-/// waits. The other process then tells when it was granted, by the clock that all processes of a
-/// machine share.
+/// Measures `count` hand-offs in milliseconds. This process holds the lock until the waiter reports
+/// that it is waiting. The waiter then reports its grant time on the machine-wide clock.
 pub(crate) async fn times(url: &str, count: usize) -> Vec<f64> {
     let (client, mut waiter) = (Client::open(url).unwrap(), Partner::start(WAITER, url));
     let (mutex, mut took) = (client.mutex(KEY).unwrap(), Vec::new());
@@ -40,8 +39,8 @@ pub(crate) async fn times(url: &str, count: usize) -> Vec<f64> {
     took
 }
 
-/// The code of the other process. It does not block while it waits for an order, because its
-/// runtime also renews the session.
+/// The waiter's main function. It reads commands asynchronously, because its runtime also renews
+/// the session.
 pub(crate) async fn wait_and_tell() {
     let client = Client::open(&std::env::var(WAITER).unwrap()).unwrap();
     let mut guard = None;
@@ -50,7 +49,7 @@ pub(crate) async fn wait_and_tell() {
         if order == "wait" {
             let told = AtomicBool::new(false);
             let mutex = client.mutex(KEY).unwrap().on_wait(move |wait| {
-                // Some claims ask for their place more than once.
+                // Some claims report their queue position more than once.
                 if matches!(wait, Wait::Behind(_)) && !told.swap(true, Ordering::Relaxed) {
                     println!("waits");
                 }

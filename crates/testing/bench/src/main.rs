@@ -1,13 +1,13 @@
-//! The cost of a lock in each language and on each store, beside the locks of other projects.
+//! Benchmarks locking in each language and on each store, and compares it with other projects.
 //!
-//! After the build that `docs/performance/README.md` names, `cargo bench -p leasehold-bench` prints
-//! its tables in Markdown. After `--`, `redis etcd` measures only these stores, `load rivals` makes
-//! only these tables, `--quick` only shows that the benchmark runs, and `--write DIR` also writes
-//! the tables into the pages of this folder. `cargo test --all-targets` does the same as `--quick`.
+//! After the build described in `docs/performance/README.md`, `cargo bench -p leasehold-bench`
+//! prints the tables as Markdown. After `--`, pass store names (`redis etcd`) or table names
+//! (`load rivals`) to select them, `--quick` for a smoke test, or `--write DIR` to also write the
+//! tables into the pages in that directory. `cargo test --all-targets` is the same as `--quick`.
 //!
-//! Compare ratios, not figures: machines differ, and a shared machine differs from minute to
-//! minute. The competitors take turns, round by round, and each ratio is the median over the
-//! rounds. The benchmark starts its own servers, one store at a time.
+//! Compare ratios rather than absolute numbers, because machines differ and a shared machine varies
+//! from minute to minute. The competitors alternate in each round, and each ratio is the median
+//! over all rounds. The benchmark starts its own servers, one store at a time.
 
 mod built;
 mod callers;
@@ -65,7 +65,7 @@ fn main() {
         if !is_wanted(&stores, name) || !sheets.iter().any(|sheet| is_measured(sheet.table)) {
             continue;
         }
-        // A store that fails must not cost the figures of the others.
+        // One failing store must not lose the other stores' results.
         let subject = catch_unwind(start).ok();
         for sheet in sheets.iter_mut().filter(|sheet| is_measured(sheet.table)) {
             eprintln!("Measuring the table {} on {name}", sheet.table.name);
@@ -86,7 +86,7 @@ fn main() {
     assert!(!sheets.iter().any(Sheet::has_gaps), "a measurement failed: see its row");
 }
 
-/// Without any names, everything is wanted.
+/// An empty filter matches everything.
 fn is_wanted(names: &[String], name: &str) -> bool {
     names.is_empty() || names.iter().any(|wanted| wanted == name)
 }

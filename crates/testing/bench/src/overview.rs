@@ -1,4 +1,4 @@
-//! Chooses from `figures.md` the figures that the performance page and the README repeat.
+//! Selects the results from `figures.md` that the performance page and the README repeat.
 
 use std::collections::HashMap;
 
@@ -85,7 +85,7 @@ fn lines_of_rivals(figures: &str) -> Vec<Line<'_>> {
     .collect()
 }
 
-/// The usual lines, and then the worst of the others.
+/// Keeps the typical rows, followed by the worst of the rest.
 fn choose(lines: Vec<Line<'_>>, is_usual: impl Fn(&Cells) -> bool) -> Vec<Line<'_>> {
     let (mut usual, others): (Vec<_>, Vec<_>) =
         lines.into_iter().partition(|line| is_usual(&line.cells));
@@ -93,7 +93,7 @@ fn choose(lines: Vec<Line<'_>>, is_usual: impl Fn(&Cells) -> bool) -> Vec<Line<'
     usual
 }
 
-/// The first table of the performance page. It has the lowest ratio of all tables.
+/// The first table on the performance page. It includes the lowest ratio of all tables.
 pub(crate) fn first_table(figures: &str) -> String {
     let mut lines = Vec::new();
     for table in [&load::TABLE, &durable::TABLE] {

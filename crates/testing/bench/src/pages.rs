@@ -1,4 +1,4 @@
-//! Writes the tables into `figures.md`, and their summary into the pages that people write.
+//! Writes the tables to `figures.md`, and their summaries to the manually maintained pages.
 
 use std::path::Path;
 use std::{fs, thread};
@@ -14,8 +14,8 @@ is a lock and its release. Each figure is the median of several rounds, and `≈
 interquartile range is larger than its distance from 1.
 ";
 
-/// A relative folder begins at the root of the repository. The tables without a sheet stay as they
-/// are, so a table that failed can be measured again alone.
+/// A relative `folder` is resolved from the repository root. Tables without a sheet are left
+/// unchanged, so that a failed table can be rerun on its own.
 pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
     let folder = root().join(folder);
     fs::create_dir_all(&folder).unwrap();

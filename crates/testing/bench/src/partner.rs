@@ -12,13 +12,12 @@ pub(crate) struct Partner {
 }
 
 impl Partner {
-    /// `role` is the environment variable that makes this program the other process. It contains
-    /// the `work`.
+    /// Runs this binary again, with the environment variable `role` set to `work`.
     pub(crate) fn start(role: &str, work: &str) -> Self {
         Self::of(Command::new(std::env::current_exe().unwrap()).env(role, work))
     }
 
-    /// Any program that reads and says lines.
+    /// Starts any program with a line-based protocol.
     pub(crate) fn of(program: &mut Command) -> Self {
         let mut process = program
             .stdin(Stdio::piped())
@@ -42,7 +41,7 @@ impl Partner {
         line.trim_end().to_owned()
     }
 
-    /// Closes the standard input of the process, and waits for its end.
+    /// Closes the process's standard input and waits for it to exit.
     pub(crate) async fn ends(mut self) {
         let status = self.process.wait().await.unwrap();
         assert!(status.success(), "the other process ended with {status}");

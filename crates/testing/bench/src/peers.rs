@@ -1,4 +1,4 @@
-//! The locks of other projects that Rust can use.
+//! Competing lock implementations in Rust.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::turn::Caller;
 
 const TTL: Duration = Duration::from_secs(30);
 
-/// The release of the published recipes.
+/// The release script from the published Redis lock recipes.
 const COMPARE_AND_DELETE: &str =
     "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
@@ -68,7 +68,7 @@ impl Caller for Rslock {
     }
 }
 
-/// An advisory lock of PostgreSQL, with a connection of its own.
+/// A PostgreSQL advisory lock with a dedicated connection.
 pub(crate) struct Advisory {
     client: tokio_postgres::Client,
     statements: Vec<Statement>,

@@ -1,4 +1,4 @@
-//! Processes that want one key, each with one task.
+//! Single-task processes that contend for one key.
 
 use std::env;
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::partner::Partner;
 use crate::peers::{Advisory, Rslock};
 use crate::turn::{Caller, figure, pairs_until};
 
-/// How many processes want the key.
+/// The number of contending processes.
 pub(crate) const PROCESSES: usize = 8;
 
 /// The locks that the processes can use, by their names in the tables.
@@ -23,8 +23,8 @@ pub(crate) const FLOCK: &str = "`flock`";
 pub(crate) const RSLOCK: &str = "rslock";
 pub(crate) const ADVISORY: &str = "`pg_advisory_lock`";
 
-/// The environment variable that makes this program one of the processes. It contains the lock, the
-/// URL of the store and the path of `leasehold`, in a line each.
+/// The environment variable that makes this binary a contender. It contains the lock, the store URL
+/// and the path to `leasehold`, one per line.
 const WORK: &str = "LEASEHOLD_BENCH_LOCK";
 
 /// Whether this is one of the processes.
@@ -43,7 +43,7 @@ impl Processes {
         processes
     }
 
-    /// How many locks each of the first `count` processes gets in a second.
+    /// Returns the locks per second for each of the first `count` processes.
     pub(crate) async fn turn(&mut self, count: usize, lasts: Duration) -> Vec<f64> {
         let (seconds, mut rates) = (lasts.as_secs_f64(), Vec::new());
         for process in &mut self.0[..count] {
@@ -62,14 +62,14 @@ impl Processes {
     }
 }
 
-/// Jain's index: 1 if all have the same, and 1/n if one of n has everything.
+/// Jain's fairness index: 1 if all shares are equal, and 1/n if one of n gets everything.
 pub(crate) fn fairness(shares: &[f64]) -> f64 {
     let sum: f64 = shares.iter().sum();
     let squares: f64 = shares.iter().map(|share| share * share).sum();
     sum * sum / (figure(shares.len()) * squares)
 }
 
-/// The code of a process.
+/// A contender's main function.
 pub(crate) async fn take_part() {
     let work = env::var(WORK).unwrap();
     let mut lines = work.lines();
@@ -99,8 +99,8 @@ pub(crate) async fn take_part() {
     }
 }
 
-/// For each number of seconds in the input, says how many pairs ended within that time. A later
-/// pair does not count, because the other processes have stopped by then.
+/// For each duration in seconds on stdin, prints how many pairs completed in that time. The last
+/// pair is excluded, because the other processes have stopped by then.
 async fn answer(mut caller: impl Caller) {
     let mut input = BufReader::new(tokio::io::stdin()).lines();
     while let Some(seconds) = input.next_line().await.unwrap() {

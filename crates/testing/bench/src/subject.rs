@@ -12,7 +12,7 @@ pub(crate) struct Subject {
     /// Its name in the tables.
     pub(crate) name: &'static str,
     pub(crate) url: String,
-    /// The server, which ends with this value.
+    /// The server, which stops on drop.
     _server: Box<dyn Any>,
 }
 
@@ -58,9 +58,9 @@ pub(crate) const NAMES: [&str; ALL.len()] = {
     }
     names
 };
-/// The stores that suit a busy key of several processes. The others rewrite one value for each key.
+/// The stores suited to a contended key across processes. The others rewrite one value per key.
 pub(crate) const SHARED: &[&str] = &["sqlite", "redis", "redlock", "postgres", "etcd", "zookeeper"];
-/// Those of them that have a server.
+/// The [`SHARED`] stores that have a server.
 pub(crate) const SERVERS: &[&str] = &["redis", "redlock", "postgres", "etcd", "zookeeper"];
 
 fn sqlite() -> Subject {
@@ -72,7 +72,7 @@ fn redlock() -> Subject {
     Subject::of("Redlock, 5 servers", Redis::options().start_quorum(5), RedisQuorum::url)
 }
 
-/// The servers of the tests are small. This one and PostgreSQL get their default sizes.
+/// Test servers are configured to be small, so restore the default sizes here and for PostgreSQL.
 fn mysql(options: MysqlOptions) -> Subject {
     let options = options.arg("--innodb-buffer-pool-size=128M");
     Subject::of("MySQL", options.arg("--innodb-redo-log-capacity=100M").start(), Mysql::url)
@@ -84,7 +84,7 @@ fn postgres(options: PostgresOptions) -> Subject {
 }
 
 fn etcd() -> Subject {
-    // Until a compaction, each lock passes the traces of all earlier locks of its key. No real
-    // program takes one lock thousands of times in a minute.
+    // Until compaction, each lock scans the tombstones of all earlier locks on its key. No real
+    // application takes one lock thousands of times a minute.
     Subject::of("etcd", Etcd::options().arg("--auto-compaction-retention=1s").start(), Etcd::url)
 }

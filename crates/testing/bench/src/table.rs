@@ -84,8 +84,8 @@ pub(crate) fn markdown(columns: &[&str], rows: &[Row]) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The median of our rate divided by theirs in each round. It has the mark `≈` if its interquartile
-/// range is larger than its distance from 1.
+/// The median of the per-round ratios of our rate to theirs. It is marked with `≈` if its
+/// interquartile range exceeds its distance from 1.
 pub(crate) fn ratio(ours: &[f64], theirs: &[f64]) -> String {
     let mut each: Vec<f64> = ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect();
     each.sort_unstable_by(f64::total_cmp);
@@ -94,8 +94,7 @@ pub(crate) fn ratio(ours: &[f64], theirs: &[f64]) -> String {
     format!("{mark}{}", show(ratio))
 }
 
-/// A figure as people write it: 0.641, 36.2, 353,000. Three digits are all that a measurement is
-/// worth.
+/// Formats a number with three significant digits: 0.641, 36.2, 353,000.
 pub(crate) fn show(figure: f64) -> String {
     let text = format!("{figure:.2e}").parse::<f64>().unwrap().to_string();
     if text.contains('.') {

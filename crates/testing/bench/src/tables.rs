@@ -1,4 +1,4 @@
-//! The tables. Each answers a question of a user.
+//! The benchmark tables, each of which answers one user question.
 
 pub(crate) mod durable;
 pub(crate) mod load;

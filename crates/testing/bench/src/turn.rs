@@ -1,4 +1,4 @@
-//! A turn: for a moment, some callers take and release locks as fast as they can.
+//! A turn is a short interval in which callers acquire and release locks as fast as they can.
 
 use std::time::{Duration, Instant};
 
@@ -6,15 +6,15 @@ use tokio::task::JoinSet;
 
 use crate::effort::Effort;
 
-/// One who takes a lock, and releases it at once.
+/// Acquires a lock and releases it immediately, which is called a pair.
 pub(crate) trait Caller: Send + 'static {
     fn pair(&mut self) -> impl Future<Output = ()> + Send;
 }
 
-/// The figures of a turn.
+/// The results of a turn.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Turn {
-    /// The pairs in a second.
+    /// Pairs per second.
     pub(crate) rate: f64,
     /// The median time of a pair, in milliseconds.
     pub(crate) median: f64,
@@ -23,7 +23,7 @@ pub(crate) struct Turn {
 }
 
 impl Turn {
-    /// Each caller has a task of its own, as each request of a service has.
+    /// Runs each caller in its own task, like the requests in a service.
     pub(crate) async fn of<C: Caller>(callers: &mut Vec<C>, lasts: Duration) -> Self {
         let (began, mut tasks) = (Instant::now(), JoinSet::new());
         for mut caller in callers.drain(..) {
@@ -66,7 +66,7 @@ impl Turn {
     }
 }
 
-/// The milliseconds of each pair. Only the last pair ends after `end`.
+/// Returns each pair's duration in milliseconds. Only the last pair finishes after `end`.
 pub(crate) async fn pairs_until(caller: &mut impl Caller, end: Instant) -> Vec<f64> {
     let (mut took, mut before) = (Vec::new(), Instant::now());
     loop {

@@ -1,7 +1,8 @@
-//! A client of ours and its peer, which take turns.
+//! Runs a leasehold client and its competitor in alternating turns.
 //!
-//! Each language but Rust has a process. For each line `ours|theirs CALLERS MILLISECONDS`, it prints
-//! the pairs in a second, and the median and the 99th percentile of their microseconds.
+//! Every language except Rust runs in a child process. For each input line
+//! `ours|theirs CALLERS MILLISECONDS`, it prints the pairs per second, and the median and 99th
+//! percentile latency in microseconds.
 
 use std::env::consts::{DLL_PREFIX, DLL_SUFFIX};
 use std::path::{Path, PathBuf};
@@ -41,7 +42,7 @@ pub(crate) enum Worker {
 }
 
 impl Worker {
-    /// The scheme of the URL chooses the peer.
+    /// The URL's scheme selects the competitor.
     pub(crate) async fn start(language: Language, url: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut command = match language {
@@ -75,8 +76,8 @@ impl Worker {
         }
     }
 
-    /// The rates of both sides, their ratio, the medians and the 99th percentiles. The first round
-    /// does not count, because the pools of connections grow in it.
+    /// Returns both sides' rates, their ratio, the medians and the 99th percentiles. The first
+    /// round is discarded, because connection pools are still growing.
     pub(crate) async fn compare(&mut self, callers: usize, effort: Effort) -> Row {
         let mut rounds = Vec::new();
         for _ in 0..=effort.rounds() {

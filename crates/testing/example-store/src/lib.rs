@@ -1,8 +1,8 @@
-//! A store from outside: `board://NAME` names a table that the clients of this process share.
+//! An example third-party store. `board://NAME` is a lock table shared within this process.
 //!
-//! It has the methods that every store must have, and wake-ups. It has no records and no counting,
-//! and cannot take several keys in one step. `tests/suite.rs` runs the contract suite on it. Copy
-//! the crate, and put the requests to your server in place of the table.
+//! It implements the required methods and wake-ups, but not records, counting or atomic multi-key
+//! locks. `tests/suite.rs` runs the contract suite against it. To write your own store, copy this
+//! crate and replace the table with requests to your server.
 //!
 //! ```
 //! # leasehold::doc_test(async {
@@ -33,7 +33,7 @@ use parking_lot::Mutex;
 
 const PROPERTIES: Properties = Properties::of(&[Property::Line, Property::Wakes]);
 
-/// This kind of store, for `leasehold::stores::register`.
+/// The descriptor to pass to `leasehold::stores::register`.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("Board", &["board"], |url| Ok(Arc::new(Board::new(url)?)));
     kind.properties = PROPERTIES;
@@ -42,7 +42,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// The part of the server.
+/// Stands in for the server.
 static SERVICES: Mutex<BTreeMap<String, Arc<Service>>> = Mutex::new(BTreeMap::new());
 
 #[derive(Default)]
@@ -51,14 +51,14 @@ struct Service {
     mailbox: Mailbox,
 }
 
-/// A handle to the table with a name.
+/// A handle to a named table.
 pub struct Board {
     name: String,
     service: Arc<Service>,
 }
 
 impl Board {
-    /// The table at `board://NAME`.
+    /// Opens the table at `board://NAME`.
     pub fn new(url: &str) -> Result<Self> {
         let url = StoreUrl::parse(url)?;
         url.options(&[])?;
@@ -112,13 +112,13 @@ impl Store for Board {
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        // A store refuses by name what it does not promise.
+        // Reject unsupported features with an explicit error.
         if claim.units() != claim.limit() {
             let detail = "a board has one holder for each key; use a mutex, or another store";
             let error = Error::new(ErrorKind::Unsupported, "request the lock on", detail);
             return Err(error.at(self).about(&claim.key));
         }
-        // The mailbox exists before the request, so no wake-up gets lost.
+        // Register the mailbox before the request, so that no wake-up is lost.
         self.service.mailbox.expect(claim.id);
         let place = self.step(|table, now| table.enter(now, session, claim, enter));
         if !matches!(place, Ok(Place::Waiting(_))) {

@@ -1,5 +1,5 @@
-//! The command that the tests run under a lock, because the systems have no shell in common. It works
-//! with files in its current folder.
+//! The command that tests run under a lock, because the platforms have no shell in common. It uses
+//! files in its working directory.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -10,7 +10,7 @@ use std::time::Duration;
 use leasehold_system::process::parent_id;
 use leasehold_system::signal::{ENDING, Listener};
 
-/// A process that nothing ends does not outlive the tests for long.
+/// A maximum lifetime, so that a leaked process does not outlive the tests for long.
 const LIFE: Duration = Duration::from_mins(3);
 const MOMENT: Duration = Duration::from_millis(20);
 
@@ -23,7 +23,7 @@ fn main() -> io::Result<()> {
             eprintln!("to stderr");
             io::copy(&mut io::stdin(), &mut io::stdout())?;
         }
-        // Notes its fencing token, and fails if another process does the same meanwhile.
+        // Records its fencing token, and fails if another process does so concurrently.
         ["alone"] => {
             let inside = File::create_new("inside")?;
             let fence = std::env::var("LEASEHOLD_FENCE").expect("a fencing token");
@@ -32,7 +32,7 @@ fn main() -> io::Result<()> {
             drop(inside);
             fs::remove_file("inside")?;
         }
-        // Lives beside a process whose parent has ended.
+        // Keeps running alongside an orphaned grandchild.
         ["family"] => {
             fs::write("guardian", parent_id().to_string())?;
             again(&["leave", "grandchild"]).status()?;
@@ -57,7 +57,7 @@ fn main() -> io::Result<()> {
             });
             live("it", true)?;
         }
-        // Fails if one of these processes lives.
+        // Fails if any of these processes is still running.
         ["dead", ref names @ ..] => {
             for name in names {
                 File::options().write(true).open(name)?.try_lock()?;
@@ -74,8 +74,8 @@ fn again(words: &[&str]) -> Command {
     command
 }
 
-/// Keeps the file `name` locked, which shows that this process lives. Only a polite process ends
-/// when it is asked to.
+/// Keeps the file `name` locked to show that this process is running. It only exits on a
+/// termination signal if `is_polite` is set.
 #[tokio::main(flavor = "current_thread")]
 async fn live(name: &str, is_polite: bool) -> io::Result<()> {
     let file = File::create(name)?;

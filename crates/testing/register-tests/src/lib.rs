@@ -1,2 +1,2 @@
-//! The tests of `leasehold-register`. That crate is optimised also in a debug build, and its tests
-//! would then take minutes to compile.
+//! The tests for `leasehold-register`. That crate is optimized even in debug builds, so its tests
+//! would take minutes to compile there.

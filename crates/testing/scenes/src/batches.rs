@@ -8,10 +8,10 @@ use leasehold_core::{Claim, Enter, Fence, Left, Place};
 
 use crate::node::{Node, claim};
 
-/// With a longer TTL, PostgreSQL writes each hold to the disk, in batches of another kind.
+/// With a longer TTL, PostgreSQL flushes each hold to disk and uses a different kind of batch.
 pub const BATCHED: Duration = Duration::from_mins(1);
 
-/// So many requests make a handle busy, and fill a batch besides.
+/// Enough requests to make a handle busy and also fill a batch.
 pub const OTHERS: usize = 8;
 
 pub fn others() -> Vec<Claim> {
@@ -19,8 +19,8 @@ pub fn others() -> Vec<Claim> {
 }
 
 impl Node {
-    /// A session that has used these keys and those of the other requests, so that the store
-    /// remembers their fences. Returns the last fence too.
+    /// Opens a session that has used `keys` and the filler keys, so that the store remembers their
+    /// fencing tokens. Also returns the last token.
     pub async fn after_using(url: &str, keys: &[&str]) -> (Self, Fence) {
         let (node, mut last) = (Self::with_ttl(url, BATCHED).await, Fence::new(0));
         for used in keys.iter().map(|key| claim(key)).chain(others()) {
@@ -30,7 +30,7 @@ impl Node {
         (node, last)
     }
 
-    /// Enters the claims in one batch. The other claims of the batch are left again.
+    /// Enters the claims in one batch, and releases the filler claims afterwards.
     pub async fn enter_among_many<const N: usize>(
         &self,
         claims: [&Claim; N],
@@ -46,7 +46,7 @@ impl Node {
         places.split_off(OTHERS).try_into().unwrap()
     }
 
-    /// Leaves for the claims in one batch.
+    /// Releases the claims in one batch.
     pub async fn leave_among_many<const N: usize>(&self, claims: [&Claim; N]) -> [Left; N] {
         let others = others();
         let mut left = join_all(others.iter().chain(claims).map(|claim| self.leave(claim))).await;

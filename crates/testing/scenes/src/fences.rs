@@ -1,19 +1,19 @@
-//! A holder is paused past its lease and another one writes. Then the first one wakes up and
-//! writes, and every resource must refuse it. And the greatest fence of a resource must never
-//! decrease, however many writers come at once.
+//! Fencing tests. A holder is paused past its lease, and another holder writes. When the first one
+//! resumes, every resource must reject its write. A resource's greatest fencing token must also
+//! never decrease, however many writers run concurrently.
 
 use std::time::Duration;
 
 use leasehold::{Client, ClientBuilder, Guard};
 use leasehold_testbed::{Worker, worker};
 
-/// The TTL of the holder that is paused. It has to write once before, also on a busy machine.
+/// The paused holder's TTL. It must be long enough for one write, even on a busy machine.
 pub const TTL: Duration = Duration::from_secs(10);
 
-/// A resource, as its holders use it. Each holder is a process of its own.
+/// A fenced resource as its holders see it. Each holder is a separate process.
 #[expect(async_fn_in_trait, reason = "no future of it moves to another thread")]
 pub trait Resource: Sized {
-    /// The knowledge that a holder needs to write.
+    /// What a holder needs in order to write.
     type Hold;
 
     /// Opens the resource at `address`, with its lock at `lock`.
@@ -26,14 +26,14 @@ pub trait Resource: Sized {
 
     fn hold(&self, guard: &Guard) -> Self::Hold;
 
-    /// Writes, or returns the reason for a refusal.
+    /// Writes `value`, or returns why the write was rejected.
     async fn write(&self, hold: &Self::Hold, value: &str) -> Result<(), String>;
 
     async fn read(&self) -> String;
 }
 
-/// The code of both processes: the paused one, and the test itself. `start` starts the servers and
-/// returns the addresses of the locks and of the resource.
+/// Runs both the test and its paused worker. `start` starts the servers, and returns the addresses
+/// of the lock store and the resource.
 pub fn a_paused_holder_is_refused<R: Resource, S>(
     name: &str,
     start: impl FnOnce() -> (S, String, String),
@@ -55,7 +55,7 @@ pub fn a_paused_holder_is_refused<R: Resource, S>(
         let resource = R::open(&lock, &address).await;
         assert_eq!(resource.read().await, "first");
         let client = resource.client(&lock).ttl(TTL * 10).build().unwrap();
-        // The lease of the paused holder has lapsed.
+        // This waits for the paused holder's lease to expire.
         let guard = client.mutex("jobs/42").unwrap().lock().await.unwrap();
         assert!(guard.fence().get() > old);
         let hold = resource.hold(&guard);
@@ -66,7 +66,7 @@ pub fn a_paused_holder_is_refused<R: Resource, S>(
         let outcome = paused.line();
         assert!(outcome.starts_with("refused") && outcome.contains(refusal), "{outcome}");
         assert_eq!(resource.read().await, "second");
-        // The present holder writes again.
+        // The current holder can still write.
         resource.write(&hold, "third").await.unwrap();
         assert_eq!(resource.read().await, "third");
         guard.release().await.unwrap();
@@ -84,7 +84,7 @@ async fn paused<R: Resource>(task: &str) {
     resource.write(&hold, "first").await.unwrap();
     worker::say(&guard.fence().to_string());
     assert_eq!(worker::hear().as_deref(), Some("write"));
-    // The holder does not know of its pause and does not ask its guard.
+    // The holder is unaware of the pause, and does not check its guard.
     let outcome = match resource.write(&hold, "stale").await {
         Ok(()) => "accepted".to_owned(),
         Err(why) => format!("refused: {}", why.replace('\n', " ")),
@@ -94,8 +94,8 @@ async fn paused<R: Resource>(task: &str) {
     let _ = client.close().await;
 }
 
-/// Numbers that vary by up to `spread` and grow in the long run, so that many are fresh and many
-/// are stale. They are the same in every run.
+/// A deterministic sequence that trends upwards with up to `spread` of jitter, so that it contains
+/// many fresh and many stale tokens.
 pub fn numbers(seed: u64, spread: u64) -> impl Iterator<Item = u64> {
     std::iter::successors(Some(seed), |last| {
         Some(last.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407))

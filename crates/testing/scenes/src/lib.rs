@@ -1,5 +1,4 @@
-//! The scenes that the tests of several stores share. The tests of this crate need several stores
-//! at once.
+//! Test scenarios shared by several stores. This crate's own tests need several stores at once.
 
 #![expect(
     missing_docs,

@@ -1,4 +1,4 @@
-//! Clients that lock all the time, for the tests of a server or a disk without room.
+//! Clients that lock continuously, for tests in which a server or disk runs out of space.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +14,11 @@ const CLIENTS: usize = 24;
 const KEYS: usize = 4;
 const TTL: Duration = Duration::from_secs(18);
 
-/// Clients that each have a lock of their own, and take turns on other locks meanwhile.
+/// Clients that each hold their own lock while contending for shared ones.
 pub struct Load {
     held: Vec<Guard>,
     turns: Vec<watch::Receiver<u32>>,
-    /// The turns end with this value.
+    /// Dropping this cancels the tasks.
     _working: JoinSet<()>,
 }
 
@@ -43,7 +43,7 @@ impl Load {
     /// Waits until each client has had another turn.
     async fn goes_on(&mut self) {
         for turns in &mut self.turns {
-            // The present turn may have begun before this call.
+            // The current turn may have started before this call.
             let next = *turns.borrow() + 2;
             soon(turns.wait_for(|now| *now >= next)).await.expect("the client works");
         }
@@ -64,7 +64,7 @@ impl Load {
         soon(renewed).await;
     }
 
-    /// Checks that all clients go on, and ends them.
+    /// Checks that all clients still make progress, and stops them.
     pub async fn ends(mut self) {
         self.goes_on().await;
         for guard in self.held {
@@ -73,7 +73,7 @@ impl Load {
     }
 }
 
-/// Locks again and again. The resource has one user at a time, and remembers the greatest fence.
+/// Locks in a loop, and asserts mutual exclusion and increasing fencing tokens.
 async fn take_turns(lock: Lock, resource: Arc<Mutex<Fence>>, turns: watch::Sender<u32>) {
     loop {
         let guard = lock.lock().await.unwrap();
@@ -82,7 +82,7 @@ async fn take_turns(lock: Lock, resource: Arc<Mutex<Fence>>, turns: watch::Sende
         assert!(guard.fence() > *greatest, "{} after {}", guard.fence(), *greatest);
         *greatest = guard.fence();
         drop(greatest);
-        // Without an answer, the hold ends with its lease.
+        // If the release fails, the lease expires.
         let _ = guard.release().await;
         turns.send_modify(|turns| *turns += 1);
     }

@@ -42,8 +42,7 @@ impl Node {
         Self { store, session }
     }
 
-    /// A session with a hold on a free key. If the session lapses before the grant, another session
-    /// takes its place.
+    /// Opens a session that holds a free key. Retries if the session expires before the grant.
     pub async fn briefly_holding(url: &str, ttl: Duration, key: &str) -> (Self, Fence) {
         loop {
             let began = leasehold::clock::now();
@@ -67,12 +66,12 @@ impl Node {
         answer(|| self.try_enter(claim, Enter::Try)).await.unwrap()
     }
 
-    /// Enters a line in which the claim holds at once.
+    /// Enters a claim that must be granted immediately.
     pub async fn acquire(&self, claim: &Claim) -> Fence {
         fence(&self.enter(claim).await)
     }
 
-    /// Enters a line in which the claim has to wait.
+    /// Enters a claim that must wait.
     pub async fn waits(&self, claim: &Claim) -> Ahead {
         let place = self.enter(claim).await;
         assert!(matches!(place, Place::Waiting(_)), "{place:?}");
@@ -91,7 +90,7 @@ impl Node {
         answer(|| self.try_renew(std::slice::from_ref(claim))).await.unwrap()
     }
 
-    /// Renews when the store is back.
+    /// Renews, retrying until the store is available.
     pub async fn renew_at_last(&self, roll: &[Claim]) -> Renewed {
         at_last(|| self.try_renew(roll)).await.unwrap()
     }
@@ -105,7 +104,7 @@ impl Node {
         soon(self.store.amend(&self.session, claim)).await.unwrap()
     }
 
-    /// All fences that the hold has for other tasks. The store ignores how many are wanted.
+    /// Reserves the hold's remaining fencing tokens. The store ignores the requested count.
     pub async fn reserve(&self, claim: &Claim) -> Option<Fences> {
         soon(self.store.reserve(&self.session, claim, NonZeroU32::MIN)).await.unwrap()
     }
@@ -123,7 +122,7 @@ impl Node {
         soon(self.store.changed(&self.session, claim)).await.unwrap()
     }
 
-    /// Waits as a session does: it asks, sleeps until a change is possible, and asks again.
+    /// Waits like a session: enters, sleeps until something may have changed, and enters again.
     pub async fn wait(&self, claim: &Claim) -> Fence {
         soon(async {
             loop {
@@ -155,13 +154,13 @@ pub fn passing(url: &str) -> Client {
     Client::builder().url(&patient(url)).ttl(TTL).quantum(TTL).build().unwrap()
 }
 
-/// Tasks that want the lock. Each one ends with its guard.
+/// Spawns tasks that wait for the lock and return their guards.
 pub fn queued(mutex: &Lock, tasks: usize) -> JoinSet<Guard> {
     let mutexes = std::iter::repeat_n(mutex.clone(), tasks);
     mutexes.map(|mutex| async move { mutex.lock().await.unwrap() }).collect()
 }
 
-/// Lets a lock pass through this many tasks. Each one gets a higher fence.
+/// Passes a lock through this many tasks, and asserts that fencing tokens increase.
 pub async fn pass_through(mutex: &Lock, tasks: usize) {
     let mut guard = mutex.lock().await.unwrap();
     let mut tasks = queued(mutex, tasks);
@@ -200,7 +199,7 @@ fn claim_id() -> ClaimId {
     static NEXT: AtomicU64 = AtomicU64::new(1);
     let mut id = [0; 16];
     id[..8].copy_from_slice(&NEXT.fetch_add(1, Ordering::Relaxed).to_be_bytes());
-    // The processes of one test make different claims.
+    // Keep claim ids unique across a test's processes.
     id[8..12].copy_from_slice(&std::process::id().to_be_bytes());
     ClaimId::from_random(id)
 }
@@ -220,8 +219,8 @@ pub fn one_unit(claim: &Claim) -> Claim {
     claim.amended(Note::default(), NonZeroU32::MIN)
 }
 
-/// On each of several keys, `alice` gets a hold, an operator ends it, and `bob` gets a hold that
-/// excludes it. Returns the holds of both. `alice` does not renew, so it has not heard of the end.
+/// On each of several keys, `alice` gets a hold, an operator revokes it, and `bob` gets a
+/// conflicting hold. Returns both sets of holds. `alice` does not renew, so she is unaware of this.
 pub async fn replace_holds(alice: &Node, bob: &Node) -> [Vec<Claim>; 2] {
     const TWO_OF_THREE: Share = Share { units: 2, limit: 3 };
     const PAIRS: [[Share; 2]; 7] = [
@@ -261,8 +260,8 @@ pub fn ahead(place: Place) -> Ahead {
     }
 }
 
-/// While `mutex` is held, a peer is refused and waits. Afterwards the peer holds, and `mutex` is
-/// refused. `peer` starts the program of the peer with a verb: `try` or `hold`.
+/// Asserts that `mutex` and a peer exclude each other in both directions. `peer` starts the peer
+/// with the command `try` or `hold`.
 pub async fn exclude_a_peer(mutex: &Lock, peer: impl Fn(&str) -> Peer) {
     let guard = soon(mutex.lock()).await.unwrap();
     peer("try").expect("refused");
@@ -276,8 +275,8 @@ pub async fn exclude_a_peer(mutex: &Lock, peer: impl Fn(&str) -> Peer) {
     waiting.expect("released");
 }
 
-/// The clients of one process go on when their server `returns` with older data: a holder, a
-/// waiter, a leader, a candidate, and a later lock.
+/// Asserts that one process's clients recover when their server `returns` with older data. It
+/// covers a holder, a waiter, a leader, a candidate and a later lock.
 pub async fn live_through([alice, bob]: &[Client; 2], returns: impl FnOnce()) {
     let guard = soon(alice.mutex("k").unwrap().lock()).await.unwrap();
     let mutex = bob.mutex("k").unwrap();

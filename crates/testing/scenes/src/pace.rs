@@ -1,4 +1,4 @@
-//! A server that accepts connections and closes them. The tests of each store call this scene.
+//! Tests reconnect backoff against a server that accepts connections and immediately closes them.
 
 use std::time::Duration;
 
@@ -8,16 +8,16 @@ use leasehold_testbed::proxy::Mode;
 
 use crate::node::{Node, claim, soon};
 
-/// How long the callers ask. A slow machine makes fewer attempts in this time, and never more.
+/// How long the callers retry. A slow machine can only make fewer attempts in this time.
 const OUTAGE: Duration = Duration::from_secs(3);
 
-/// The connections to one server in this time: nine attempts, and the questions for the protocol of
-/// the port. A store may have a second connection to the server.
+/// The maximum connections per server during the outage: nine attempts plus protocol probes. A
+/// store may also have a second connection to the server.
 const MOST: u64 = 30;
 
-/// A handle at `url` reaches its servers only through `proxies`. While they close each connection,
-/// the handle connects seldom, however often its callers ask. When the servers are back, a
-/// renewal of a hold succeeds.
+/// Asserts that a handle rarely reconnects while `proxies` close every connection, however often
+/// its callers retry, and that it can renew its hold afterwards. `url` must only reach the servers
+/// through `proxies`.
 pub async fn backs_off_and_keeps_its_hold(url: &str, proxies: &[Proxy]) {
     let (node, held) = (Node::new(url).await, claim("held"));
     node.acquire(&held).await;

@@ -19,8 +19,7 @@ pub fn counted(redis: &Redis) -> BTreeMap<String, u64> {
         Some((command.to_owned(), fields.split(',').next()?.parse().ok()?))
     };
     let mut counted: BTreeMap<_, _> = text.lines().filter_map(calls).collect();
-    // The commands of the test itself, and the store's question for the role, which it asks by
-    // the clock.
+    // Exclude the test's own commands and the store's periodic role check.
     let own = ["info", "config|resetstat", "select", "client|setinfo", "auth", "hello"];
     counted.retain(|command, _| !own.contains(&command.as_str()));
     counted

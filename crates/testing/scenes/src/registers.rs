@@ -1,4 +1,4 @@
-//! The promises of the trait `Register`, one request at a time.
+//! Tests the `Register` trait's guarantees, one request at a time.
 
 use leasehold::Key;
 use leasehold_register::{Register, ServerTime, Swapped, Value};
@@ -11,7 +11,7 @@ pub async fn a_write_needs_the_last_version<R: Register>(register: &R) {
         let before = clock::wall_micros();
         match register.swap(&key, expected, Value::new(text, ServerTime(5_000))).await.unwrap() {
             Swapped::Written { version, time } => {
-                // The server has the clock of this machine, in steps of up to a second.
+                // The server uses this machine's clock, with a resolution of up to a second.
                 assert!((before - 1_000_000..=clock::wall_micros()).contains(&time.0), "{time:?}");
                 Some(version)
             }
@@ -33,7 +33,7 @@ pub async fn a_write_needs_the_last_version<R: Register>(register: &R) {
     assert_eq!(text().await, None);
 }
 
-/// The server itself leaves out the keys without claims, and those whose claims have lapsed.
+/// Asserts that the server filters out keys with no claims or only expired ones.
 pub async fn a_list_omits_unused_keys<R: Register>(register: &R) {
     let later = ServerTime(clock::wall_micros() + 3_600_000_000);
     for (key, text, needed_until) in [

@@ -1,4 +1,4 @@
-//! The services on which the suite runs. Each case has a service of its own.
+//! Adapts real servers to the contract suite. Each test case gets its own service.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use leasehold_contract::{Bench, Link, Proxied, Reach, Server, worker};
 use leasehold_core::Key;
 use leasehold_testbed::Proxy;
 
-/// The password of every service. The testbed gives it to PostgreSQL by itself.
+/// Every service's password. The testbed sets it for PostgreSQL automatically.
 pub const PASSWORD: &str = leasehold_testbed::postgres::PASSWORD;
 
 /// A link to the servers on these ports. `url` makes the URL for the ports of the proxies.
@@ -23,8 +23,8 @@ pub fn link_to(ports: &[u16], url: impl FnOnce(&[u16]) -> String) -> Box<dyn Lin
     Box::new(link.with_handle(move || stores::connect(&url).expect("a URL")))
 }
 
-/// A record of etcd outlives its time by three time limits, and some cases wait for its end. Its
-/// client asks twice by itself.
+/// etcd keeps its default timeout, because its records outlive their expiry by three timeouts and
+/// some cases wait for that. Its client already retries once.
 fn patient(url: &str) -> String {
     if url.starts_with("etcd") { url.to_owned() } else { crate::stalls::patient(url) }
 }
@@ -34,7 +34,7 @@ pub trait Service: Server {
     /// The URL for all clients, with [`PASSWORD`].
     fn url(&self) -> String;
 
-    /// Ends every hold on `key` with the service's own tools, as an administrator would.
+    /// Removes every hold on `key` with the service's own tools, as an administrator would.
     fn sever(&self, key: &Key);
 
     /// See [`Bench::link`].
@@ -75,8 +75,8 @@ impl<S: Service> Bench for ServiceBench<S> {
     }
 }
 
-/// [`Service::sever`] for a store that keeps the whole line in one value, where an administrator
-/// has no other tool than leasehold.
+/// [`Service::sever`] for stores that keep the whole queue in one value, where leasehold is an
+/// administrator's only tool.
 pub fn revoke_holders(url: &str, key: &Key) {
     let revoke = async {
         let store = stores::connect(&patient(url)).expect("a URL");

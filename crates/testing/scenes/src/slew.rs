@@ -1,4 +1,4 @@
-//! A server whose clock runs fast, so that its leases end early.
+//! Tests a server whose clock runs fast, so that its leases expire early.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ const TTL: Duration = Duration::from_secs(25);
 /// chrony may slew a clock by 8.3 %.
 const PERCENT: u8 = 8;
 
-/// The default drift margin covers such a clock: nobody gets the lock before the
-/// deadline of a holder that has gone silent. `speed_up` gets the percentage.
+/// Asserts that the default drift margin covers a fast clock: no client gets the lock before an
+/// unresponsive holder's deadline. `speed_up` receives the percentage.
 pub async fn the_margin_covers_a_fast_clock(url: &str, speed_up: impl FnOnce(u8)) {
     speed_up(PERCENT);
     let holder = Client::builder().url(&patient(url)).ttl(TTL).detached(true);

@@ -1,27 +1,27 @@
-//! The machine of the tests is busy, so any process may stand still for a few seconds.
+//! Helpers that tolerate stalls, because any process on a busy test machine may freeze for seconds.
 
 use std::fmt::Debug;
 use std::time::Duration;
 
 use leasehold::{ErrorKind, Result, clock};
 
-/// No time limit of a store is shorter.
+/// No store has a shorter timeout.
 const SLOW: Duration = Duration::from_millis(150);
 
-/// A step that takes longer hangs.
+/// Awaits `step`, and panics if it takes more than a minute.
 pub async fn soon<F: IntoFuture>(step: F) -> F::Output {
     tokio::time::timeout(Duration::from_mins(1), step).await.expect("it hangs")
 }
 
-/// The URL with a time limit for requests that outlasts a stall, unless it has a limit of its own.
+/// Adds a request timeout that outlasts a stall, unless the URL already has one.
 pub fn patient(url: &str) -> String {
     let limit = match url.split_once(':').map_or("", |(scheme, _)| scheme) {
         _ if url.contains("?timeout=") || url.contains("&timeout=") => return url.to_owned(),
-        // Each shard has options of its own.
+        // Each shard has its own options.
         "shard" if !url.contains('?') => {
             return url.replace(",redis:", "?timeout=10s,redis:") + "?timeout=10s";
         }
-        // A client takes most of this time to say that its cluster is down.
+        // A client needs most of this time to report that its cluster is down.
         "redis+cluster" | "rediss+cluster" => "6s",
         "postgres" | "postgresql" => "15",
         "etcd" | "etcds" | "mongodb" | "mysql" => "10s",
@@ -31,8 +31,8 @@ pub fn patient(url: &str) -> String {
     format!("{url}{}timeout={limit}", if url.contains('?') { '&' } else { '?' })
 }
 
-/// The outcome of an idempotent request. A short TTL shortens the time limits of most stores, so
-/// the request is sent again after a limit has run out. An error that comes at once is an outcome.
+/// Runs an idempotent request, and retries it after a timeout, because a short TTL shortens most
+/// stores' timeouts. An immediate error is returned as is.
 pub async fn answer<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) -> Result<T> {
     let sent = clock::now();
     match soon(request()).await {
@@ -43,7 +43,7 @@ pub async fn answer<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) -
     }
 }
 
-/// The first outcome other than an absence of the store, which may be electing a leader.
+/// Retries while the store is unavailable, as it is during a leader election.
 pub async fn at_last<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) -> Result<T> {
     soon(outcome_at_last(request)).await
 }
@@ -54,13 +54,13 @@ async fn outcome_at_last<T, F: Future<Output = Result<T>>>(request: impl Fn() ->
             Err(error) if error.kind() == ErrorKind::Unavailable => eprintln!("again: {error}"),
             outcome => return outcome,
         }
-        // sleep: no event tells that the store is back.
+        // sleep: no event signals that the store is back.
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-/// Checks the cost of some steps. A stall adds requests and never saves one, so a round without a
-/// stall shows the cost.
+/// Asserts that one of up to ten rounds has the expected cost. A stall can only add requests, so a
+/// round without one shows the true cost.
 pub async fn assert_costs<T: PartialEq + Debug>(expected: T, mut round: impl AsyncFnMut() -> T) {
     let mut costs = Vec::new();
     while costs.last() != Some(&expected) {

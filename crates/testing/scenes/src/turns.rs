@@ -1,4 +1,4 @@
-//! Critical sections that show in a file whether two holders overlapped.
+//! Critical sections that log to a file, so that tests can detect overlapping holders.
 
 use std::fs;
 use std::path::Path;

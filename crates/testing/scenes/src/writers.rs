@@ -20,7 +20,7 @@ struct Section {
     to: Moment,
 }
 
-/// Clients that lock again and again, until this value is dropped.
+/// Clients that lock in a loop until this value is dropped.
 #[derive(Default)]
 pub struct Writers {
     tasks: JoinSet<()>,
@@ -35,13 +35,13 @@ impl Writers {
         }
     }
 
-    /// Waits until the writers of a key have ended this many more sections.
+    /// Waits until a key's writers have completed `count` more sections.
     pub async fn more(&self, key: &str, count: usize) {
         let ended = || self.written.lock().unwrap().iter().filter(|one| one.key == key).count();
         let goal = ended() + count;
         soon(async {
             while ended() < goal {
-                // sleep: no event tells it, so the test looks until there are enough entries.
+                // sleep: there is no event, so poll until there are enough entries.
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         })
@@ -56,7 +56,7 @@ impl Writers {
         pairs.filter(|[first, next]| first.key == next.key).collect()
     }
 
-    /// No sections of a key overlap, their fences grow, and no writer has failed.
+    /// Asserts that a key's sections never overlap, fencing tokens increase, and no writer failed.
     pub fn assert_safe(mut self) {
         for pair @ [first, next] in self.successions() {
             assert!(first.to < next.from, "two at a time: {pair:?}");
@@ -85,15 +85,16 @@ async fn write_sections(mutex: Lock, key: &'static str, written: Arc<Mutex<Vec<S
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         written.lock().unwrap().extend(section);
-        // The server may be away.
+        // The server may be unreachable.
         let _ = guard.release().await;
     }
 }
 
-/// A store that has just forgotten its locks. One client held the key [`Failover::HELD`], and
-/// writers waited for this key. Other writers took turns with another key.
+/// A store that has just lost its locks. One client held [`Failover::HELD`] while writers waited
+/// for it, and other writers contended for a second key.
 ///
-/// The test needs several threads, so that the writers go on while it waits for a server.
+/// The test needs a multi-threaded runtime, so that the writers keep running while it waits for a
+/// server.
 pub struct Failover {
     writers: Writers,
     guard: Guard,
@@ -124,13 +125,13 @@ impl Failover {
         Self { writers, guard, promised, took: clock::now().since(began) }
     }
 
-    /// Whether the clients have enough of the lease left to come back. On a slow machine they may
-    /// not, and the caller has to repeat the scene.
+    /// Whether enough of the lease is left for the clients to reconnect. On a slow machine it may
+    /// not be, and the caller must repeat the scenario.
     pub fn was_in_time(&self) -> bool {
         self.took < Self::TTL / 2
     }
 
-    /// The holder outlasts the quarantine, all writers go on, and no rule is broken.
+    /// Asserts that the hold survives the quarantine, all writers resume, and safety holds.
     pub async fn assert_the_hold_is_kept(self) {
         let Self { writers, guard, promised, .. } = self;
         writers.more(Self::BUSY, 10).await;
@@ -143,8 +144,8 @@ impl Failover {
         writers.assert_safe();
     }
 
-    /// The holder may lose its hold, but no writer gets the lock before the holder's deadline. All
-    /// writers go on, and no rule is broken.
+    /// Asserts that no writer gets the lock before the holder's deadline, all writers resume, and
+    /// safety holds. The holder may lose its hold.
     pub async fn assert_the_deadline_is_kept(self) {
         self.writers.written.lock().unwrap().push(self.promised);
         for key in [Self::HELD, Self::BUSY] {
@@ -153,7 +154,7 @@ impl Failover {
         self.writers.assert_safe();
     }
 
-    /// A writer gets the lock before the holder's deadline.
+    /// Asserts that a writer gets the lock before the holder's deadline.
     pub async fn assert_two_hold(self) {
         self.writers.written.lock().unwrap().push(self.promised);
         self.writers.more(Self::HELD, 1).await;

@@ -1,5 +1,4 @@
-//! Certificates for one test: an authority, a server, a client, and an authority that signed
-//! neither of them.
+//! Generates TLS certificates for one test: a CA, a server, a client, and an unrelated CA.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,14 +8,14 @@ use rcgen::{
     KeyUsagePurpose, date_time_ymd,
 };
 
-/// A fault in the certificate of a server.
+/// A defect in a server certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// It expired at the end of 2020.
     Expired,
-    /// It is for `elsewhere.test`.
+    /// It was issued for `elsewhere.test`.
     Misnamed,
-    /// It is its own authority, like the certificates of `openssl req -x509`.
+    /// It is self-signed, like the output of `openssl req -x509`.
     SelfSigned,
 }
 
@@ -27,7 +26,7 @@ pub struct Certificates {
 }
 
 impl Certificates {
-    /// Makes them. The server's is good for `localhost`, `127.0.0.1` and `::1`.
+    /// Generates the certificates. The server's is valid for `localhost`, `127.0.0.1` and `::1`.
     #[must_use]
     pub fn make(directory: &Path) -> Self {
         fs::create_dir_all(directory).expect("cannot make the directory for certificates");
@@ -49,8 +48,7 @@ impl Certificates {
         made
     }
 
-    /// Replaces the server's certificate by a bad one. Some servers read the file only when they
-    /// start.
+    /// Replaces the server's certificate with a bad one. Some servers only read it at startup.
     pub fn spoil(&self, fault: Fault) {
         let name = match fault {
             Fault::Expired => "expired",
@@ -59,19 +57,19 @@ impl Certificates {
         };
         for ending in ["pem", "key"] {
             let bad = fs::read(self.file(&format!("{name}.{ending}")));
-            // The files are overwritten and not replaced, so that they still belong to the server.
+            // Overwrite the files in place, so that the server still owns them.
             bad.and_then(|bad| fs::write(self.file(&format!("server.{ending}")), bad))
                 .expect("cannot exchange a certificate");
         }
     }
 
-    /// The authority that signed the server's and the client's certificate.
+    /// The CA that signed the server and client certificates.
     #[must_use]
     pub fn ca(&self) -> PathBuf {
         self.file("ca.pem")
     }
 
-    /// An authority that signed neither.
+    /// An unrelated CA.
     #[must_use]
     pub fn wrong_ca(&self) -> PathBuf {
         self.file("wrong-ca.pem")
@@ -137,7 +135,7 @@ impl Certificates {
     }
 }
 
-/// The names and addresses of the good certificates.
+/// The hosts that the valid certificates cover.
 const HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 
 fn params(name: &str, hosts: &[&str]) -> CertificateParams {

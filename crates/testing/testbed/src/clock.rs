@@ -1,4 +1,4 @@
-//! The wall clock of one server, which a test can set.
+//! Lets a test control one server's clock.
 
 use std::ffi::OsString;
 use std::fs::{self, File, Permissions};
@@ -10,17 +10,17 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::preload::preload;
 
-/// Debian's `libfaketime` cannot be used, because it hangs with the memory allocator of Redis.
+/// Debian's `libfaketime` is not an option, because it hangs with Redis's allocator.
 const SOURCE: &str = include_str!("clock.c");
 
-/// A clock that is ahead of the machine's clock, or behind it.
+/// A clock with an offset from the machine's clock.
 #[derive(Debug)]
 pub(crate) struct Clock {
     offset: PathBuf,
 }
 
 impl Clock {
-    /// A clock that is right, with its files in this directory.
+    /// Creates a clock with no offset, and stores its files in `directory`.
     pub(crate) fn make(directory: &Path) -> Self {
         let clock = Self { offset: directory.join("clock-offset") };
         fs::write(&clock.offset, [0; 24]).expect("cannot write the offset");
@@ -28,7 +28,7 @@ impl Clock {
         clock
     }
 
-    /// The variables that give a process this clock.
+    /// The environment variables that make a process use this clock.
     pub(crate) fn env(&self) -> Vec<(OsString, OsString)> {
         vec![
             preload("clock.so", SOURCE),
@@ -36,12 +36,12 @@ impl Clock {
         ]
     }
 
-    /// Sets the clock ahead of the machine's clock by this many seconds, or behind it.
+    /// Sets the offset from the machine's clock. A negative offset is in the past.
     pub(crate) fn set_ahead(&self, seconds: i64) {
         self.write(0, seconds);
     }
 
-    /// Lets the clock run faster by so many percent from now on. A clock can be sped up only once.
+    /// Makes the clock run `percent` percent faster from now on. Call this at most once.
     pub(crate) fn speed_up(&self, percent: u8) {
         let now = clock_gettime(ClockId::Monotonic);
         self.write(1, now.tv_sec * 1_000_000_000 + now.tv_nsec);
@@ -49,7 +49,7 @@ impl Clock {
     }
 
     fn write(&self, index: u64, number: i64) {
-        // The file is mapped, so it must not become shorter for a moment.
+        // The file is memory-mapped, so it must never be truncated.
         let file = File::options().write(true).open(&self.offset).expect("it is there");
         file.write_all_at(&number.to_ne_bytes(), index * 8).expect("cannot write the offset");
     }

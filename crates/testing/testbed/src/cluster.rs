@@ -1,4 +1,4 @@
-//! A Redis Cluster of six servers: three primaries, and a replica of each.
+//! A six-node Redis Cluster: three primaries with one replica each.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -10,16 +10,16 @@ use crate::redis::{Redis, RedisOptions, UNSUSPECTING};
 use crate::sentinel::replicating;
 use crate::server::until;
 
-/// The number of primaries at first. There are as many replicas.
+/// The initial number of primaries, and of replicas.
 const PRIMARIES: usize = 3;
 
-/// The number of slots of every cluster.
+/// The number of hash slots in any Redis Cluster.
 const SLOTS: usize = 16384;
 
-/// A Redis Cluster. It ends with this value, and with the test process.
+/// A Redis Cluster, which is killed on drop or when the test process exits.
 ///
-/// At first the nodes 0, 1 and 2 serve a third of the slots each, and 3, 4 and 5 replicate them in
-/// that order.
+/// Initially, nodes 0, 1 and 2 each serve a third of the slots, and nodes 3, 4 and 5 replicate them
+/// in that order.
 #[derive(Debug)]
 pub struct RedisCluster {
     nodes: Vec<Redis>,
@@ -30,13 +30,13 @@ pub struct RedisCluster {
 impl RedisCluster {
     /// Starts the cluster and waits until each node serves or replicates its slots.
     ///
-    /// The nodes take no node for dead before [`RedisCluster::notice_failures`].
+    /// Failure detection is off until you call [`RedisCluster::notice_failures`].
     #[must_use]
     pub fn start(options: &RedisOptions) -> Self {
         let certificates =
             TempDir::with_prefix("leasehold-cluster-").expect("cannot make a directory");
         let node = replicating(options.clone().cluster(certificates.path()));
-        // A replica takes over however long ago it lost its primary.
+        // Let a replica take over no matter how long ago it lost its primary.
         let node = node.config("cluster-replica-validity-factor", "0");
         // Each thread waits for its own process only.
         let starting: Vec<_> = (0..2 * PRIMARIES)
@@ -66,8 +66,8 @@ impl RedisCluster {
                 let last = ((number + 1) * SLOTS / PRIMARIES - 1).to_string();
                 assert_eq!(node.cli(&["CLUSTER", "ADDSLOTSRANGE", &first, &last]), "OK");
             }
-            // Its two seconds began before this answer, and end now. It has no connection yet that
-            // the jump of the clock could break.
+            // Skip the node's two-second startup delay, which began before this response. It has no
+            // connections yet that the clock jump could break.
             node.set_clock(0);
         }
         for (number, node) in self.nodes.iter().enumerate() {
@@ -87,8 +87,8 @@ impl RedisCluster {
         });
     }
 
-    /// `redis+cluster://[:PASSWORD@]127.0.0.1:PORT,127.0.0.1:PORT,127.0.0.1:PORT` with two nodes
-    /// that are primaries at first and one replica.
+    /// `redis+cluster://[:PASSWORD@]127.0.0.1:PORT,127.0.0.1:PORT,127.0.0.1:PORT` with two initial
+    /// primaries and one replica.
     #[must_use]
     pub fn url(&self) -> String {
         let hosts = hosts([0, 1, 5].map(|node| self.nodes[node].port()));
@@ -141,7 +141,7 @@ impl RedisCluster {
         })
     }
 
-    /// Waits until all nodes that answer agree that every slot is served and no node is missing.
+    /// Waits until all responsive nodes agree that every slot is served and no node is missing.
     pub fn until_well(&self) {
         until(self, "the cluster is well", || {
             self.answering().all(|node| {
@@ -154,13 +154,13 @@ impl RedisCluster {
         });
     }
 
-    /// Waits until each node that answers knows all replicas. The nodes tell each other at random.
+    /// Waits until gossip has told every responsive node about all replicas.
     pub fn until_replicas_are_known(&self) {
         let knows = |node: &Redis| node.cli(&["CLUSTER", "NODES"]).matches("slave ").count();
         until(self, "all know the replicas", || self.answering().all(|it| knows(it) == PRIMARIES));
     }
 
-    /// From now on, the nodes take a node for dead that is silent for two seconds.
+    /// Makes the nodes consider a node failed after two seconds of silence.
     pub fn notice_failures(&self) {
         self.set_node_timeout("2000");
     }
@@ -171,8 +171,8 @@ impl RedisCluster {
         }
     }
 
-    /// Lets the nodes notice failures until `node` is the primary for the slot of `key`, and all
-    /// nodes that answer know this and report a working cluster.
+    /// Enables failure detection until `node` is the primary for `key`'s slot, and all responsive
+    /// nodes know this and report a healthy cluster.
     pub fn until_served_by(&self, key: &str, node: usize) {
         self.notice_failures();
         until(self, "the failover", || self.is_served_by(key, node));
@@ -193,8 +193,7 @@ impl RedisCluster {
         self.until_replicas_are_known();
         let asked = Cell::new(None::<Instant>);
         until(self, "the hand-over", || {
-            // A node abandons a hand-over after 5 s, for example if its messages were late. So it
-            // is then asked again.
+            // A node abandons a failover after 5 s, for example if messages were late, so retry it.
             if asked.get().is_none_or(|at| at.elapsed() > Duration::from_secs(6)) {
                 asked.set(Some(Instant::now()));
                 self.nodes[node].cli(&["CLUSTER", "FAILOVER"]);
@@ -203,7 +202,7 @@ impl RedisCluster {
         });
     }
 
-    /// Begins to move the slot of a key. From now on its keys may be on both nodes.
+    /// Starts migrating a key's slot. Its keys may then be on either node.
     pub fn begin_move(&self, key: &str, from: usize, to: usize) {
         let slot = self.slot(key).to_string();
         let set = |node: usize, what: &str, other: usize| {
@@ -230,7 +229,7 @@ impl RedisCluster {
         assert_eq!(self.nodes[from].cli(&migrate), "OK");
     }
 
-    /// Ends the move: `to` serves the slot of the key.
+    /// Finishes the migration, so that `to` serves the key's slot.
     pub fn end_move(&self, key: &str, from: usize, to: usize) {
         let (slot, id) = (self.slot(key).to_string(), self.id(to));
         for node in [to, from] {

@@ -45,26 +45,26 @@ impl EtcdOptions {
         self
     }
 
-    /// Uses TLS and demands a certificate from the client.
+    /// Uses TLS and requires a client certificate.
     #[must_use]
     pub fn client_certificates(mut self) -> Self {
         self.client_certificates = true;
         self.tls()
     }
 
-    /// Another argument for `etcd`.
+    /// Adds an `etcd` argument.
     #[must_use]
     pub fn arg(mut self, arg: &str) -> Self {
         self.args.push(arg.to_owned());
         self
     }
 
-    /// Starts the cluster and waits until every member answers.
+    /// Starts the cluster and waits until every member responds.
     #[must_use]
     pub fn start(self) -> Etcd {
         let home = TempDir::with_prefix("leasehold-etcd-").expect("cannot make a directory");
         let certificates = self.tls.then(|| Certificates::make(&home.path().join("certificates")));
-        // Each member has a port for clients, and a port for the other members.
+        // Each member has a client port and a peer port.
         let reserved: Vec<[Port; 2]> =
             (0..self.members).map(|_| [Port::take(), Port::take()]).collect();
         let ports: Vec<[u16; 2]> =
@@ -76,7 +76,7 @@ impl EtcdOptions {
             password: None,
             certificates: certificates.clone(),
         };
-        // All members start at once, because none answers before most of them run.
+        // Start all members together, because none responds until a majority is running.
         let members: Vec<Server> = std::thread::scope(|scope| {
             let started: Vec<_> = (0..)
                 .zip(&ports)
@@ -115,12 +115,12 @@ impl EtcdOptions {
             format!("--initial-cluster={cluster}"),
             // A killed process loses nothing. Only a crash of the machine would.
             "--unsafe-no-fsync".to_owned(),
-            // By default each login takes a tenth of a second of a processor.
+            // By default, each login takes 100 ms of CPU time.
             "--bcrypt-cost=4".to_owned(),
         ];
         if self.members == 1 {
-            // A single member elects itself before it serves, by default after up to a second. No
-            // other member can take the leadership from it, however slow the machine is.
+            // A single member must elect itself before it serves, which by default takes up to a
+            // second. Short timeouts are safe, because no other member can take over.
             args.push("--heartbeat-interval=20".to_owned());
             args.push("--election-timeout=100".to_owned());
         }
@@ -141,11 +141,11 @@ impl EtcdOptions {
             env: Vec::new(),
             log: home.join(format!("log{n}")),
             ready: Box::new(move || {
-                // After a refused connection, gRPC waits for a second (connection-backoff.md). So
-                // etcdctl must not start before the port is open.
+                // gRPC backs off for a second after a refused connection (connection-backoff.md),
+                // so wait for the port before running etcdctl.
                 TcpStream::connect(("127.0.0.1", port)).map_err(|why| why.to_string())?;
                 match ctl.ask(&ports, &["endpoint", "health", "--command-timeout=3s"]) {
-                    // The member has found a leader before it answers like this. With
+                    // A member only returns this error once it has found a leader. With
                     // authentication on, the probe cannot learn more.
                     Err(why) if !why.contains("user name is empty") => Err(why),
                     _ => Ok(()),
@@ -163,10 +163,10 @@ fn peer_name(n: usize, peer_port: u16) -> String {
     format!("m{n}=http://127.0.0.1:{peer_port}")
 }
 
-/// A running cluster. It ends with this value, and with the test process.
+/// A running cluster, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Etcd {
-    // Dropped first: the servers must be dead before their directory goes.
+    // Dropped first, so that the servers exit before their directory is deleted.
     members: Vec<Server>,
     options: EtcdOptions,
     ports: Vec<u16>,
@@ -182,7 +182,7 @@ impl Etcd {
         Self::options().start()
     }
 
-    /// Options for another cluster.
+    /// Returns a builder for a customized cluster.
     #[must_use]
     pub fn options() -> EtcdOptions {
         EtcdOptions {
@@ -202,7 +202,7 @@ impl Etcd {
         }
     }
 
-    /// The ports of the members for clients, on 127.0.0.1.
+    /// The members' client ports on 127.0.0.1.
     #[must_use]
     pub fn ports(&self) -> &[u16] {
         &self.ports
@@ -226,8 +226,8 @@ impl Etcd {
         self.ctl.certificates.as_ref().expect("start it with Etcd::options().tls()")
     }
 
-    /// `etcd://[root:PASSWORD@]127.0.0.1:PORT,…`. With TLS `etcds://…?ca=…`, and the client's
-    /// certificate and key if the cluster demands them.
+    /// `etcd://[root:PASSWORD@]127.0.0.1:PORT,…`. With TLS, it is `etcds://…?ca=…`, plus the client
+    /// certificate and key if the cluster requires them.
     #[must_use]
     pub fn url(&self) -> String {
         self.url_on(&self.ports)
@@ -256,7 +256,7 @@ impl Etcd {
         url
     }
 
-    /// The output of `etcdctl ARGS…` with all rights, without the last newline.
+    /// Returns the output of `etcdctl ARGS…` as root, without the trailing newline.
     #[must_use]
     pub fn ctl_says(&self, args: &[&str]) -> String {
         self.as_root()
@@ -264,18 +264,18 @@ impl Etcd {
             .unwrap_or_else(|why| panic!("etcdctl {args:?}: {why}"))
     }
 
-    /// Runs `etcdctl ARGS…` with all rights.
+    /// Runs `etcdctl ARGS…` as root.
     pub fn ctl(&self, args: &[&str]) {
         let _ = self.ctl_says(args);
     }
 
-    /// Runs `etcdctl ARGS…` with all rights at one member, and returns whether it succeeded.
+    /// Runs `etcdctl ARGS…` as root against one member, and returns whether it succeeded.
     #[must_use]
     pub fn ctl_at(&self, member: usize, args: &[&str]) -> bool {
         self.as_root().ask(&[self.ports[member]], args).is_ok()
     }
 
-    /// Runs `etcdctl ARGS…` in the background. `lock NAME` prints its key when it holds, and
+    /// Runs `etcdctl ARGS…` in the background. `lock NAME` prints its key once it has the lock, and
     /// unlocks when it is terminated.
     #[must_use]
     pub fn ctl_runs(&self, args: &[&str]) -> Process {
@@ -301,7 +301,7 @@ impl Etcd {
     }
 }
 
-/// The way to run `etcdctl`.
+/// The settings for running `etcdctl`.
 #[derive(Debug, Clone)]
 struct Ctl {
     program: PathBuf,

@@ -1,4 +1,4 @@
-//! Files that take long to make and are the same for every test.
+//! Caches files that are slow to build and identical for every test.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use rustix::process::geteuid;
 use tempfile::TempDir;
 
-/// The path of a file or directory that `make` makes once for this machine, user and `source`. The
-/// source is everything that determines the content.
+/// Returns the path of a cached file or directory, which `make` builds once per machine, user and
+/// `source`. `source` must include everything that determines the content.
 pub(crate) fn kept(name: &str, source: impl Hash, make: impl FnOnce(&Path)) -> PathBuf {
     let mut hasher = DefaultHasher::new();
     source.hash(&mut hasher);
@@ -21,7 +21,7 @@ pub(crate) fn kept(name: &str, source: impl Hash, make: impl FnOnce(&Path)) -> P
     let making = TempDir::with_prefix_in("making-", &all).expect("cannot make a directory");
     let new = making.path().join(name);
     make(&new);
-    // If two tests make it at the same time, both make the same, and one of them wins.
+    // Concurrent tests build identical content, so it does not matter which rename wins.
     if fs::rename(&new, &kept).is_err() {
         assert!(kept.exists(), "cannot keep {}", kept.display());
     }
@@ -31,7 +31,7 @@ pub(crate) fn kept(name: &str, source: impl Hash, make: impl FnOnce(&Path)) -> P
 /// A directory that only this user can write to. Servers run programs from it.
 pub(crate) fn home() -> PathBuf {
     let user = geteuid().as_raw();
-    // Each run of `./test` has a `$TMPDIR` of its own, and removes it.
+    // `$TMPDIR` would not persist, because each `./test` run creates and removes its own.
     let home = Path::new("/var/tmp").join(format!("leasehold-kept-{user}"));
     // Another test may have made it.
     let _ = fs::create_dir(&home);

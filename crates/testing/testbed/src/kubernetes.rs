@@ -1,5 +1,5 @@
-//! The API server of Kubernetes for one test, with its etcd and with RBAC, and kube-scheduler as a
-//! client of client-go. The server is slow to start, so a test gives each case a namespace.
+//! A Kubernetes API server with etcd and RBAC for one test, and kube-scheduler as a client-go
+//! client. The server is slow to start, so test cases share it and use separate namespaces.
 
 use std::ffi::OsString;
 use std::fs;
@@ -21,10 +21,10 @@ use crate::server::{Server, Spec};
 
 const SERVERS: &str = "kubernetes-server=1.34";
 
-/// A running API server. It ends with this value, and with the test process.
+/// A running API server, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Kubernetes {
-    // Dropped first: the server must be dead before its directory goes.
+    // Dropped first, so that the server exits before its directory is deleted.
     server: Server,
     etcd: Etcd,
     port: Port,
@@ -38,13 +38,13 @@ impl Kubernetes {
     /// The token of the administrator.
     pub const TOKEN: &str = PASSWORD;
 
-    /// Starts a server over an etcd with one member.
+    /// Starts a server backed by a single-member etcd.
     #[must_use]
     pub fn start() -> Self {
         Self::over(Etcd::options())
     }
 
-    /// Starts a server over another etcd.
+    /// Starts a server backed by an etcd with these options.
     #[must_use]
     pub fn over(etcd: EtcdOptions) -> Self {
         let home = TempDir::with_prefix("leasehold-kubernetes-").expect("cannot make a directory");
@@ -79,7 +79,7 @@ impl Kubernetes {
             env: environment(),
             log: home.path().join("log"),
             ready: Box::new(move || {
-                // sleep: each question is a process, and would take the processor from the server.
+                // sleep: each probe spawns a process, which would take CPU time from the server.
                 std::thread::sleep(Duration::from_millis(500));
                 TcpStream::connect(("127.0.0.1", number)).map_err(|why| why.to_string())?;
                 ask(kubectl(&admin).args(["get", "--raw", "/readyz"])).map(drop)
@@ -106,7 +106,7 @@ impl Kubernetes {
         self.port.number()
     }
 
-    /// The certificates. The server takes that of the client for the user `leasehold test client`.
+    /// The certificates. The client certificate authenticates as `leasehold test client`.
     #[must_use]
     pub const fn certificates(&self) -> &Certificates {
         &self.certificates
@@ -126,7 +126,7 @@ impl Kubernetes {
         Self::url_by(namespace, &self.admin())
     }
 
-    /// The same for another kubeconfig.
+    /// Like `url`, with a different kubeconfig.
     #[must_use]
     pub fn url_by(namespace: &str, kubeconfig: &Path) -> String {
         format!("kubernetes://{namespace}?kubeconfig={}&skew=0&timeout=20s", kubeconfig.display())
@@ -138,7 +138,8 @@ impl Kubernetes {
         self.home.path().join("admin")
     }
 
-    /// A new kubeconfig for the server at `port`. `user` has fields of YAML, as in `token: a`.
+    /// Writes a kubeconfig for the server at `port`. `user` contains YAML fields, such as
+    /// `token: a`.
     #[must_use]
     pub fn kubeconfig(&self, port: u16, user: &str) -> PathBuf {
         let name = format!("kubeconfig-{}", self.next.fetch_add(1, Ordering::Relaxed));
@@ -153,7 +154,7 @@ impl Kubernetes {
         self.kubectl_says(&["-n", namespace, "create", "token", account])
     }
 
-    /// A kubeconfig with the rights of a service account.
+    /// Writes a kubeconfig with a service account's permissions.
     #[must_use]
     pub fn kubeconfig_of(&self, namespace: &str, account: &str) -> PathBuf {
         self.kubeconfig(self.port(), &token(&self.token_of(namespace, account)))
@@ -177,7 +178,7 @@ impl Kubernetes {
         let _ = self.kubectl_says(args);
     }
 
-    /// Starts a kube-scheduler that campaigns for a Lease. `timing` has its flags for the times.
+    /// Starts a kube-scheduler that campaigns for a Lease. `timing` contains its timing flags.
     #[must_use]
     pub fn scheduler(&self, namespace: &str, lease: &str, timing: &[&str]) -> Scheduler {
         let args = [
@@ -200,19 +201,19 @@ impl Kubernetes {
 /// A candidate of client-go's `leaderelection`.
 #[derive(Debug)]
 pub struct Scheduler {
-    /// Its process, which a test can end and pause.
+    /// Its process, which a test can kill or pause.
     pub process: Process,
     log: PathBuf,
 }
 
 impl Scheduler {
-    /// Whether it has begun to ask for the Lease.
+    /// Whether it has started trying to acquire the Lease.
     #[must_use]
     pub fn campaigns(&self) -> bool {
         self.has_said("attempting to acquire leader lease")
     }
 
-    /// Whether it has got the Lease. It ends when it loses the Lease.
+    /// Whether it has acquired the Lease. It exits if it loses the Lease.
     #[must_use]
     pub fn has_led(&self) -> bool {
         self.has_said("successfully acquired lease")
@@ -223,7 +224,7 @@ impl Scheduler {
     }
 }
 
-/// The programs must not take the test for a pod. Fewer collections shorten their start.
+/// Disables in-cluster detection, and reduces garbage collection for a faster start.
 fn environment() -> Vec<(OsString, OsString)> {
     vec![("KUBERNETES_SERVICE_HOST".into(), "".into()), ("GOGC".into(), "300".into())]
 }

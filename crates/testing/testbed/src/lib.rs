@@ -1,5 +1,5 @@
-//! Real lock services for the tests of leasehold. They run on free ports, and a test can pause,
-//! kill and disconnect them. They end with the test, even if the test is killed by `SIGKILL`.
+//! Real servers for leasehold's tests. They run on free ports, and a test can pause, kill and
+//! disconnect them. They exit with the test, even if the test is killed with `SIGKILL`.
 //!
 //! - [`Redis`]: a Redis server, with TLS, passwords or a Unix socket if a test needs them.
 //! - [`RedisQuorum`]: several independent Redis servers.
@@ -11,11 +11,11 @@
 //! - [`ZooKeeper`]: one or three ZooKeeper servers, with TLS.
 //! - [`Etcd`]: an etcd cluster with one or more members.
 //! - [`Kubernetes`]: an API server with its etcd, and [`Scheduler`]s that campaign there.
-//! - [`SeaweedFs`]: a server with a bucket of S3.
-//! - [`Azurite`]: the emulator of Azure Blob Storage.
-//! - [`Dynalite`]: an emulator of DynamoDB.
-//! - [`Port`]: a port that a server keeps while it is down.
-//! - [`Proxy`]: a TCP proxy that cuts, delays and swallows its traffic.
+//! - [`SeaweedFs`]: a server with an S3 bucket.
+//! - [`Azurite`]: the Azure Blob Storage emulator.
+//! - [`Dynalite`]: a DynamoDB emulator.
+//! - [`Port`]: a port that stays reserved while its server is down.
+//! - [`Proxy`]: a TCP proxy that can cut, delay and drop traffic.
 //! - [`Worker`]: the test itself, which runs again as another process that can be killed.
 //! - [`Peer`]: a process that locks with another library.
 //! - [`Server`]: the common part of all servers. A new kind of server is a [`Spec`]: a command, and

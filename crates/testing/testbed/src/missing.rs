@@ -1,4 +1,4 @@
-//! Finds programs, and names the packages of missing ones.
+//! Locates required programs, and says which package to install if one is missing.
 
 use std::env;
 use std::path::PathBuf;
@@ -22,11 +22,11 @@ pub fn require(program: &str, package: &str) -> PathBuf {
         })
 }
 
-/// The path of a program of a package from conda-forge, such as `conda("postgresql=18", "psql")`.
-/// `./test` installs the package if the crate's `test-needs.txt` has `conda:postgresql=18`.
+/// Returns the path of a program from conda-forge, such as `conda("postgresql=18", "psql")`.
+/// `./test` installs the package if the crate's `test-needs.txt` lists `conda:postgresql=18`.
 #[must_use]
 pub fn conda(package: &str, program: &str) -> PathBuf {
-    // The user of a server may have no access to the repository.
+    // A server's system user may not have access to the repository.
     let prefix = home().join(format!("conda-{}", package.replace('=', "-")));
     let path = prefix.join("bin").join(program);
     assert!(

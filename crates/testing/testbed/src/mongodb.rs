@@ -1,7 +1,7 @@
 //! A MongoDB server or replica set for one test.
 //!
-//! Neither Debian nor conda-forge has a shell for MongoDB, and the driver would make each test
-//! program much larger. So this file sends the few commands of an administrator itself.
+//! Neither Debian nor conda-forge packages a MongoDB shell, and the driver would make every test
+//! binary much larger. This file therefore sends the few admin commands itself.
 
 use std::ffi::OsString;
 use std::fs;
@@ -20,10 +20,10 @@ use crate::port::{Port, hosts};
 use crate::postgres::{DATABASE, PASSWORD};
 use crate::server::{Server, Spec, until};
 
-/// Running servers. They end with this value, and with the test process.
+/// Running servers, which are killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Mongodb {
-    // Dropped first: the servers must be dead before their directory goes.
+    // Dropped first, so that the servers exit before their directory is deleted.
     members: Vec<Server>,
     ports: Vec<Port>,
     login: String,
@@ -32,7 +32,7 @@ pub struct Mongodb {
 }
 
 impl Mongodb {
-    /// Starts a standalone server that demands no login.
+    /// Starts a standalone server without authentication.
     #[must_use]
     pub fn start() -> Self {
         Self::start_with(1, &[])
@@ -50,8 +50,8 @@ impl Mongodb {
         server
     }
 
-    /// Starts a standalone server with TLS, which demands a certificate of the client. Returns the
-    /// certificates too. [`Mongodb::identity`] is the file for the client.
+    /// Starts a standalone TLS server that requires a client certificate, and also returns the
+    /// certificates. [`Mongodb::identity`] returns the client's file.
     #[must_use]
     pub fn with_tls(directory: &Path) -> (Self, Certificates) {
         let made = Certificates::make(directory);
@@ -77,7 +77,7 @@ impl Mongodb {
         Self::replica_set_of(3)
     }
 
-    /// The same with so many members.
+    /// Like `replica_set`, with this many members.
     #[must_use]
     pub fn replica_set_of(members: usize) -> Self {
         let set = Self::start_with(members, &["--replSet=locks".into(), "--oplogSize=8".into()]);
@@ -95,13 +95,13 @@ impl Mongodb {
         set
     }
 
-    /// Starts a standalone server with a clock of its own. See [`Mongodb::set_clock`].
+    /// Starts a standalone server with its own clock. See [`Mongodb::set_clock`].
     #[must_use]
     pub fn with_own_clock() -> Self {
         Self::launch(1, &[], true)
     }
 
-    /// Sets the server's wall clock ahead of the machine's by this many seconds, or behind it.
+    /// Offsets the server's wall clock from the machine's. A negative offset is in the past.
     pub fn set_clock(&self, seconds: i64) {
         self.clock.as_ref().expect("start it with `with_own_clock`").set_ahead(seconds);
     }
@@ -123,7 +123,7 @@ impl Mongodb {
         Self { members, ports, login: String::new(), clock, home }
     }
 
-    /// Starts a standalone server again, so that it demands the logins that were made.
+    /// Restarts a standalone server with authentication enabled.
     pub fn demand_logins(&self) {
         let config = r#"{"security": {"authorization": "enabled"}}"#;
         fs::write(self.home.path().join("config"), config).expect("cannot write the configuration");
@@ -164,7 +164,7 @@ impl Mongodb {
         self.url_on(&self.ports())
     }
 
-    /// The same, through proxies on these ports.
+    /// Like `url`, through proxies on these ports.
     #[must_use]
     pub fn url_on(&self, ports: &[u16]) -> String {
         let source = if self.login.is_empty() { "" } else { "?authSource=admin" };
@@ -177,14 +177,14 @@ impl Mongodb {
         format!("mongodb://{user}:{password}@{}/{DATABASE}", hosts(self.ports()))
     }
 
-    /// Sends a command in JSON to the first member, without a login. Returns the answer, which is
-    /// BSON, as a text in which a test can search.
+    /// Sends a JSON command to the first member, without authenticating. Returns the BSON response
+    /// as a lossy string that tests can search.
     #[expect(clippy::must_use_candidate, reason = "most commands are sent for their effect")]
     pub fn command(&self, database: &str, command: &str) -> String {
         ask(self.ports[0].number(), database, command).unwrap_or_else(|why| panic!("{why}"))
     }
 
-    /// Sends each `db.runCommand(…)` of a section of a page to the database `locks`.
+    /// Runs each `db.runCommand(…)` in a section of a Markdown page against the database `locks`.
     #[expect(clippy::must_use_candidate, reason = "most commands are sent for their effect")]
     pub fn follow(&self, page: &str, section: &str) -> String {
         let (_, rest) = page.split_once(&format!("\n## {section}\n")).expect("the section");
@@ -206,12 +206,12 @@ fn spec(home: &Path, port: u16, more: &[String]) -> Spec {
         "--bind_ip=127.0.0.1",
         "--nounixsocket",
         "--wiredTigerCacheSizeGB=0.25",
-        // By default the journal takes 200 MB at once.
+        // By default, the journal preallocates 200 MB.
         "--wiredTigerEngineConfigString=log=(file_max=4MB,prealloc=false)",
         // For `configureFailPoint`.
         "--setParameter=enableTestCommands=1",
         "--setParameter=diagnosticDataCollectionEnabled=false",
-        // The least number. A client without optimisation needs long for each iteration.
+        // The minimum, because iterations are slow in a debug build of the client.
         "--setParameter=scramSHA256IterationCount=5000",
     ]
     .map(OsString::from);
@@ -246,12 +246,12 @@ fn ask(port: u16, database: &str, command: &str) -> Result<String, String> {
     if answer.windows(ok.len()).any(|part| part == ok) { Ok(text) } else { Err(text) }
 }
 
-/// One `OP_MSG` of the wire protocol, and its answer.
+/// Sends one `OP_MSG` and returns the response.
 fn exchange(port: u16, body: &[u8]) -> io::Result<Vec<u8>> {
     const OP_MSG: usize = 2013;
     let mut stream = TcpStream::connect(("127.0.0.1", port))?;
     stream.set_read_timeout(Some(Duration::from_mins(1)))?;
-    // The length, the id of the request, the id that it answers, the kind, and flags.
+    // messageLength, requestID, responseTo, opCode and flagBits.
     let header = [21 + body.len(), 1, 0, OP_MSG, 0].map(number).concat();
     stream.write_all(&[&header[..], &[0], body].concat())?;
     let mut length = [0; 4];

@@ -17,14 +17,14 @@ use crate::port::Port;
 use crate::postgres::{DATABASE, PASSWORD};
 use crate::server::{Server, Spec};
 
-/// The settings of both servers, also when they make their data. They keep the servers small.
+/// Settings that keep both servers small. They also apply when initializing the data directory.
 const SMALL: [&str; 6] = [
     "--no-defaults",
-    // Only root needs it. For other users it is a warning.
+    // Only root needs this. Other users just get a warning.
     "--user=root",
     "--innodb-buffer-pool-size=16M",
     "--innodb-doublewrite=0",
-    // The kernel has a small limit for all users of asynchronous IO together.
+    // The kernel has a low system-wide limit on asynchronous IO.
     "--innodb-use-native-aio=0",
     "--performance-schema=OFF",
 ];
@@ -40,29 +40,29 @@ pub struct MysqlOptions {
 }
 
 impl MysqlOptions {
-    /// Offers TLS with [`Mysql::certificates`]. Otherwise MySQL has a certificate that it made
-    /// itself, and MariaDB has no TLS.
+    /// Offers TLS with [`Mysql::certificates`]. Otherwise MySQL generates its own certificate, and
+    /// MariaDB has no TLS.
     #[must_use]
     pub fn tls(mut self) -> Self {
         self.tls = true;
         self
     }
 
-    /// Makes each flush take at least 2 ms. Such a server cannot have a clock of its own.
+    /// Makes each flush take at least 2 ms. Such a server cannot have its own clock.
     #[must_use]
     pub fn slow_disk(mut self) -> Self {
         self.env.push(crate::preload::slow_disk());
         self
     }
 
-    /// Gives the server a clock of its own. See [`Mysql::set_clock`].
+    /// Gives the server its own clock. See [`Mysql::set_clock`].
     #[must_use]
     pub fn own_clock(mut self) -> Self {
         self.own_clock = true;
         self
     }
 
-    /// Another argument for the server.
+    /// Adds a server argument.
     #[must_use]
     pub fn arg(mut self, arg: &str) -> Self {
         self.args.push(arg.to_owned());
@@ -115,7 +115,7 @@ impl MysqlOptions {
         mysql
     }
 
-    /// The data of a new server. It takes seconds to make them.
+    /// Returns a cached initial data directory, because creating one takes seconds.
     fn template(&self, program: &Path, redo: &str) -> PathBuf {
         let built = program.metadata().and_then(|file| file.modified()).ok();
         kept("mysql-data", (program, built, SMALL, redo), |data| {
@@ -124,7 +124,7 @@ impl MysqlOptions {
             } else {
                 Command::new(program)
             };
-            // The script of MariaDB would give the files to the user.
+            // With `--user`, MariaDB's script would change the files' owner.
             make.args(SMALL.into_iter().filter(|arg| !self.is_mariadb || *arg != "--user=root"));
             make.arg(redo).arg(format!("--datadir={}", data.display()));
             make.arg(format!("--tmpdir={}", data.with_file_name("").display()));
@@ -144,17 +144,17 @@ fn succeed(command: &mut Command) {
     assert!(done.status.success(), "{command:?}: {done:?}");
 }
 
-/// The server listens before it is ready, and greets only afterwards.
+/// The server listens before it is ready, but only sends its handshake afterwards.
 fn greets(port: u16) -> std::io::Result<()> {
     let mut stream = TcpStream::connect(("127.0.0.1", port))?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     stream.read_exact(&mut [0; 5])
 }
 
-/// A running server. It ends with this value, and with the test process.
+/// A running server, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Mysql {
-    // Dropped first: the server must be dead before its directory goes.
+    // Dropped first, so that the server exits before its directory is deleted.
     server: Server,
     port: Port,
     certificates: Option<Certificates>,
@@ -201,7 +201,7 @@ impl Mysql {
         self.certificates.as_ref().expect("the server was started without `tls`")
     }
 
-    /// Sets the server's wall clock ahead of the machine's by this many seconds, or behind it.
+    /// Offsets the server's wall clock from the machine's. A negative offset is in the past.
     pub fn set_clock(&self, seconds: i64) {
         self.clock.as_ref().expect("the server was started without `own_clock`").set_ahead(seconds);
     }
@@ -211,7 +211,7 @@ impl Mysql {
         self.url_on(self.port())
     }
 
-    /// The same, through a proxy on this port.
+    /// Like `url`, through a proxy on this port.
     pub fn url_on(&self, port: u16) -> String {
         format!("mysql://owner:{PASSWORD}@127.0.0.1:{port}/{DATABASE}")
     }
@@ -221,7 +221,7 @@ impl Mysql {
         format!("mysql://{user}:{password}@127.0.0.1:{}/{DATABASE}", self.port())
     }
 
-    /// The program and the arguments of a client that is root.
+    /// The command line for a client that connects as root.
     pub fn client(&self) -> Vec<String> {
         let program = require("mariadb", "mariadb-client-core").display().to_string();
         let socket = format!("--socket={}", self.socket().display());
@@ -235,7 +235,7 @@ impl Mysql {
         self.try_sql(script).unwrap_or_else(|error| panic!("{script}: {error}"))
     }
 
-    /// The same, for a script that may fail.
+    /// Like `sql`, for a script that may fail.
     ///
     /// # Errors
     ///
@@ -250,7 +250,7 @@ impl Mysql {
             .stderr(Stdio::piped())
             .spawn()
             .expect("cannot start the client");
-        // A client that has failed says why.
+        // If the write fails, the client's stderr explains why.
         let _ = running.stdin.take().expect("a pipe").write_all(script.as_bytes());
         let done = running.wait_with_output().expect("the client ends");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();

@@ -15,7 +15,7 @@ use crate::zookeeper;
 /// The directory in which `./test` installs the other libraries.
 const DIRECTORY: &str = "LEASEHOLD_PEERS_DIR";
 
-/// Another library for locks.
+/// A third-party lock library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Library {
     /// Python's `redis.lock.Lock`.
@@ -42,8 +42,8 @@ pub(crate) fn installed() -> PathBuf {
     env::var_os(DIRECTORY).map_or_else(|| root().join("target/peers"), PathBuf::from)
 }
 
-/// The command of a script in `tests/peers` that uses the Python packages of the peers. The process
-/// dies with the thread that starts it.
+/// Builds the command for a `tests/peers` script that uses the peers' Python packages. The process
+/// is killed when the thread that starts it exits.
 #[must_use]
 pub fn python(script: &str) -> Command {
     let mut command = Command::new("setpriv");
@@ -52,7 +52,7 @@ pub fn python(script: &str) -> Command {
     command
 }
 
-/// A process that locks with a [`Library`]. It ends with this value and with the test.
+/// A process that locks with a [`Library`]. It is killed on drop or when the test exits.
 #[derive(Debug)]
 pub struct Peer {
     library: Library,
@@ -108,14 +108,14 @@ impl Peer {
         Self { library, process, _home: home }
     }
 
-    /// Waits for the next word of the process and checks that it is `word`.
+    /// Waits for the next line of output, and asserts that it is `word`.
     pub fn expect(&mut self, word: &str) {
         let said = self.process.line();
         let (library, log) = (self.library, self.process.log());
         assert_eq!(said.as_deref(), Some(word), "{library:?} said something else: {log}");
     }
 
-    /// The next word of the process; `None` after its end.
+    /// Returns the next line of output, or `None` once the process has exited.
     #[must_use]
     pub fn word(&mut self) -> Option<String> {
         self.process.line()
@@ -132,7 +132,7 @@ impl Peer {
     }
 }
 
-/// The classes of a Java program. They are kept, because compiling takes seconds.
+/// Compiles a Java program. The classes are cached, because compiling takes seconds.
 fn compiled(source: &Path, class_path: &str) -> PathBuf {
     let text = std::fs::read(source).expect("the source is there");
     kept("java", (text, class_path), |classes| {

@@ -10,7 +10,7 @@ use crate::port::Port;
 use crate::postgres::{self, DATABASE, PASSWORD, Postgres, ROLE};
 use crate::server::{Server, Spec};
 
-/// A running PgBouncer. It ends with this value, and with the test process.
+/// A running PgBouncer, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct PgBouncer {
     _server: Server,
@@ -25,7 +25,7 @@ impl PgBouncer {
         Self::with(postgres, mode, "default_pool_size = 5")
     }
 
-    /// The same, with more lines for `pgbouncer.ini`.
+    /// Like `before`, with additional lines for `pgbouncer.ini`.
     #[must_use]
     pub fn with(postgres: &Postgres, mode: &str, settings: &str) -> Self {
         let home = TempDir::with_prefix("leasehold-pgbouncer-").expect("cannot make a directory");
@@ -63,7 +63,7 @@ fn spec(directory: &Path, postgres: &Postgres, settings: &str) -> Spec {
         args,
         env: Vec::new(),
         log: log.clone(),
-        // A connection would count as a client for a moment.
+        // Check the log, because a probe connection would briefly be counted as a client.
         ready: Box::new(move || {
             let said = fs::read_to_string(&log).map_err(|why| why.to_string())?;
             let is_up = said.contains("process up: ");

@@ -9,7 +9,7 @@ use crate::port::Port;
 use crate::postgres::{DATABASE, PASSWORD, Postgres, ROLE};
 use crate::server::{Server, Spec};
 
-/// A running Pgpool-II. It ends with this value, and with the test process.
+/// A running Pgpool-II, which is stopped on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Pgpool {
     server: Server,
@@ -65,7 +65,7 @@ impl Pgpool {
 
 impl Drop for Pgpool {
     fn drop(&mut self) {
-        // A kill would leave its shared memory behind. This waits until its clients have gone.
+        // Killing it would leak its shared memory. This waits for its clients to disconnect.
         self.server.stop();
     }
 }

@@ -1,14 +1,13 @@
-//! Ports for servers that need a port number.
+//! Reserves ports for test servers.
 
 use tokio::net::TcpSocket;
 
-/// A TCP port on 127.0.0.1 that no other program gets while this value exists, even if its server
-/// is down. Until a server listens there, it refuses connections.
+/// A TCP port on 127.0.0.1 that stays reserved while this value exists, even if its server is down.
+/// Connections are refused until a server listens on it.
 ///
-/// A socket is bound to the port and does not listen. So the system gives the port to no client,
-/// and to no server that asks for any free port. The server of this port may listen there, because
-/// it has the option `SO_REUSEADDR` too. Servers have this option, because they could not restart
-/// at once without it.
+/// A socket is bound to the port without listening, so the kernel does not assign it as an
+/// ephemeral port. The server can still listen on it, because both sockets set `SO_REUSEADDR`.
+/// Servers set that option anyway, so that they can restart immediately.
 #[derive(Debug)]
 pub struct Port(TcpSocket);
 
@@ -22,7 +21,7 @@ impl Port {
         Self(socket)
     }
 
-    /// Takes two free ports, of which the second is greater by `distance`.
+    /// Reserves two free ports that are `distance` apart, the lower one first.
     pub(crate) fn take_two(distance: u16) -> [Self; 2] {
         loop {
             let (low, high) = (TcpSocket::new_v4().expect("cannot make a socket"), Self::take());

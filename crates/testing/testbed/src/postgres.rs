@@ -29,7 +29,7 @@ pub const PASSWORD: &str = "open-sesame-4711";
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct PostgresOptions {
-    /// The server, if it is not the PostgreSQL of the system.
+    /// The binaries to use instead of the system's PostgreSQL.
     programs: Option<Programs>,
     tls: bool,
     client_certificates: bool,
@@ -42,7 +42,7 @@ pub struct PostgresOptions {
 }
 
 impl PostgresOptions {
-    /// Starts PostgreSQL 18 in place of the PostgreSQL of the system.
+    /// Uses PostgreSQL 18 instead of the system's version.
     #[must_use]
     pub fn version_18(mut self) -> Self {
         let psql = conda("postgresql=18", "psql");
@@ -58,7 +58,7 @@ impl PostgresOptions {
         self
     }
 
-    /// Uses TLS and demands a certificate from the client.
+    /// Uses TLS and requires a client certificate.
     #[must_use]
     pub fn client_certificates(mut self) -> Self {
         self.client_certificates = true;
@@ -73,14 +73,14 @@ impl PostgresOptions {
         self
     }
 
-    /// Makes each flush take at least 2 ms. Such a server cannot have a clock of its own.
+    /// Makes each flush take at least 2 ms. Such a server cannot have its own clock.
     #[must_use]
     pub fn slow_disk(mut self) -> Self {
         self.env.push(crate::preload::slow_disk());
         self
     }
 
-    /// Gives the server a clock of its own. See [`Postgres::set_clock`].
+    /// Gives the server its own clock. See [`Postgres::set_clock`].
     #[must_use]
     pub fn own_clock(mut self) -> Self {
         self.own_clock = true;
@@ -97,14 +97,14 @@ impl PostgresOptions {
         self.config("primary_conninfo", &conninfo)
     }
 
-    /// Another setting of `postgresql.conf`. The value gets its quotes here.
+    /// Adds a `postgresql.conf` setting. The value is quoted for you.
     #[must_use]
     pub fn config(mut self, name: &str, value: &str) -> Self {
         self.config.push((name.to_owned(), value.to_owned()));
         self
     }
 
-    /// Starts the server and waits until it answers.
+    /// Starts the server and waits until it responds.
     #[must_use]
     pub fn start(self) -> Postgres {
         let programs = self.programs.clone().unwrap_or_else(Programs::find);
@@ -153,8 +153,8 @@ impl PostgresOptions {
             env: self.env.clone(),
             log,
             ready: Box::new(move || {
-                // The last line is the server's state. pg_ctl reads it too. This costs less than to
-                // start psql again and again.
+                // The last line has the server's state, which pg_ctl also reads. This is cheaper
+                // than polling with psql.
                 let state = fs::read_to_string(&state).map_err(|why| why.to_string())?;
                 if !state.trim_end().ends_with("ready") {
                     return Err("it is still starting".to_owned());
@@ -173,7 +173,7 @@ impl PostgresOptions {
             ("fsync", if self.durable { "on" } else { "off" }.into()),
             ("shared_buffers", "32MB".into()),
             ("max_wal_size", "256MB".into()),
-            // Files in the data directory. A killed server would leave others in /dev/shm.
+            // Use files in the data directory, because a killed server would leak them in /dev/shm.
             ("dynamic_shared_memory_type", "mmap".into()),
         ];
         if self.tls {
@@ -191,10 +191,10 @@ impl PostgresOptions {
     }
 }
 
-/// A running PostgreSQL server. It ends with this value, and with the test process.
+/// A running PostgreSQL server, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct Postgres {
-    // Dropped first: the server must be dead before its directory goes.
+    // Dropped first, so that the server exits before its directory is deleted.
     server: Server,
     psql: PathBuf,
     port: Port,
@@ -210,7 +210,7 @@ impl Postgres {
         Self::options().start()
     }
 
-    /// Options for another server.
+    /// Returns a builder for a customized server.
     #[must_use]
     pub fn options() -> PostgresOptions {
         PostgresOptions::default()
@@ -228,7 +228,7 @@ impl Postgres {
         self.url_on(self.port())
     }
 
-    /// [`Postgres::url`] for another port, for example that of a [`Proxy`](crate::Proxy).
+    /// [`Postgres::url`] for another port, such as the port of a [`Proxy`](crate::Proxy).
     #[must_use]
     pub fn url_on(&self, port: u16) -> String {
         self.url_as(ROLE, PASSWORD, &format!("127.0.0.1:{port}"), DATABASE)
@@ -264,8 +264,8 @@ impl Postgres {
             .unwrap_or_else(|why| panic!("psql {sql}: {why}"))
     }
 
-    /// Makes a database, dumps the database of the tests with `pg_dump` and these options, and
-    /// restores the dump with psql as most people do: errors do not stop it.
+    /// Dumps the test database with `pg_dump` and `options`, and restores it into a new database.
+    /// Like most real restores, it uses psql and continues after errors.
     pub fn restore_into(&self, database: &str, options: &[&str]) {
         self.psql(&format!("CREATE DATABASE {database} OWNER {ROLE}"));
         let dump = self.home.path().join(format!("{database}.sql"));
@@ -280,13 +280,13 @@ impl Postgres {
         run(at(&self.psql).args(["-X", "-q", "-d", database, "-f"]).arg(&dump), "psql");
     }
 
-    /// Sets the server's wall clock ahead of the machine's by this many seconds, or behind it.
+    /// Offsets the server's wall clock from the machine's. A negative offset is in the past.
     pub fn set_clock(&self, seconds: i64) {
         let clock = self.clock.as_ref().expect("start it with Postgres::options().own_clock()");
         clock.set_ahead(seconds);
     }
 
-    /// Lets the server's clocks run faster by so many percent from now on.
+    /// Makes the server's clocks run `percent` percent faster from now on.
     pub fn speed_up_clock(&self, percent: u8) {
         self.clock
             .as_ref()
@@ -294,12 +294,12 @@ impl Postgres {
             .speed_up(percent);
     }
 
-    /// Stops the server in an orderly way. It tells its clients and does not wait for them.
+    /// Performs a fast shutdown, which notifies clients without waiting for them.
     pub fn stop(&self) {
         self.stop_by(Signal::INT);
     }
 
-    /// Stops it as `pg_ctl stop -m immediate` does: its next start begins with recovery.
+    /// Stops it like `pg_ctl stop -m immediate`, so the next start runs recovery.
     pub fn stop_immediately(&self) {
         self.stop_by(Signal::QUIT);
     }
@@ -318,7 +318,7 @@ impl Postgres {
         for pid in &family {
             signal(*pid, Signal::KILL);
         }
-        // The server refuses to start as long as an old backend has its shared memory.
+        // The server cannot restart while an old backend is attached to its shared memory.
         until(self, "the end of the backends", || !family.iter().any(|pid| is_alive(*pid)));
     }
 
@@ -352,8 +352,8 @@ impl Postgres {
         for pid in self.family() {
             let args = [format!("--fsize={limit}:unlimited"), format!("--pid={pid}")];
             let (program, args) = as_user(&prlimit, &args.map(OsString::from));
-            // A backend may have ended meanwhile, and some processes of the family are not the
-            // server's.
+            // Ignore errors, because a backend may have exited and some of these processes belong
+            // to another user.
             let _ = Command::new(program).args(args).output();
         }
     }
@@ -389,9 +389,9 @@ impl Drop for Postgres {
     }
 }
 
-/// A killed server leaves a segment of shared memory, and a machine has only 4,096 of them.
+/// A killed server leaks a shared memory segment, and a machine has only 4,096 of them.
 fn free_shared_memory(data: &Path) {
-    // A server that ended in order has removed the segment and this file.
+    // A clean shutdown removes both the segment and this file.
     let Ok(state) = fs::read_to_string(data.join("postmaster.pid")) else { return };
     // The seventh line has the key and the id of the segment.
     if let Some(id) = state.lines().nth(6).and_then(|line| line.split_whitespace().nth(1)) {
@@ -412,7 +412,7 @@ fn is_postgres(pid: u32) -> bool {
 
 fn signal(pid: u32, signal: Signal) {
     if let Some(pid) = i32::try_from(pid).ok().and_then(Pid::from_raw) {
-        // The process may have ended meanwhile.
+        // The process may already have exited.
         let _ = kill_process(pid, signal);
     }
 }
@@ -447,7 +447,7 @@ impl Programs {
     }
 }
 
-/// A cluster with an empty database for the tests. To copy it takes a tenth of the time of
+/// A cached data directory with an empty test database. Copying it is ten times faster than
 /// `initdb`.
 fn template(programs: &Programs) -> PathBuf {
     // Each database adds 300 files to every copy, so the tests use the one that `initdb` made.
@@ -465,7 +465,7 @@ fn template(programs: &Programs) -> PathBuf {
         args.extend(["--wal-segsize=1".into(), "-D".into(), data.to_owned()]);
         let (program, args) = as_user(&programs.bin.join("initdb"), &args);
         run(Command::new(program).args(args), "initdb");
-        // Without a server: one statement a line.
+        // Single-user mode reads one statement per line.
         let args =
             ["--single".into(), "-F".into(), "-D".into(), data.to_owned(), "template1".into()];
         let (program, args) = as_user(&programs.bin.join("postgres"), &args);
@@ -501,15 +501,15 @@ pub(crate) fn as_user(program: &Path, args: &[OsString]) -> (PathBuf, Vec<OsStri
     (require("setpriv", "util-linux"), all)
 }
 
-/// Only root can make a namespace, and in an ordinary container not even root.
+/// Only root can create a namespace, and in an unprivileged container even root cannot.
 static HAS_NAMESPACES: LazyLock<bool> = LazyLock::new(|| {
     let mut unshare = Command::new(require("unshare", "util-linux"));
     let tried = unshare.args(["--pid", "--ipc", "--fork", "true"]).output();
     tried.is_ok_and(|tried| tried.status.success())
 });
 
-/// [`as_user`] in namespaces of its own, where that is possible. The kernel then ends all backends
-/// with the server, also stopped ones, and frees its shared memory.
+/// Like [`as_user`], but in new namespaces if possible. When the server exits, the kernel then
+/// kills all backends, including stopped ones, and frees the shared memory.
 fn as_server(program: &Path, args: &[OsString]) -> (PathBuf, Vec<OsString>) {
     let (program, args) = as_user(program, args);
     if !*HAS_NAMESPACES {
@@ -522,7 +522,7 @@ fn as_server(program: &Path, args: &[OsString]) -> (PathBuf, Vec<OsString>) {
     (require("unshare", "util-linux"), all)
 }
 
-/// Gives a directory and its files to the user of the server.
+/// Makes the server's user the owner of a directory and its files.
 pub(crate) fn own(directory: &Path) {
     if geteuid().is_root() {
         let mut command = Command::new("chown");

@@ -17,16 +17,16 @@ use rustix::process::{
 
 use crate::missing::require;
 
-/// A guardian runs between the test and the process. It reads from a pipe whose other end only the
-/// test has. When this end closes, the guardian kills the process and its group. The kernel closes
-/// it even if the test is killed.
+/// A guardian script runs between the test and the process. It reads from a pipe whose write end
+/// only the test has, and kills the process group when that closes. The kernel closes it even if
+/// the test is killed.
 ///
-/// `PR_SET_PDEATHSIG` set by the test would not be enough, because the signal comes when the
-/// *thread* that started the process ends, and each test is a thread. The guardian has one thread,
-/// so the signal works there. It covers the death of the guardian itself.
+/// Setting `PR_SET_PDEATHSIG` from the test would not work, because the signal is sent when the
+/// spawning *thread* exits, and each test is a thread. The guardian is single-threaded, so it uses
+/// that signal in case it is killed itself.
 ///
-/// The pipe is the guardian's file 2, because a `Command` can only pass the files 0, 1 and 2. The
-/// process prints its id as the first line of output, before it becomes `$@`.
+/// The pipe is the guardian's descriptor 2, because a `Command` can only pass 0, 1 and 2. The
+/// process prints its PID as the first line of output, before it execs `$@`.
 const GUARDIAN: &str = r#"
 exec 3<&2 4<&0 2>>"$1"
 setsid setpriv --pdeathsig KILL sh -c '
@@ -51,15 +51,15 @@ pub enum Output {
     Lines,
 }
 
-/// A running process, in a process group of its own. The group is killed when this value is dropped
-/// and when the test process ends in any way.
+/// A running process in its own process group. The group is killed on drop, or when the test
+/// process exits for any reason.
 #[derive(Debug)]
 pub struct Process {
     pid: Pid,
-    /// `None` if the process ended at once.
+    /// `None` if the process exited immediately.
     pidfd: Option<OwnedFd>,
     guardian: Child,
-    /// Nothing is written here. The guardian waits for the end of the pipe.
+    /// Never written to. The guardian waits for it to close.
     lifeline: Option<OwnedFd>,
     stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
@@ -90,7 +90,7 @@ impl Process {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(lifeline_end)
-            // A Ctrl-C and a test runner that kills the test's group must not reach the guardian.
+            // Keep Ctrl-C and signals to the test's process group away from the guardian.
             .process_group(0)
             .spawn()
             .expect("cannot start /bin/sh");
@@ -114,19 +114,19 @@ impl Process {
         self.pid.as_raw_nonzero().get().unsigned_abs()
     }
 
-    /// The end of the log.
+    /// The last lines of the log.
     #[must_use]
     pub fn log(&self) -> String {
         tail(&self.log)
     }
 
-    /// Whether the process has not ended. This is also true for a stopped process.
+    /// Whether the process has not exited. This is true for a stopped process.
     #[must_use]
     pub fn is_running(&self) -> bool {
         !self.ended_within(Duration::ZERO)
     }
 
-    /// Waits for the end of the process, at most for `patience`; `false` if it still runs.
+    /// Waits up to `patience` for the process to exit, and returns whether it did.
     #[must_use]
     pub fn ended_within(&self, patience: Duration) -> bool {
         let Some(pidfd) = &self.pidfd else { return true };
@@ -143,9 +143,9 @@ impl Process {
         }
     }
 
-    /// Asks the process to end (`SIGTERM`).
+    /// Sends `SIGTERM`.
     pub fn terminate(&self) {
-        // The process may have ended meanwhile.
+        // The process may already have exited.
         let _ = kill_process(self.pid, Signal::TERM);
     }
 
@@ -158,8 +158,7 @@ impl Process {
     /// Stops the group (`SIGSTOP`) and waits until it has stopped.
     pub fn pause(&self) {
         kill_process_group(self.pid, Signal::STOP).expect("cannot stop a process that has ended");
-        // The signal takes effect a moment later. A test that pauses a server must not get an
-        // answer to the next request.
+        // The signal is asynchronous, but a paused server must not respond to the next request.
         while !matches!(state(self.pid()), 'T' | 't') {
             assert!(self.is_running(), "process {} ended while it was stopped", self.pid());
             std::thread::yield_now();
@@ -183,22 +182,20 @@ impl Process {
         self.stdin = None;
     }
 
-    /// The next line of the process's standard output; `None` after its end. Blocks until there is
-    /// a line.
+    /// Blocks until the next line of standard output. Returns `None` at EOF.
     pub fn line(&mut self) -> Option<String> {
         let mut line = String::new();
         let read = self.stdout.read_line(&mut line).expect("the output is UTF-8");
         (read > 0).then(|| line.trim_end_matches('\n').to_owned())
     }
 
-    /// Waits until the process ends by itself. Returns its exit code, or 128 plus the number of the
-    /// signal that killed it.
+    /// Waits for the process to exit. Returns its exit code, or 128 plus the signal number.
     pub fn wait(&mut self) -> i32 {
         while !self.ended_within(Duration::from_hours(1)) {}
         self.dismiss().expect("the guardian cannot be waited for").expect("the guardian was killed")
     }
 
-    /// Cuts the lifeline and waits for the guardian, which returns the exit code of the process.
+    /// Closes the pipe and waits for the guardian, which exits with the process's exit code.
     fn dismiss(&mut self) -> io::Result<Option<i32>> {
         self.lifeline = None;
         self.guardian.wait().map(|status| status.code())
@@ -231,7 +228,7 @@ fn read_pid(stdout: &mut impl BufRead) -> Option<Pid> {
     Pid::from_raw(line.trim().parse().ok()?)
 }
 
-/// The last lines of a log, for the message of a failure.
+/// The last lines of a log, for failure messages.
 fn tail(log: &Path) -> String {
     let mut text = String::new();
     let read = std::fs::File::open(log).and_then(|mut file| file.read_to_string(&mut text));

@@ -14,23 +14,23 @@ use crate::port::{Port, hosts};
 use crate::resp;
 use crate::server::{self, Memory, Server, Spec};
 
-/// The user of the testbed itself, if the default user has fewer rights.
+/// The testbed's own user, for when the default user is restricted.
 const ADMIN: &str = "testbed";
 const ADMIN_PASSWORD: &str = "only-on-loopback";
 
-/// A new node of a cluster serves nothing for two seconds by its clock (`CLUSTER_WRITABLE_DELAY`).
-/// This is more, in seconds.
+/// Seconds by which to advance a new cluster node's clock, to skip its two-second
+/// `CLUSTER_WRITABLE_DELAY`.
 const NODE_DELAY: i64 = 3;
 
-/// For how many milliseconds a node of a cluster or a server of sentinels may be silent. So a stall
-/// of the machine causes no failover.
+/// The failure detection timeout for Cluster and Sentinel, in milliseconds. It is long enough that
+/// a machine stall does not cause a failover.
 pub(crate) const UNSUSPECTING: &str = "300000";
 
 /// Options for a server: `Redis::options().password("s3cret").tls().start()`.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct RedisOptions {
-    /// The server, if it is not the Redis of the system.
+    /// The binary to use instead of the system's Redis.
     program: Option<PathBuf>,
     password: Option<String>,
     users: Vec<(String, String, String)>,
@@ -40,20 +40,20 @@ pub struct RedisOptions {
     own_clock: bool,
     database: Option<u16>,
     cluster: bool,
-    /// Those that the nodes of a cluster share.
+    /// The certificates that a cluster's nodes share.
     certificates: Option<Certificates>,
     config: Vec<(String, String)>,
 }
 
 impl RedisOptions {
-    /// Starts Valkey 9 in place of the Redis of the system.
+    /// Uses Valkey 9 instead of the system's Redis.
     #[must_use]
     pub fn valkey(mut self) -> Self {
         self.program = Some(conda("valkey-server=9", "valkey-server"));
         self
     }
 
-    /// Starts Redis 8 in place of the Redis of the system.
+    /// Uses Redis 8 instead of the system's version.
     #[must_use]
     pub fn version_8(mut self) -> Self {
         self.program = Some(conda("redis-server=8", "redis-server"));
@@ -74,29 +74,29 @@ impl RedisOptions {
         self
     }
 
-    /// Listens with TLS as well, on a port of its own. See [`Redis::tls_url`].
+    /// Listens with TLS as well, on a separate port. See [`Redis::tls_url`].
     #[must_use]
     pub fn tls(mut self) -> Self {
         self.tls = true;
         self
     }
 
-    /// Uses TLS and demands a certificate from the client.
+    /// Uses TLS and requires a client certificate.
     #[must_use]
     pub fn client_certificates(mut self) -> Self {
         self.client_certificates = true;
         self.tls()
     }
 
-    /// Writes each command to a file before it answers (`appendfsync always`), so that nothing is
-    /// forgotten even after [`Redis::kill`].
+    /// Persists each command before responding (`appendfsync always`), so that no data is lost even
+    /// after [`Redis::kill`].
     #[must_use]
     pub fn append_only(mut self) -> Self {
         self.append_only = true;
         self
     }
 
-    /// Gives the server a clock of its own. See [`Redis::set_clock`].
+    /// Gives the server its own clock. See [`Redis::set_clock`].
     #[must_use]
     pub fn own_clock(mut self) -> Self {
         self.own_clock = true;
@@ -110,8 +110,8 @@ impl RedisOptions {
         self
     }
 
-    /// Makes the server a possible node of a cluster. The nodes share the certificates in this
-    /// directory. The clock of the server is [`NODE_DELAY`] behind until [`Redis::set_clock`].
+    /// Enables cluster mode, with shared certificates in this directory. The server's clock is
+    /// [`NODE_DELAY`] behind until [`Redis::set_clock`] is called.
     pub(crate) fn cluster(mut self, certificates: &Path) -> Self {
         self.cluster = true;
         self.own_clock = true;
@@ -119,14 +119,14 @@ impl RedisOptions {
         self
     }
 
-    /// Another directive of `redis.conf`.
+    /// Adds a `redis.conf` directive.
     #[must_use]
     pub fn config(mut self, name: &str, value: &str) -> Self {
         self.config.push((name.to_owned(), value.to_owned()));
         self
     }
 
-    /// Starts the server and waits until it answers.
+    /// Starts the server and waits until it responds.
     #[must_use]
     pub fn start(self) -> Redis {
         let program = self.program.clone();
@@ -186,7 +186,7 @@ impl RedisOptions {
             format!("unixsocket {}", in_home("socket")),
             format!("dir {}", in_home("data")),
             "daemonize no".to_owned(),
-            // The server saves when it stops in an orderly way, and practically never before.
+            // Save on a clean shutdown, and practically never before.
             "save 3600 100000000".to_owned(),
             // By default the first replica waits five seconds for others.
             "repl-diskless-sync-delay 0".to_owned(),
@@ -220,7 +220,7 @@ impl RedisOptions {
             ]);
             if self.cluster {
                 lines.extend(["tls-cluster yes", "tls-replication yes"].map(str::to_owned));
-                // Nodes always show certificates to each other.
+                // Nodes always authenticate to each other with certificates.
                 lines.extend([
                     format!("tls-client-cert-file {}", certificates.client().display()),
                     format!("tls-client-key-file {}", certificates.client_key().display()),
@@ -231,7 +231,7 @@ impl RedisOptions {
         lines.join("\n") + "\n"
     }
 
-    /// The user with all rights and its password; `None` if every user has all rights.
+    /// The admin user and password, or `None` if the server needs no authentication.
     pub(crate) fn admin_password(&self) -> Option<(&'static str, &'static str)> {
         self.needs_admin().then_some((ADMIN, ADMIN_PASSWORD))
     }
@@ -264,9 +264,9 @@ struct RedisPorts {
     cluster: Option<Port>,
 }
 
-/// A running Redis server. It ends with this value, and with the test process.
+/// A running Redis server, which is killed on drop or when the test process exits.
 pub struct Redis {
-    // Dropped first: the server must be dead before its directory goes.
+    // Dropped first, so that the server exits before its directory is deleted.
     server: Server,
     options: RedisOptions,
     ports: RedisPorts,
@@ -289,7 +289,7 @@ impl Redis {
         Self::options().start()
     }
 
-    /// Options for another server.
+    /// Returns a builder for a customized server.
     #[must_use]
     pub fn options() -> RedisOptions {
         RedisOptions::default()
@@ -319,7 +319,7 @@ impl Redis {
         self.url_on(self.port())
     }
 
-    /// [`Redis::url`] for another port, for example that of a [`Proxy`](crate::Proxy).
+    /// [`Redis::url`] for another port, such as the port of a [`Proxy`](crate::Proxy).
     #[must_use]
     pub fn url_on(&self, port: u16) -> String {
         format!("redis://{}127.0.0.1:{port}{}", self.options.credentials(), self.options.path())
@@ -359,9 +359,9 @@ impl Redis {
         format!("redis+unix://{}{mark}{}", self.socket().display(), query.join("&"))
     }
 
-    /// The answer to a command as `redis-cli --raw` prints it, with all rights, in the database of
-    /// the URLs. It is for breaking holds and for counting commands. (`INFO commandstats` also
-    /// counts the commands of this function.)
+    /// Runs a command as admin in the URLs' database, and returns the reply as `redis-cli --raw`
+    /// prints it. Use it to break holds and count commands. `INFO commandstats` counts these
+    /// commands too.
     pub fn cli(&self, args: &[&str]) -> String {
         ask(&self.socket(), &self.options, args).unwrap_or_else(|why| panic!("{args:?}: {why}"))
     }
@@ -381,12 +381,12 @@ impl Redis {
         self.server.is_running() && !self.paused.load(SeqCst)
     }
 
-    /// Sets the server's wall clock ahead of the machine's by this many seconds, or behind it.
+    /// Offsets the server's wall clock from the machine's. A negative offset is in the past.
     pub fn set_clock(&self, seconds: i64) {
         self.clock.as_ref().expect("start it with Redis::options().own_clock()").set_ahead(seconds);
     }
 
-    /// Lets the server's clocks run faster by so many percent from now on.
+    /// Makes the server's clocks run `percent` percent faster from now on.
     pub fn speed_up_clock(&self, percent: u8) {
         self.clock.as_ref().expect("start it with Redis::options().own_clock()").speed_up(percent);
     }
@@ -397,14 +397,13 @@ impl Redis {
         self.server.pid()
     }
 
-    /// Stops the server in an orderly way (`SIGTERM`), with its data written. See
-    /// [`Redis::start_again`].
+    /// Shuts the server down cleanly (`SIGTERM`), which saves its data. See [`Redis::start_again`].
     pub fn stop(&self) {
         self.server.stop();
     }
 
-    /// Kills the server (`SIGKILL`). Without [`RedisOptions::append_only`] it forgets everything
-    /// since its last orderly stop.
+    /// Kills the server (`SIGKILL`). Without [`RedisOptions::append_only`], it loses everything
+    /// since its last clean shutdown.
     pub fn kill(&self) {
         self.server.kill();
     }
@@ -414,7 +413,7 @@ impl Redis {
         self.server.start_again();
     }
 
-    /// Ends the server and starts it again on the same port.
+    /// Restarts the server on the same port.
     pub fn restart(&self, memory: Memory) {
         match memory {
             Memory::Kept => self.stop(),
@@ -426,8 +425,8 @@ impl Redis {
         self.start_again();
     }
 
-    /// Ends the quarantine that the option `quarantine` of a URL asks for, as if this process had
-    /// served for years. Connections that exist keep their quarantine.
+    /// Skips the quarantine that a URL's `quarantine` option requests, as if the server had been
+    /// running for years. Existing connections keep their quarantine.
     pub fn end_quarantine(&self) {
         let info = self.cli(&["INFO", "server"]);
         let process = info.lines().find_map(|line| line.strip_prefix("run_id:"));
@@ -435,7 +434,7 @@ impl Redis {
         self.cli(&["SET", "leasehold:{life}", &life]);
     }
 
-    /// Stops the server with `SIGSTOP`: its connections stay open, and it does not answer.
+    /// Stops the server with `SIGSTOP`: its connections stay open, but it does not respond.
     pub fn pause(&self) {
         self.paused.store(true, SeqCst);
         self.server.pause();
@@ -448,7 +447,7 @@ impl Redis {
     }
 }
 
-/// Independent Redis servers. They end with this value, and with the test process.
+/// Independent Redis servers, which are killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct RedisQuorum {
     each: Vec<Redis>,
@@ -486,7 +485,7 @@ impl std::ops::Deref for RedisQuorum {
     }
 }
 
-/// The answer of the server with this Unix socket.
+/// Sends a command over the server's Unix socket.
 fn ask(socket: &Path, options: &RedisOptions, args: &[&str]) -> Result<String, String> {
     let mut user =
         RedisConnectionInfo::default().set_db(options.database.unwrap_or_default().into());

@@ -1,10 +1,10 @@
-//! Asks a Redis server without the start of a process, which would take a hundred times as long.
+//! Sends Redis commands in-process, because spawning `redis-cli` takes a hundred times as long.
 
 use ::redis::{
     Client, Connection, ConnectionAddr, IntoConnectionInfo as _, RedisConnectionInfo, Value,
 };
 
-/// The answer to a command as `redis-cli --raw` prints it: a line for each element.
+/// Returns a command's reply as `redis-cli --raw` prints it, with one line per element.
 pub(crate) fn ask<A: AsRef<str>>(
     at: ConnectionAddr,
     user: RedisConnectionInfo,
@@ -21,7 +21,7 @@ pub(crate) fn ask<A: AsRef<str>>(
         }
         command.query::<Value>(&mut connection)
     };
-    // Some answers, such as that of INFO, have lines that end with \r\n.
+    // Some replies, such as INFO's, use \r\n line endings.
     answer().map(|value| text(&value).replace('\r', "")).map_err(|error| error.to_string())
 }
 

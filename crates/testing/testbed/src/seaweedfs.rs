@@ -1,4 +1,4 @@
-//! A SeaweedFS server for one test: a bucket of S3.
+//! A SeaweedFS server with an S3 bucket, for one test.
 
 use std::ffi::OsString;
 use std::fs;
@@ -15,14 +15,14 @@ use crate::port::Port;
 use crate::postgres::PASSWORD;
 use crate::server::{Server, Spec};
 
-/// Each part of the server speaks `gRPC` at a port that is greater by so much.
+/// The offset from each component's HTTP port to its `gRPC` port.
 const GRPC: u16 = 10_000;
 const PARTS: [&str; 4] = ["master", "volume", "filer", "s3"];
 
 /// A server with the bucket [`SeaweedFs::BUCKET`]. The access key `admin` has all rights, and `app`
 /// has those of [`SeaweedFs::set_policy`]. The secret of both is [`PASSWORD`].
 ///
-/// The server takes no write in the 15 s after each start, and its start waits for that.
+/// The server rejects writes for 15 s after each start, so starting it blocks for that long.
 #[derive(Debug)]
 pub struct SeaweedFs {
     server: Server,
@@ -37,7 +37,7 @@ impl SeaweedFs {
     /// The name of the bucket.
     pub const BUCKET: &str = "my-bucket";
 
-    /// Starts the server and waits until it takes writes.
+    /// Starts the server and waits until it accepts writes.
     #[must_use]
     pub fn start() -> Self {
         let home = TempDir::with_prefix("leasehold-weed-").expect("cannot make a directory");
@@ -74,10 +74,11 @@ impl SeaweedFs {
             env: vec![("HOME".into(), home.path().into())],
             log: home.path().join("log"),
             ready: Box::new(move || {
-                // sleep: the server sends no event, and is not to be asked each moment for 15 s.
+                // sleep: there is no readiness event, and tight polling for 15 s would be wasteful.
                 std::thread::sleep(Duration::from_millis(200));
                 TcpStream::connect(("127.0.0.1", s3)).map_err(|why| why.to_string())?;
-                // The first answer comes before the pause, because there is no volume yet.
+                // Check twice, because the first request succeeds before the 15 s pause, while
+                // there is no volume yet.
                 has_room(master).and_then(|()| has_room(master))
             }),
         });
@@ -124,17 +125,17 @@ impl SeaweedFs {
         &self.server
     }
 
-    /// Gives `app` the rights of a policy for a user, in place of its former rights.
+    /// Replaces the permissions of `app` with a user policy.
     pub fn set_policy(&self, policy: &str) {
         self.put("?policy=", &policy.replace("\"Effect\"", "\"Principal\": \"*\", \"Effect\""));
     }
 
-    /// Writes to an address behind the name of the bucket, such as `/OBJECT`.
+    /// Sends a PUT to a path below the bucket, such as `/OBJECT`.
     pub fn put(&self, address: &str, body: &str) {
         self.request(address, &["--request", "PUT", "--data-raw", body]);
     }
 
-    /// Reads from such an address. The empty address lists the bucket.
+    /// Sends a GET to a path below the bucket. An empty path lists the bucket.
     #[must_use]
     pub fn get(&self, address: &str) -> String {
         self.request(address, &[])
@@ -165,7 +166,7 @@ impl Drop for SeaweedFs {
     }
 }
 
-/// Whether the master has a place for a new object of the bucket.
+/// Whether the master can assign a volume for a new object in the bucket.
 fn has_room(master: u16) -> Result<(), String> {
     let mut answer = String::new();
     let asked = TcpStream::connect(("127.0.0.1", master)).and_then(|mut stream| {

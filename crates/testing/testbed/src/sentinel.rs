@@ -15,11 +15,11 @@ const GROUP: &str = "locks";
 /// The number of sentinels.
 const SENTINELS: usize = 3;
 
-/// Two Redis servers, of which one replicates the other, and the sentinels that change their roles
-/// when the primary is gone. They end with this value, and with the test process.
+/// A Redis primary, its replica, and the sentinels that fail over between them. All are killed on
+/// drop or when the test process exits.
 #[derive(Debug)]
 pub struct RedisSentinel {
-    // Dropped first, so that the end of the servers causes no failover.
+    // Dropped first, so that killing the servers does not trigger a failover.
     sentinels: Vec<Sentinel>,
     servers: [Redis; 2],
     options: RedisOptions,
@@ -42,8 +42,8 @@ impl RedisSentinel {
         replica.cli(&["REPLICAOF", "127.0.0.1", &port]);
         let sentinels = (0..SENTINELS).map(|_| Sentinel::start(primary.port(), options)).collect();
         let all = Self { sentinels, servers: [primary, replica], options: options.clone() };
-        // A sentinel tells the others of itself every 2 s, and the first time after 2 s. So it does
-        // this more often until all know each other.
+        // Sentinels announce themselves every 2 s, starting after 2 s. Speed that up until they all
+        // know each other.
         all.set_periods("100", "100");
         until(&all, "the sentinels know each other and the replica", || {
             let info = all.servers[0].cli(&["INFO", "replication"]);
@@ -60,8 +60,7 @@ impl RedisSentinel {
         all
     }
 
-    /// Sets how often the sentinels ask the servers for their replicas, and tell the other
-    /// sentinels of themselves, in milliseconds.
+    /// Sets how often the sentinels poll for replicas and announce themselves, in milliseconds.
     fn set_periods(&self, ask: &str, tell: &str) {
         for sentinel in &self.sentinels {
             let set = ["SENTINEL", "DEBUG", "INFO-PERIOD", ask, "PUBLISH-PERIOD", tell];
@@ -94,9 +93,9 @@ impl RedisSentinel {
         index.expect("one of ours")
     }
 
-    /// Waits until the replica has all that was written to the first server before this call.
+    /// Waits until the replica has all earlier writes to the first server.
     ///
-    /// `WAIT` does not tell this: it waits for the writes of its own connection only.
+    /// `WAIT` is not enough, because it only covers its own connection's writes.
     pub fn until_replicated(&self) {
         let offset = |server: &Redis| -> u64 {
             let info = server.cli(&["INFO", "replication"]);
@@ -107,8 +106,8 @@ impl RedisSentinel {
         until(self, "the replica has all writes", || offset(&self.servers[1]) >= written);
     }
 
-    /// Lets the sentinels notice failures until the server with this index is the primary and
-    /// reports this itself. At other times they take no server for dead.
+    /// Enables failure detection until the server at `index` is the primary and reports that
+    /// itself. Failure detection is off at all other times.
     pub fn until_primary(&self, index: usize) {
         self.set_down_after("1000");
         until(self, "the failover", || {
@@ -124,8 +123,8 @@ impl RedisSentinel {
         }
     }
 
-    /// Makes the sentinels watch the primary at another port, such as that of a
-    /// [`Proxy`](crate::Proxy), and name this port to clients.
+    /// Makes the sentinels monitor and advertise the primary at a different port, such as a
+    /// [`Proxy`](crate::Proxy)'s.
     pub fn watch_primary_at(&self, port: u16) {
         let port = port.to_string();
         for sentinel in &self.sentinels {
@@ -161,7 +160,7 @@ impl RedisSentinel {
         self.sentinels[index].server.kill();
     }
 
-    /// Stops a sentinel: its connections stay open, and it does not answer.
+    /// Stops a sentinel: its connections stay open, but it does not respond.
     pub fn pause_sentinel(&self, index: usize) {
         self.sentinels[index].server.pause();
     }
@@ -225,13 +224,13 @@ pub(crate) fn replicating(options: RedisOptions) -> RedisOptions {
     }
 }
 
-/// The answer of a sentinel as `redis-cli --raw` prints it; empty if there is none.
+/// Returns a sentinel's reply as `redis-cli --raw` prints it, or an empty string on failure.
 fn ask(port: u16, args: &[&str]) -> String {
     let at = ConnectionAddr::Tcp("127.0.0.1".to_owned(), port);
     resp::ask(at, RedisConnectionInfo::default(), args).unwrap_or_default()
 }
 
-/// Whether an answer, which is a list of names and values, has this pair.
+/// Whether a reply of alternating names and values contains this pair.
 fn has(answer: &str, name: &str, value: &str) -> bool {
     let mut lines = answer.lines();
     lines.any(|line| line == name) && lines.next() == Some(value)

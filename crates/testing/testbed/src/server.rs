@@ -1,4 +1,4 @@
-//! The common part of all servers: start, wait until ready, stop, kill, pause, start again.
+//! The process lifecycle that all servers share: start, wait, stop, kill, pause and restart.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use crate::process::{Output, Process};
 
-/// How long a server may take to start or to stop, and several servers to agree. The machine may
-/// be busy, and only a test that fails waits for so long.
+/// The timeout for a server to start or stop, or for several to converge. It is generous, because
+/// the machine may be busy and only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_mins(1);
 
 /// A kind of server: how to start it, and how to find out that it is ready.
@@ -22,7 +22,7 @@ pub struct Spec {
     pub args: Vec<OsString>,
     /// Environment variables to add.
     pub env: Vec<(OsString, OsString)>,
-    /// The file for its messages.
+    /// The log file.
     pub log: PathBuf,
     /// Whether the server accepts requests. It is called until it returns `Ok`.
     pub ready: ReadyProbe,
@@ -38,12 +38,12 @@ impl fmt::Debug for Spec {
     }
 }
 
-/// Whether a server has its old data when it starts again.
+/// Whether a server keeps its data across a restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Memory {
-    /// Yes: it is stopped in an orderly way, with its data written.
+    /// It shuts down cleanly and saves its data.
     Kept,
-    /// No: it is killed, and its data are deleted.
+    /// It is killed and its data is deleted.
     Lost,
 }
 
@@ -69,7 +69,7 @@ impl Server {
         *process = Some(run(&self.spec));
     }
 
-    /// Asks the server to end (`SIGTERM`) and waits for its end.
+    /// Sends `SIGTERM` and waits for the server to exit.
     pub fn stop(&self) {
         let process = self.take();
         process.terminate();
@@ -82,7 +82,7 @@ impl Server {
         self.take().kill();
     }
 
-    /// Stops the server with `SIGSTOP`: its connections stay open, and it does not answer.
+    /// Stops the server with `SIGSTOP`: its connections stay open, but it does not respond.
     pub fn pause(&self) {
         self.with(Process::pause);
     }
@@ -102,7 +102,7 @@ impl Server {
         self.with(Process::pid)
     }
 
-    /// The end of the log.
+    /// The last lines of the log.
     pub fn log(&self) -> String {
         self.with(Process::log)
     }
@@ -127,7 +127,7 @@ fn run(spec: &Spec) -> Process {
     let until = Instant::now() + PATIENCE;
     loop {
         let Err(why) = (spec.ready)() else { return process };
-        // This is the pause between two probes, and it notices an early end at once.
+        // Sleep between probes, but notice an early exit immediately.
         let has_ended = process.ended_within(Duration::from_millis(5));
         assert!(!has_ended, "{} ended while it started: {}", spec.name, process.log());
         let in_time = Instant::now() < until;
@@ -135,12 +135,12 @@ fn run(spec: &Spec) -> Process {
     }
 }
 
-/// Waits until the servers have agreed.
+/// Polls until `done` returns true.
 pub(crate) fn until(servers: &impl fmt::Debug, what: &str, done: impl Fn() -> bool) {
     let until = Instant::now() + PATIENCE;
     while !done() {
         assert!(Instant::now() < until, "{what} takes longer than {PATIENCE:?}: {servers:?}");
-        // sleep: the servers send no event, so they are asked again.
+        // sleep: the servers send no event, so poll them.
         std::thread::sleep(Duration::from_millis(20));
     }
 }

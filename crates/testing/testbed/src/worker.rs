@@ -30,10 +30,10 @@ use crate::process::{Output, Process};
 /// The task of a worker. Only workers have this variable.
 const TASK: &str = "LEASEHOLD_WORKER_TASK";
 
-/// The beginning of a worker's lines for the test. The test harness prints other lines in between.
+/// The prefix of a worker's messages, which separates them from the test harness's output.
 const MARK: &str = "worker> ";
 
-/// The path of the surrounding test function, in the form of the test harness.
+/// The enclosing test function's path, as the test harness names it.
 #[macro_export]
 macro_rules! test_name {
     () => {{
@@ -62,7 +62,7 @@ pub fn say(line: &str) {
     said.expect("nobody listens to this worker");
 }
 
-/// The next line from [`Worker::send`]. Blocks until there is a line; `None` if no more can come.
+/// Blocks until the next line from [`Worker::send`]. Returns `None` at EOF.
 #[must_use]
 pub fn hear() -> Option<String> {
     let line = io::stdin().lines().next()?;
@@ -77,8 +77,8 @@ pub fn name_of<T>(_inner: &T) -> String {
     path.split_once("::").map_or(path.clone(), |(_crate, name)| name.to_owned())
 }
 
-/// Another process that runs the same test, with a [`task`]. It is killed when this value is
-/// dropped and when this process ends in any way.
+/// A child process that runs the same test with a [`task`]. It is killed on drop, or when this
+/// process exits for any reason.
 #[derive(Debug)]
 pub struct Worker {
     process: Process,
@@ -92,8 +92,8 @@ impl Worker {
         Self::start_by(&[&program()], name, task)
     }
 
-    /// The same through other programs, such as `env` or `unshare`. The last word of `command` is
-    /// the [`program`], or the path of a copy.
+    /// Like `start`, but through a wrapper such as `env` or `unshare`. The last element of
+    /// `command` must be the [`program`] or a copy of it.
     #[must_use]
     pub fn start_by(command: &[&str], name: &str, task: &str) -> Self {
         let (first, others) = command.split_first().expect("a command has a program");
@@ -114,7 +114,7 @@ impl Worker {
         })
     }
 
-    /// The next line that the worker [said](say); `None` after its end.
+    /// The next line that the worker [said](say), or `None` once it has exited.
     #[must_use]
     pub fn next_line(&mut self) -> Option<String> {
         loop {
@@ -140,7 +140,7 @@ impl Worker {
         self.process.pid()
     }
 
-    /// Kills the worker (`SIGKILL`) and the processes in its group, and waits for their end.
+    /// Kills the worker's process group (`SIGKILL`), and waits for it to exit.
     pub fn kill(&self) {
         self.process.kill();
     }
@@ -155,8 +155,7 @@ impl Worker {
         self.process.resume();
     }
 
-    /// Closes the input of the worker, waits until the worker ends by itself, and checks that it
-    /// succeeded.
+    /// Closes the worker's input, waits for it to exit, and asserts that it succeeded.
     pub fn finish(mut self) {
         self.process.close_input();
         while self.next_line().is_some() {}

@@ -18,7 +18,7 @@ use crate::server::{Server, Spec};
 
 /// How long an ensemble may take to elect a leader. The machine may be busy.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// How long a probe waits. A server that is starting may accept a connection and never answer it.
+/// The probe timeout. A starting server may accept a connection and never respond.
 const PROBE: Duration = Duration::from_secs(2);
 const JARS: &str = "/usr/share/java";
 
@@ -32,9 +32,9 @@ pub struct ZooKeeperOptions {
     own_clock: bool,
     config: Vec<(String, String)>,
     properties: Vec<(String, String)>,
-    /// The four-letter words that the members answer.
+    /// The enabled four-letter commands.
     words: String,
-    /// Java's argument for the archive of loaded classes.
+    /// The JVM argument for the class data archive.
     classes: OsString,
 }
 
@@ -53,36 +53,36 @@ impl ZooKeeperOptions {
         self
     }
 
-    /// Listens with TLS as well, on a port of its own. See [`ZooKeeper::tls_url`].
+    /// Listens with TLS as well, on a separate port. See [`ZooKeeper::tls_url`].
     #[must_use]
     pub fn tls(mut self) -> Self {
         self.tls = true;
         self
     }
 
-    /// Uses TLS and demands a certificate from the client.
+    /// Uses TLS and requires a client certificate.
     #[must_use]
     pub fn client_certificates(mut self) -> Self {
         self.client_certificates = true;
         self.tls()
     }
 
-    /// Gives the servers a clock of their own. See [`ZooKeeper::speed_up_clock`].
+    /// Gives the servers their own clock. See [`ZooKeeper::speed_up_clock`].
     #[must_use]
     pub fn own_clock(mut self) -> Self {
         self.own_clock = true;
         self
     }
 
-    /// Another line of `zoo.cfg`.
+    /// Adds a `zoo.cfg` line.
     #[must_use]
     pub fn config(mut self, name: &str, value: &str) -> Self {
         self.config.push((name.to_owned(), value.to_owned()));
         self
     }
 
-    /// The four-letter words that the members answer, such as `srvr, conf`. Default: all. The
-    /// testbed needs `ruok`, and `srvr` is always answered.
+    /// Sets the enabled four-letter commands, such as `srvr, conf`. All are enabled by default. The
+    /// testbed needs `ruok`, and `srvr` is always enabled.
     #[must_use]
     pub fn words(mut self, words: &str) -> Self {
         words.clone_into(&mut self.words);
@@ -132,8 +132,8 @@ impl ZooKeeperOptions {
         let mut lines = vec![
             format!("tickTime={}", self.tick.as_millis()),
             "initLimit=150".to_owned(),
-            // The members wait for a silent member for longer than a test takes. They notice at
-            // once that a member was killed.
+            // Wait for a silent member for longer than any test takes. A killed member is still
+            // detected immediately.
             "syncLimit=1000".to_owned(),
             format!("dataDir={}", directory.join("data").display()),
             format!("clientPort={}", ports[index].client.number()),
@@ -183,7 +183,7 @@ impl ZooKeeperOptions {
             args,
             env: Vec::new(),
             log: directory.join("log"),
-            // `wait_until_serving` checks later whether the server serves, when all members run.
+            // `wait_until_serving` does the full check once all members are running.
             ready: Box::new(move || {
                 let said = four_letters(port, "ruok", PROBE);
                 if said == "imok" { Ok(()) } else { Err(format!("to `ruok` it says {said:?}")) }
@@ -192,8 +192,7 @@ impl ZooKeeperOptions {
     }
 }
 
-/// The classes that a server has loaded after its start. With them the next one starts in half the
-/// time.
+/// Returns a cached class data archive, which halves a server's startup time.
 fn loaded_classes() -> PathBuf {
     kept("zookeeper.jsa", class_path(&[]), |archive| {
         let mut options = ZooKeeper::options();
@@ -201,7 +200,7 @@ fn loaded_classes() -> PathBuf {
         options.classes.push(archive);
         let zookeeper = options.start();
         let _ = zookeeper.cli(&["create /node", "ls /"]);
-        // Java writes the archive when it ends in an orderly way.
+        // Java writes the archive on a clean exit.
         zookeeper.members[0].server.stop();
     })
 }
@@ -227,10 +226,10 @@ struct Member {
     ports: Ports,
 }
 
-/// A running ensemble. It ends with this value, and with the test process.
+/// A running ensemble, which is killed on drop or when the test process exits.
 #[derive(Debug)]
 pub struct ZooKeeper {
-    // Dropped first: the servers must be dead before their directory goes.
+    // Dropped first, so that the servers exit before their directory is deleted.
     members: Vec<Member>,
     certificates: Option<Certificates>,
     clock: Option<Clock>,
@@ -244,7 +243,7 @@ impl ZooKeeper {
         Self::options().start()
     }
 
-    /// Options for another ensemble.
+    /// Returns a builder for a customized ensemble.
     #[must_use]
     pub fn options() -> ZooKeeperOptions {
         ZooKeeperOptions {
@@ -284,7 +283,7 @@ impl ZooKeeper {
         self.url_on(self.port(member))
     }
 
-    /// The URL with another port, for example that of a [`Proxy`](crate::Proxy).
+    /// The URL with another port, such as the port of a [`Proxy`](crate::Proxy).
     #[must_use]
     pub fn url_on(&self, port: u16) -> String {
         format!("zookeeper://127.0.0.1:{port}")
@@ -310,7 +309,7 @@ impl ZooKeeper {
         self.start_again(0);
     }
 
-    /// The answer of a member to a four-letter word; empty if it does not answer.
+    /// Returns a member's response to a four-letter command, or an empty string if there is none.
     #[must_use]
     pub fn ask(&self, member: usize, word: &str) -> String {
         four_letters(self.port(member), word, PATIENCE)
@@ -390,7 +389,7 @@ impl ZooKeeper {
         self.home.path()
     }
 
-    /// Lets the server's clocks run faster by so many percent from now on.
+    /// Makes the server's clocks run `percent` percent faster from now on.
     pub fn speed_up_clock(&self, percent: u8) {
         self.clock
             .as_ref()
@@ -409,7 +408,7 @@ impl ZooKeeper {
         self.wait_until_serving(member);
     }
 
-    /// Stops a member with `SIGSTOP`: its connections stay open, and it does not answer.
+    /// Stops a member with `SIGSTOP`: its connections stay open, but it does not respond.
     pub fn pause(&self, member: usize) {
         self.members[member].server.pause();
     }
@@ -438,7 +437,7 @@ impl ZooKeeper {
     }
 }
 
-/// The answer of a server to a four-letter word; empty if none comes within `limit`.
+/// Returns the response to a four-letter command, or an empty string after `limit`.
 fn four_letters(port: u16, word: &str, limit: Duration) -> String {
     let mut said = Vec::new();
     let asking = TcpStream::connect_timeout(&SocketAddr::from(([127, 0, 0, 1], port)), limit)
@@ -447,7 +446,7 @@ fn four_letters(port: u16, word: &str, limit: Duration) -> String {
             stream.write_all(word.as_bytes())?;
             stream.read_to_end(&mut said)
         });
-    // The text before the end of the connection is the answer.
+    // Whatever arrived before the connection closed is the response.
     let _ = asking;
     String::from_utf8_lossy(&said).into_owned()
 }

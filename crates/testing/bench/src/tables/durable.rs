@@ -1,4 +1,4 @@
-//! The requests for which a database waits for its disk, and idempotency keys.
+//! Benchmarks durable holds, which wait for a disk flush, and idempotency keys.
 
 use crate::delay::{Delay, FAR, NEAR};
 use crate::effort::Effort;
@@ -98,7 +98,7 @@ async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
 
 async fn rows(load: &Load, network: &str, url: &str, effort: Effort) -> Vec<Row> {
     let mut worker = Worker::start(load.language, url).await;
-    // Java compiles its code, and PostgreSQL uses its rows for locks for the first time.
+    // Warm up Java's JIT and PostgreSQL's lock rows.
     worker.round(32, effort.turn() * 10).await;
     let mut rows = Vec::new();
     for &callers in load.callers {

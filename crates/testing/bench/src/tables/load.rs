@@ -1,4 +1,4 @@
-//! The load of a service in each language: many callers, and a new key for each lock.
+//! Benchmarks a typical service load in each language: many callers, and a new key for each lock.
 
 use crate::delay::{Delay, FAR, NEAR};
 use crate::effort::Effort;
@@ -28,8 +28,7 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
-/// Each language with its name and its peer, and the turns in which it compiles the code that runs
-/// often.
+/// Each language with its name, its competitor and the number of JIT warm-up turns.
 const LANGUAGES: [(Language, &str, &str, u32); 6] = [
     (Language::Rust, "Rust", "pipelined raw commands", 1),
     (Language::Go, "Go", "redsync", 1),

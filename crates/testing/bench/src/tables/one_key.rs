@@ -1,4 +1,4 @@
-//! The speed of each store for one key that many want.
+//! Benchmarks each store on one contended key.
 
 use leasehold::Client;
 
@@ -45,7 +45,7 @@ async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     vec![row]
 }
 
-/// The grants in a second to the tasks of one process.
+/// Measures the grants per second across the tasks of one process.
 async fn tasks(subject: &Subject, effort: Effort) -> f64 {
     let (client, mut rates) = (Client::open(&subject.url).unwrap(), Vec::new());
     let mutex = client.mutex("hot").unwrap();

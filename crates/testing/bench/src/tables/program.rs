@@ -1,4 +1,4 @@
-//! The program `leasehold`: a command under a lock, and the gateway.
+//! Benchmarks the CLI: `leasehold run` and the gateway.
 
 use tokio::process::Command;
 

@@ -1,4 +1,4 @@
-//! The locks of other projects on one key, and leasehold over the same store in the same way.
+//! Compares leasehold with other locks on one key, using the same store and workload.
 
 use crate::built::Installed;
 use crate::effort::Effort;
@@ -27,7 +27,7 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
-/// Each store with a part of leasehold, and with a lock that does the same.
+/// Each store, with a leasehold lock and its equivalent competitor.
 const RIVALS: [(&str, &str, &str); 4] = [
     ("SQLite", PROGRAM, FLOCK),
     ("Redis", LIBRARY, RSLOCK),
@@ -49,7 +49,7 @@ async fn rows(url: &str, our_lock: &str, their_lock: &str, effort: Effort) -> Ve
     let (all, mut rows) = (effort.count(PROCESSES), Vec::new());
     let mut ours = Processes::start(all, our_lock, url, program.as_deref()).await;
     let mut theirs = Processes::start(all, their_lock, url, None).await;
-    // A usual turn would have too few commands.
+    // A normal turn would run too few commands.
     let lasts = effort.turn() * if our_lock == PROGRAM { 2 } else { 1 };
     for count in [1, all] {
         let mut rounds = Vec::new();

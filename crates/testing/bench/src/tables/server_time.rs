@@ -1,4 +1,4 @@
-//! The processor time that a process of a fleet costs a server. `docs/large-fleets.md` uses it.
+//! Measures the server CPU time that one client process costs, for `docs/large-fleets.md`.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -55,8 +55,8 @@ fn claim(number: u8) -> Claim {
     Claim::exclusive(ClaimId::from_random([number; 16]), key, Note::default())
 }
 
-/// The processor time of the servers for one step, in milliseconds. It is measured for so long that
-/// a [`TICK`] hardly counts.
+/// Returns the servers' CPU time per step in milliseconds, measured for long enough that a [`TICK`]
+/// is negligible.
 async fn cost(lasts: Duration, step: impl AsyncFn()) -> f64 {
     step().await;
     let (before, began, mut times) = (servers(), Instant::now(), 0_u32);
@@ -67,7 +67,7 @@ async fn cost(lasts: Duration, step: impl AsyncFn()) -> f64 {
     servers().saturating_sub(before).as_secs_f64() * 1000.0 / f64::from(times)
 }
 
-/// The processor time of all processes that this process started, and of their children.
+/// The total CPU time of this process's descendants.
 fn servers() -> Duration {
     let mut processes = HashMap::new();
     for entry in std::fs::read_dir("/proc").unwrap().flatten() {

@@ -1,4 +1,4 @@
-//! The speed of each store for locks that nobody else wants.
+//! Benchmarks uncontended locks on each store.
 
 use leasehold::Client;
 
@@ -37,8 +37,8 @@ async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
 
 async fn rows(store: &str, url: &str, effort: Effort) -> Vec<Row> {
     let (client, mut row) = (Client::open(url).unwrap(), Row::new());
-    // The first lock connects. ZooKeeper also has to compile its code. In new tables of PostgreSQL,
-    // each of the 4,096 rows for locks takes the fast path only after its first release.
+    // The first lock connects, and ZooKeeper's JIT needs to warm up. In new PostgreSQL tables, each
+    // of the 4,096 lock rows only takes the fast path after its first release.
     let is_slow_at_first = matches!(store, "ZooKeeper" | "PostgreSQL");
     let warm_up = effort.turn() * if is_slow_at_first { 20 } else { 1 };
     Turn::of(&mut vec![client.clone(); 4], warm_up).await;

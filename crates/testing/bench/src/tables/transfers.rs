@@ -50,7 +50,7 @@ async fn rows([database, store]: [&str; 2], load: [usize; 3], effort: Effort) ->
     let folder = tempfile::tempdir().unwrap();
     let arguments = [database, store, &accounts, &processes, &threads];
     let mut worker = Partner::of(&mut python("transfers.py", &arguments, folder.path()).await);
-    // A usual turn would have too few transfers for a 99th percentile.
+    // A normal turn would have too few transfers for a 99th percentile.
     let (lasts, mut turns) = (effort.turn() * 2, CALLS.map(|_| Vec::new()));
     for _ in 0..=effort.rounds() {
         for ((call, _), turns) in CALLS.iter().zip(&mut turns) {

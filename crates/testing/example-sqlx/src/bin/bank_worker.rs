@@ -1,4 +1,4 @@
-//! The bank's worker in Rust. `clients/mixed/bank/workers.py` says what it does.
+//! The Rust worker for the bank test. `clients/mixed/bank/workers.py` describes its protocol.
 
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ async fn handle<C: Connection>(
     if let Delivery::First(first) = client.idempotency_key(id)?.begin(None).await? {
         let _guards = client.lock_all([client.mutex(source)?, client.mutex(target)?]).await?;
         let mut db = connect.await?;
-        // After an error, the pool must not get the open transaction.
+        // After an error, the open transaction must not return to the pool.
         db.discard();
         db.query("BEGIN", &[]).await?;
         let result = book(&mut db, transfer).await?;

@@ -1,4 +1,4 @@
-//! The runner of `clients/mixed/runs/play.py` for the library. Its first argument is `async` or
+//! The Rust job runner for `clients/mixed/runs/play.py`. Its first argument is `async` or
 //! `blocking`.
 
 use std::collections::HashMap;
@@ -39,7 +39,7 @@ impl Asked {
         if self.has("migration") { job.purpose(Purpose::Migration) } else { job }
     }
 
-    /// The library has no limit for a wait, so a short wait is a try.
+    /// The library has no wait timeout for jobs, so a short wait becomes a single attempt.
     fn waits(&self) -> bool {
         self.time("wait_ms").map_or(self.has("migration"), |wait| wait > Duration::from_secs(1))
     }
@@ -65,7 +65,7 @@ impl Asked {
     }
 }
 
-/// Tells of the signal, also if it drops the work.
+/// Reports the signal on drop, so that it is reported even if the work is cancelled.
 struct Heard;
 
 impl Drop for Heard {
@@ -86,7 +86,7 @@ fn without_turn(no_turn: Option<NoTurn>) -> Result<String, Failure> {
     )
 }
 
-/// Begins the `close`, and learns of it from another hold.
+/// Starts `close` if requested, and detects it through the loss of another hold.
 async fn begin_work(client: &Client, asked: &Asked) -> leasehold::Result<()> {
     println!("began");
     if asked.has("close") {

@@ -15,8 +15,8 @@ pub fn load(server: &Redis, fixture: &str) {
     }
 }
 
-/// The hold on `held` in a fixture of 2145e984 is known, goes on, and ends. `stored` reads the
-/// data beside the key.
+/// Asserts that the hold on `held` in a 2145e984 fixture can be inspected, renewed and released.
+/// `stored` reads the metadata stored next to the key.
 pub async fn the_old_hold_goes_on(url: &str, fence: u64, stored: impl Fn() -> String) {
     let (other, before) = (Node::new(url).await, stored());
     let holder = other.store.inspect(&key("held")).await.unwrap().holders.remove(0);
@@ -39,7 +39,7 @@ pub async fn the_old_hold_goes_on(url: &str, fence: u64, stored: impl Fn() -> St
     assert_ne!(stored(), before);
 }
 
-/// Requests about `job` are refused, and the error says why.
+/// Asserts that requests for `job` fail with an error that mentions `why`.
 pub async fn is_refused_as(node: &Node, why: &str) {
     let error = node.try_enter(&claim("job"), Enter::Try).await.unwrap_err();
     let said = format!("{error:?}");

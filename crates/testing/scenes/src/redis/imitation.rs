@@ -1,4 +1,4 @@
-//! Imitates a server or a proxy that no package provides, by changing the traffic of a real Redis.
+//! Simulates servers and proxies that are not packaged, by rewriting a real Redis's traffic.
 
 use std::io;
 use std::sync::Arc;
@@ -8,10 +8,10 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
-/// Changes the words of a command.
+/// Rewrites a command's arguments.
 type Change = Arc<dyn Fn(&mut Vec<String>) + Send + Sync>;
 
-/// A field of the answer to `HELLO`, and its new text.
+/// A field in the `HELLO` reply, and its replacement value.
 type Field = (&'static str, &'static str);
 
 const PRIMARY: Field = ("role", "master");
@@ -21,7 +21,7 @@ pub async fn with_role(server: &Redis, role: &'static str) -> u16 {
     listen(server, ("role", role), Arc::new(|_| {})).await
 }
 
-/// The port of a server that answers each command with this beginning with the error `line`.
+/// The port of a server that replies with the error `line` to commands starting with `command`.
 pub async fn refusing(server: &Redis, command: &'static str, line: &'static str) -> u16 {
     let refuse = move |words: &mut Vec<String>| {
         if words[0].starts_with(command) {
@@ -46,7 +46,7 @@ pub async fn with_time(server: &Redis, time: &'static str) -> u16 {
     listen(server, PRIMARY, Arc::new(replace)).await
 }
 
-/// The answer of Dragonfly to `TIME`, for [`with_time`]. Redis answers with strings.
+/// Dragonfly's integer reply to `TIME`, for [`with_time`]. Redis returns strings.
 pub const INTEGERS: &str =
     "(function() local t = redis.call('TIME') return {t[1] + 0, t[2] + 0} end)()";
 

@@ -1,4 +1,4 @@
-//! Several real Redis servers: five that vote, or two that share the keys.
+//! Several real Redis servers: a quorum of five, or two shards.
 
 use leasehold_contract::{Link, Server};
 use leasehold_core::Key;
@@ -9,7 +9,7 @@ use crate::service::{PASSWORD, Service, ServiceBench, link_to};
 #[derive(Debug)]
 pub struct RedisServers {
     servers: RedisQuorum,
-    /// Whether each key is at one of the servers. Otherwise all servers vote on each key.
+    /// Whether each key is on one server. Otherwise all servers vote on each key.
     are_shards: bool,
 }
 
@@ -34,7 +34,7 @@ impl Service for RedisServers {
 
     fn link(&self) -> Option<Box<dyn Link>> {
         if self.are_shards {
-            // A proxy has an address of its own, and all clients must use the same addresses.
+            // A proxy would change the addresses, which must be the same for all clients.
             return None;
         }
         let ports: Vec<u16> = self.servers.iter().map(Redis::port).collect();
@@ -62,8 +62,7 @@ impl Server for RedisServers {
 }
 
 pub async fn start_quorum() -> ServiceBench<RedisServers> {
-    // The servers sync each write to disk before they answer, because the fence of a quorum needs
-    // it.
+    // A quorum's fencing tokens require each write to be synced to disk before the reply.
     let options = Redis::options().password(PASSWORD).database(3).append_only();
     ServiceBench(RedisServers { servers: options.start_quorum(5), are_shards: false })
 }

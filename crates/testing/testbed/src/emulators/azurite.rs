@@ -1,4 +1,4 @@
-//! Azurite, Microsoft's emulator of Azure Blob Storage, for one test.
+//! Azurite, Microsoft's Azure Blob Storage emulator, for one test.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -12,7 +12,7 @@ use crate::port::Port;
 use crate::server::{Server, Spec};
 
 const ACCOUNT: &str = "leasehold";
-/// An account SAS by [`Azurite::KEY`] that may create containers.
+/// An account SAS, signed with [`Azurite::KEY`], that may create containers.
 const MAY_CREATE: &str = "sv=2019-12-12&ss=b&srt=c&sp=c&se=2200-01-01T00:00:00Z\
                           &sig=7byiKV%2FSUQ0Kd%2BQLHa4QRilTQ95dDA3mqkrTc4AXNDk%3D";
 
@@ -31,7 +31,7 @@ impl Azurite {
     /// Starts the emulator, without its telemetry.
     #[must_use]
     pub fn start() -> Self {
-        // Only the program for all three services can keep an idle connection for more than 5 s.
+        // Only the combined three-service script can keep idle connections for more than 5 s.
         let script = installed().join("azurite/node_modules/azurite/dist/src/azurite.js");
         assert!(script.is_file(), "{} is missing: run `./test --install`", script.display());
         let home = TempDir::with_prefix("leasehold-azurite-").expect("cannot make a directory");
@@ -59,7 +59,7 @@ impl Azurite {
         self.port.number()
     }
 
-    /// The URL of a prefix in the container, by way of this port. The emulator has one clock.
+    /// The URL of a prefix in the container, through `port`. A single clock means zero skew.
     #[must_use]
     pub fn url(prefix: &str, port: u16) -> String {
         let endpoint = format!("http://127.0.0.1:{port}/{ACCOUNT}");

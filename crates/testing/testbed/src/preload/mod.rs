@@ -1,4 +1,4 @@
-//! Libraries in C that replace functions of the C library in a server.
+//! `LD_PRELOAD` libraries that override libc functions in a server.
 
 use std::ffi::OsString;
 use std::fs;
