@@ -1,4 +1,4 @@
-//! A command under a hold: the wait, its start, its supervision, and its end.
+//! Runs a command under a lock: waits for the lock, then starts, supervises and stops the command.
 
 pub(crate) mod child;
 pub(crate) mod claimed;

@@ -1,4 +1,4 @@
-//! Why a command does not start, and when it has to end.
+//! Explains why a command cannot start, and computes when a running command must be killed.
 
 use std::ffi::{OsStr, OsString};
 use std::io;
@@ -10,7 +10,7 @@ use leasehold_system::{BACKEND, Backend, command};
 
 use crate::exit::{self, Failure};
 
-/// The failure of a command that does not start.
+/// Converts a spawn error into a failure with the exit code that a shell would use.
 pub(crate) fn cannot_start(program: &OsStr, error: &io::Error) -> Failure {
     let name = shown(program);
     let is_missing = error.kind() == io::ErrorKind::NotFound;
@@ -28,7 +28,7 @@ pub(crate) fn cannot_start(program: &OsStr, error: &io::Error) -> Failure {
     Failure::new(code, format!("cannot run {name}: {}", command::explain(program, error)))
 }
 
-/// Whether the word is `NAME=VALUE`.
+/// Whether `word` has the form `NAME=VALUE`.
 fn is_assignment(word: &OsStr) -> bool {
     let is_name = |name: &str| name.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_');
     word.to_string_lossy()
@@ -36,13 +36,13 @@ fn is_assignment(word: &OsStr) -> bool {
         .is_some_and(|(name, _)| !name.is_empty() && is_name(name))
 }
 
-/// The failure that a start of the program would have now, as far as its file shows this.
+/// Predicts from the program's file whether starting it now would fail.
 pub(crate) fn obstacle(program: &OsStr) -> Option<Failure> {
     command::obstacle(program).map(|error| cannot_start(program, &error))
 }
 
-/// Refuses a command that can never start with `added` more bytes in its environment. A program
-/// that is merely missing is not refused, because the holder of the lock may be installing it.
+/// Rejects a command that could never start with `added` more bytes in its environment. A missing
+/// program is allowed, because the lock's current holder may be installing it.
 pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
     let is_no_program = |word: &&OsString| word.is_empty() || is_assignment(word);
     if let Some(failure) = words.first().filter(is_no_program).and_then(|word| obstacle(word)) {
@@ -51,14 +51,14 @@ pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
     command::flaw(words, added).map_or(Ok(()), |flaw| Err(Failure::new(exit::CANNOT_RUN, flaw)))
 }
 
-/// How long before the deadline the command is killed. The kernel needs this time to end a process,
-/// and a busy machine needs it to run this one.
+/// How long before the deadline the command is killed. This leaves time for the kernel to tear down
+/// the command, and for a busy machine to schedule this process.
 pub(crate) fn margin(grace: Duration) -> Duration {
     (grace / 5).min(Duration::from_millis(500))
 }
 
-/// When a command that was asked to end is killed: at the end of its grace, but early enough to be
-/// gone before the deadline.
+/// When to kill a command that was asked to stop at `asked`: after its grace period, but early
+/// enough that it is gone by the deadline.
 pub(crate) fn kill_at(asked: Moment, deadline: Moment, grace: Duration) -> Moment {
     (asked + grace).min(deadline - margin(grace))
 }
@@ -74,14 +74,13 @@ mod tests {
     #[test]
     fn the_command_is_gone_before_the_deadline() {
         let second = Duration::from_secs(1);
-        // The loss came one grace before the deadline: the kill comes a fifth of the grace before
-        // it.
+        // The loss was signalled one grace period before the deadline, so the margin applies.
         assert_eq!(kill_at(at(9_000), at(10_000), second), at(9_800));
         assert_eq!(kill_at(at(5_000), at(10_000), 5 * second), at(9_500));
-        // The lock was broken long before the deadline. Somebody else may hold it already, so the
-        // command gets its grace and no more.
+        // The lock was broken long before the deadline. It may already have a new holder, so the
+        // command only gets its grace period.
         assert_eq!(kill_at(at(1_000), at(30_000), second), at(2_000));
-        // The loss was noticed too late: the kill comes at once.
+        // The loss was noticed too late, so the kill is immediate.
         assert!(kill_at(at(50_000), at(30_000), second) < at(50_000));
         assert_eq!(kill_at(at(5), at(5), Duration::ZERO), at(5));
     }

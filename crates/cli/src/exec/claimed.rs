@@ -1,5 +1,5 @@
-//! A command under its claims: locks, an office or a job. This is what `run`, `elect`, `once`
-//! and `idempotent` have in common.
+//! The flow shared by `run`, `elect`, `once` and `idempotent`: acquire the locks, leadership, job
+//! or idempotency key, and then run the command.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -31,25 +31,24 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{JobStart, Need, Remote, Waiter};
 
-/// The pause before the next attempt, if the lock was granted but the work could not begin: the
-/// first one, and the longest.
+/// The initial and maximum retry delay when the lock was granted but the work could not start.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
-/// The locks, the office or the job that a command runs under.
+/// What must be acquired before a command can run.
 pub(crate) enum CommandClaim<'a> {
-    /// The first key names the work.
+    /// All of these locks. The first key identifies the work.
     Locks(&'a Another, &'a [Another], &'a ChoiceArgs),
-    /// The members of a pool: at least one.
+    /// Any one member of a non-empty pool.
     Any(&'a [Key], &'a Sharing),
-    /// The id, and its payload.
+    /// An idempotency key and its payload.
     Idempotent(&'a IdempotentArgs, Option<&'a Payload>),
     Office(&'a Key),
-    /// The job, and when this host asked for it.
+    /// A job, and when this host requested it.
     Job(&'a OnceArgs, Moment),
 }
 
 impl CommandClaim<'_> {
-    /// The key that names the work.
+    /// The key that identifies the work.
     fn key(&self) -> &Key {
         match self {
             Self::Locks(first, ..) => &first.key,
@@ -68,7 +67,6 @@ impl CommandClaim<'_> {
         }
     }
 
-    /// The keys to wait for, each with its request.
     fn requests(&self, note: &str) -> Vec<(Key, LockRequest)> {
         let request =
             |key: &Key, sharing, choice| (key.clone(), waiting::request_of(sharing, choice, note));
@@ -84,7 +82,7 @@ impl CommandClaim<'_> {
         }
     }
 
-    /// The same as locks in a store.
+    /// Builds the locks for a direct connection to a store.
     fn locks(&self, client: &Client, note: &str) -> leasehold::Result<Vec<Lock>> {
         let lock = match self {
             Self::Any(..) | Self::Locks(..) => {
@@ -98,7 +96,7 @@ impl CommandClaim<'_> {
         Ok(vec![lock.note(note)?])
     }
 
-    /// Returns the outcome if it is certain that no lock is needed. May wait for the job's time.
+    /// Returns the outcome if a job can be skipped without locking. May wait until the job is due.
     async fn settled(
         &self,
         backend: &Backend,
@@ -111,13 +109,13 @@ impl CommandClaim<'_> {
         match job.look().await {
             Ok(Some(settled)) => Ok(Some(job::skipped(once, &job, &settled, output).await)),
             Err(error) if !error.is_transient() => Err(error),
-            // The wait for the lock comes next. It outlasts a transient error, or reports it.
+            // The lock wait that follows either retries a transient error or reports it.
             _ => Ok(None),
         }
     }
 
-    /// Returns the outcome if a freeze has kept a version out. The exit code of the `failure` would
-    /// say that another host runs it.
+    /// Returns the outcome if a freeze blocked a versioned job. The exit code of `failure` would
+    /// wrongly suggest that another host is running the job.
     async fn frozen(
         &self,
         backend: &Backend,
@@ -135,7 +133,8 @@ impl CommandClaim<'_> {
         Some(job::skipped(once, &job, &begin, output).await)
     }
 
-    /// Begins to use the locks that were granted after a wait.
+    /// Turns the granted locks into the command's hold, which starts the leadership term or the job
+    /// run.
     async fn take(
         &self,
         client: &Client,
@@ -167,11 +166,11 @@ impl CommandClaim<'_> {
         })))
     }
 
-    /// Whether the work is a job that failed and may be tried again, after this number of repeats.
+    /// Whether this is a failed job that may be retried, given `repeats` retries so far.
     async fn may_be_repeated(&self, backend: &Backend, repeats: u32) -> bool {
         let Self::Job(once, asked) = self else { return false };
-        // The failures in the record count from zero in each period. A command that always fails
-        // would be repeated for ever if its runs end in later periods.
+        // The stored failure count resets in each period. Without a local count, a failing command
+        // whose runs end in a later period would be retried forever.
         repeats < once.retry_failed
             && match backend {
                 Backend::Store(client) => job::may_be_repeated(client, once, *asked).await,
@@ -196,20 +195,20 @@ fn map_work<T>(delivery: Delivery<T>, wrap: impl FnOnce(T) -> IdWork) -> Deliver
     }
 }
 
-/// The result of the locks.
+/// The result of acquiring a [`CommandClaim`].
 enum Taken {
     Hold(Box<CommandHold>),
-    /// There is no work to do, and the program ends with this outcome.
+    /// There is nothing to run, so exit with this outcome.
     Nothing(Outcome),
-    /// The same for a job that a gateway does not retry. If this process ran its last attempt, it
-    /// ends with the outcome of that attempt instead.
+    /// A gateway reports that the job has no retries left. If this process ran the last attempt, it
+    /// exits with that attempt's outcome instead.
     NoRetryLeft(Outcome),
-    /// Another host ran the job meanwhile. The next look waits until the job is due again, or says
-    /// why it is not.
+    /// Another host ran the job in the meantime. The next check waits until the job is due again,
+    /// or reports why it is skipped.
     Later,
 }
 
-/// Runs a command under its claims. The verb gives a failure the exit code that the user chose.
+/// Acquires `claimed` and runs the command. The caller applies the user's custom exit codes.
 pub(crate) async fn run(
     claimed: CommandClaim<'_>,
     flags: Flags,
@@ -237,7 +236,7 @@ async fn claim_and_run(
     let monitor = command.ping.as_deref().map(|url| Monitor::new(url, output)).transpose()?;
     let backend = Backend::open(&settings, |client| settings.holding(client.metric_keys([key])))?;
     let mut note = settings.note.clone();
-    // Followers read the note of a leader as its address.
+    // Followers read a leader's note as its address, so it must not contain trace context.
     if note.is_empty() && !matches!(claimed, CommandClaim::Office(_)) {
         note = otel::for_the_note();
     }
@@ -270,12 +269,12 @@ async fn claim_and_run(
     outcome
 }
 
-/// A command, and everything that is needed to run it under its claims.
+/// A command with everything needed to acquire its locks and run it.
 struct Work<'a> {
     backend: Backend,
     claimed: &'a CommandClaim<'a>,
     requests: Vec<(Key, LockRequest)>,
-    /// Empty for a gateway, which builds them from the requests itself.
+    /// Empty for a gateway, which builds the locks from `requests`.
     locks: Vec<Lock>,
     settings: Settings,
     command: &'a CommandArgs,
@@ -285,12 +284,11 @@ struct Work<'a> {
 }
 
 impl Work<'_> {
-    /// Runs the command. If it is a job that failed and may be repeated, asks for the job again.
+    /// Runs the command, and repeats a failed job while it has retries left.
     async fn until_done(&self, signals: &mut Signals) -> exit::Result {
         let (mut waited, mut repeats, mut failed) = (Duration::ZERO, 0, None);
         loop {
-            // The guardian is started before the lock is asked for, so that it gets ready while the
-            // store answers.
+            // Start the guardian first, so that its startup overlaps with the store request.
             let guardian = Guardian::start().map_err(|error| {
                 Failure::new(exit::INTERNAL, format!("cannot start the guardian process: {error}"))
             })?;
@@ -329,7 +327,7 @@ impl Work<'_> {
         }
     }
 
-    /// Tells a caller that has to wait if its command could not start now. Never ends.
+    /// Warns during a wait if the command currently could not start. Never returns.
     async fn warn_of_the_command(&self) -> std::convert::Infallible {
         tokio::time::sleep(Duration::from_secs(1)).await;
         if let Some(failure) = child::obstacle(&self.command.command[0]) {
@@ -340,7 +338,6 @@ impl Work<'_> {
         std::future::pending().await
     }
 
-    /// Runs the command once, under its hold.
     async fn run(
         &self,
         hold: CommandHold,
@@ -365,8 +362,8 @@ impl Work<'_> {
         }
         let ended = running.await;
         match (ended, signals.asked_to_end()) {
-            // The signal has ended the command. If it ends this process too, a shell does not go on
-            // with its script, and a unit of systemd has not failed.
+            // The command died from the signal that we received. Exit by that signal too, so that a
+            // shell aborts its script and systemd does not mark the unit as failed.
             (Ok(Outcome::Code(code)), Some(signal)) if code == exit::of_signal(signal.number()) => {
                 Ok(Outcome::Interrupted(signal))
             }
@@ -374,7 +371,7 @@ impl Work<'_> {
         }
     }
 
-    /// Waits until this caller does the work for an id, or the work is done.
+    /// Waits until this caller may do the work for an idempotency key, or the work is done.
     async fn claim_id(
         &self,
         args: &IdempotentArgs,
@@ -387,7 +384,8 @@ impl Work<'_> {
         };
         let (may_wait, rejections) = (wait != Some(Duration::ZERO), Cell::new(0_u8));
         let observe = |error: &leasehold::Error| {
-            // A call that does not wait, or is nested, fails after its first attempt.
+            // Report the second rejection, because nested and non-waiting calls fail after the
+            // first.
             if error.kind() == ErrorKind::InProgress
                 && rejections.replace(rejections.get().saturating_add(1)) == 1
             {
@@ -425,7 +423,7 @@ impl Work<'_> {
         }
     }
 
-    /// Waits for the locks, and begins to use them. `waited` is the time of the wait before.
+    /// Waits for the locks and builds the hold. `waited` is the time spent in earlier waits.
     async fn claim(&self, waited: Duration, signals: &mut Signals) -> Result<Taken, Failure> {
         match (self.claimed, &self.backend) {
             (CommandClaim::Idempotent(args, payload), _) => tokio::select! {
@@ -437,7 +435,7 @@ impl Work<'_> {
         }
     }
 
-    /// A gateway records the start of a job or a term together with its grant.
+    /// A gateway starts the job run or the leadership term as part of the grant.
     async fn claim_at_gateway(
         &self,
         remote: &Remote,
@@ -472,8 +470,8 @@ impl Work<'_> {
         })
     }
 
-    /// The store may fall silent between the grant and the record of its use. Nothing has run then.
-    /// So the program waits for the locks again, for as long as its patience lasts.
+    /// The store may become unreachable after the grant but before the run or term is recorded.
+    /// Nothing has run yet, so this retries until the wait times out.
     async fn claim_in_store(
         &self,
         client: &Client,

@@ -1,4 +1,4 @@
-//! A command under a hold: its start, its environment, and the release of the hold after its end.
+//! Starts a command under a hold, sets its environment, and releases the hold after it exits.
 
 use std::ffi::OsString;
 use std::time::Duration;
@@ -27,20 +27,20 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{RemoteTurn, RunEnd};
 
-/// How long a release may take after the end of the command. After that, the TTL ends the hold.
+/// The timeout for the release after the command exits. An unreleased hold expires after its TTL.
 const RELEASE: Duration = Duration::from_secs(5);
 
-/// How long the library may take to notice a loss that the clock shows.
+/// How long to wait for the library to signal a loss that the clock already shows.
 const NOTICE: Duration = Duration::from_millis(100);
 
-/// The variable with the fences of all keys.
+/// The variable that contains the fencing tokens of all keys.
 const FENCES: &str = "LEASEHOLD_FENCES";
 
-/// Refuses a command that could not start under these locks, before any of them is taken.
+/// Rejects a command that could not start under these locks, before acquiring any of them.
 pub(crate) fn check(command: &[OsString], keys: &[&Key], store: &str) -> Result<(), Failure> {
-    /// A colon, the digits of the greatest fence, and a comma.
+    /// Bytes for a colon, the longest fencing token and a comma.
     const FENCE: usize = 22;
-    /// The bytes of the other variables, without the store.
+    /// Bytes for the other variables, excluding the store URL.
     const OTHERS: usize = 2048;
     let in_json = |key: &Key| serde_json::Value::from(key.as_str()).to_string().len();
     let fences = keys.iter().map(|key| in_json(key) + FENCE).sum::<usize>();
@@ -57,20 +57,19 @@ pub(crate) fn check(command: &[OsString], keys: &[&Key], store: &str) -> Result<
     child::check(command, size + store.len() + OTHERS)
 }
 
-/// How the work of a hold ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CommandEnd {
     Finished(Ended),
-    /// It was asked to stop, by a signal or by the loss of its lock. It may have stopped early,
-    /// whatever its exit code is.
+    /// A signal or a lost lock interrupted the command, so it may have stopped early whatever its
+    /// exit code.
     BrokenOff,
-    /// The command could not start, with this exit code. The next host tries.
+    /// The command could not start, which gave this exit code. The next host may try.
     NotStarted(u8),
 }
 
 fn finished(result: &SupervisionResult) -> CommandEnd {
-    // systemd and a terminal that closes signal all processes at once. The command may then end
-    // before its signal arrives here.
+    // systemd and a closing terminal signal all processes at once, so the command may exit before
+    // this process receives the signal.
     let interrupted = result.interrupted || result.ended.was_asked();
     let broken_off = result.lost || result.unguarded || interrupted;
     if broken_off { CommandEnd::BrokenOff } else { CommandEnd::Finished(result.ended) }
@@ -78,7 +77,7 @@ fn finished(result: &SupervisionResult) -> CommandEnd {
 
 #[expect(clippy::large_enum_variant, reason = "a process has one")]
 pub(crate) enum CommandHold {
-    /// Also leadership through a gateway, whose release resigns.
+    /// Also used for leadership through a gateway, where releasing resigns.
     Locks(Hold, Vec<Hold>),
     Office(Leader),
     Turn(Turn),
@@ -99,7 +98,7 @@ impl CommandHold {
         }
     }
 
-    /// Whether a success of the command is recorded, so that it is not run again.
+    /// Whether a success is recorded to prevent the command from running again.
     const fn is_recorded(&self) -> bool {
         matches!(self, Self::Turn(_) | Self::RemoteTurn(_) | Self::Idempotent(_))
     }
@@ -112,7 +111,7 @@ impl CommandHold {
                 for released in join_all(all).await {
                     match released {
                         Ok(Released::Held) => {}
-                        // A loss is certain, whatever the store says about the other locks.
+                        // One lost lock decides the result, even if other releases failed.
                         Ok(Released::Lost) => return Ok(Released::Lost),
                         Err(error) => ended = Err(error),
                     }
@@ -172,10 +171,10 @@ fn as_released(recorded: leasehold::Result<()>) -> leasehold::Result<Released> {
     }
 }
 
-/// A hold, with everything that is needed to run a command under it.
+/// A hold with everything needed to run a command under it.
 pub(crate) struct Execution<'a> {
-    // The guardian comes before the hold, because fields are dropped in order. After an error, the
-    // command ends before its lock is free.
+    // Keep `guardian` before `hold`. Fields are dropped in order, so after an error the command is
+    // killed before its lock is released.
     pub(crate) guardian: Guardian,
     pub(crate) hold: CommandHold,
     pub(crate) signals: &'a mut Signals,
@@ -198,11 +197,10 @@ impl Execution<'_> {
         let (environment, output) = (self.environment(), self.output);
         let on_lost = LossHook::new(args.on_lost.as_deref(), &environment, output);
         let group = self.guardian.process.group();
-        // The commands of several partitions cannot share the terminal.
+        // Partition commands run concurrently, so they cannot share the terminal.
         let terminal = Terminal::open().filter(|_| !matches!(self.hold, CommandHold::Partition(_)));
         if let Some(terminal) = terminal.as_ref().filter(|terminal| terminal.is_for_the_command()) {
-            // The command gets the terminal before it starts, because a shell checks at once
-            // whether it has the terminal.
+            // Hand over the terminal first, because a shell checks for it as soon as it starts.
             terminal.give(group);
         }
         let mut supervisor = Supervisor {
@@ -218,7 +216,7 @@ impl Execution<'_> {
             state: SupervisionState::default(),
         };
         supervisor.tell_deadline();
-        // This check comes last, because the steps before it may have taken longer than the lease.
+        // Check the holds last, because the previous steps may have outlasted the lease.
         let started = if supervisor.holds.are_good() {
             supervisor.guardian.run(command, &environment).await
         } else {
@@ -237,7 +235,7 @@ impl Execution<'_> {
         };
         let mut result = supervisor.watch().await?;
         let has_late_result = supervisor.has_late_result();
-        // The guardian ends while the store answers.
+        // Let the guardian exit while the release is in flight.
         self.guardian.process.close();
         let signal = self.interruption(&mut result, has_late_result);
         let undone = self.consequence_of_interruption();
@@ -247,7 +245,7 @@ impl Execution<'_> {
         }
         on_lost.ended().await;
         Ok(match (judge(result, held, args.exit_code_lost, output), signal) {
-            // A script would go on as if the job were done.
+            // With exit code 0, a script would continue as if the job were done.
             (Outcome::Code(0), Some(signal)) => {
                 output.warn_anyway(format_args!(
                     "the command exited with 0 after a signal, so it may have stopped early. \
@@ -259,7 +257,7 @@ impl Execution<'_> {
         })
     }
 
-    /// What it means for the user that a signal has left the work undone.
+    /// Explains to the user what happens to work that a signal interrupted.
     const fn consequence_of_interruption(&self) -> &'static str {
         match self.hold {
             CommandHold::Idempotent(_) => {
@@ -270,7 +268,7 @@ impl Execution<'_> {
         }
     }
 
-    /// Decides whether a signal has left recorded work undone, and returns that signal.
+    /// Returns the signal that left a job or an idempotency key unfinished, and updates `result`.
     fn interruption(
         &mut self,
         result: &mut SupervisionResult,
@@ -279,16 +277,16 @@ impl Execution<'_> {
         if !self.hold.is_recorded() {
             return None;
         }
-        // On Windows, perhaps only the guardian has heard the console.
+        // On Windows, the console event may have reached only the guardian.
         let heard = result.interrupted.then_some(Signal::INT);
-        // systemd signals all processes at once, and the command may be the first to react.
+        // systemd signals all processes at once, so our own signal may still be pending.
         let signal = self.signals.asked_to_end().or(heard)?;
-        // Many programs exit with 0 when they stop early, so only a late result shows that they finished.
+        // Many programs exit with 0 when they stop early, so only a result written after the signal
+        // shows that the command finished.
         result.interrupted = !has_late_result;
         result.interrupted.then_some(signal)
     }
 
-    /// The variables that the command gets.
     fn environment(&self) -> Vec<(&'static str, String)> {
         let shown = self.backend.to_string();
         let mut environment = store_url::for_the_command(
@@ -316,22 +314,22 @@ impl Execution<'_> {
         environment
     }
 
-    /// Releases the hold after its work. Returns whether the hold was ours to the end, as far as
-    /// the store could be asked.
+    /// Releases the hold, and returns whether it was held throughout. If the store does not confirm
+    /// the release, the local deadline decides.
     async fn release(self, work: CommandEnd) -> Result<bool, Failure> {
         let good = self.hold.all().are_good();
         let is_job = self.hold.is_recorded();
         let done = is_job && work == CommandEnd::Finished(Ended::Exited(0));
-        // A job also records its end, and waits for the list of jobs.
+        // A job also records its result and waits for the job list update.
         let usual = if is_job { RELEASE * 2 } else { RELEASE };
-        // If the success of a job is not written down, the job runs again. So the release waits for
-        // as long as the success can be written.
+        // A job runs again if its success is not recorded, so keep trying while the lease lasts.
         let patience = if done { self.hold.all().first().remaining().max(usual) } else { usual };
         let is_done_id = done && matches!(self.hold, CommandHold::Idempotent(_));
         let mut release =
             Box::pin(tokio::time::timeout(patience, self.hold.end(work, self.output)));
         let mut ended = None;
-        // Only a second signal gives up the record of an id, whenever the first one comes.
+        // Recording a completed idempotency key is only abandoned on a second signal, regardless of
+        // when the first arrived.
         if is_done_id && self.signals.asked_to_end().is_none() {
             ended = tokio::select! {
                 ended = &mut release => Some(ended),
@@ -359,7 +357,7 @@ impl Execution<'_> {
             return Err(Failure::new(exit::UNAVAILABLE, message));
         }
         self.output.warn(said);
-        // The command ended within its lease, so nobody else was granted the lock before.
+        // If the command exited within its lease, the lock cannot have expired while it ran.
         Ok(good)
     }
 }
@@ -387,7 +385,7 @@ fn judge(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Out
 }
 
 async fn not_begun(holds: &Holds<'_>) -> Failure {
-    // The cause is known as soon as the library signals the loss.
+    // The cause is only known once the library has signalled the loss.
     let _ = tokio::time::timeout(NOTICE, holds.lost()).await;
     let (key, cause) = (holds.lost_key(), log::cause_of_loss());
     let message = format!(

@@ -1,15 +1,14 @@
-//! The guardian: a tiny process that makes sure that the command does not outlive its lock.
+//! The guardian, a small process that keeps the command from outliving its lock.
 //!
-//! The guardian is this program, run again under another name. It starts the command, and can end
-//! the processes that the command starts ([`leasehold_system::tree`]).
+//! The guardian is this executable, started under another name. It spawns the command and can kill
+//! the command's descendants ([`leasehold_system::tree`]). It takes orders over a channel whose
+//! other end only `leasehold` holds.
 //!
-//! The guardian holds one end of a channel. Only `leasehold` has the other end.
-//!
-//! - When `leasehold` dies in any way, the channel ends, and the guardian kills all processes. If
-//!   the store can see that death, it does not see it before the processes are gone.
-//! - When `leasehold` is stopped, or does not get to run, the guardian knows the last deadline that
-//!   it was told. It ends the command before this deadline.
-//! - When the guardian dies, `leasehold` ends the command.
+//! - If `leasehold` dies in any way, the channel closes and the guardian kills all processes. A
+//!   store that can detect the death does not do so until the processes are gone.
+//! - If `leasehold` is stopped or not scheduled, the guardian kills the command before the last
+//!   deadline that it received.
+//! - If the guardian dies, `leasehold` stops the command.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -29,46 +28,45 @@ use message::{GuardianOrder, LEN};
 pub(crate) use message::GuardianReport;
 pub(crate) use process::main;
 
-/// The name of the guardian. A process that is started under it knows that it is a guardian.
+/// The process name that tells this executable to act as a guardian.
 const NAME: &str = "leasehold-guardian";
 
-/// How long an answer of the guardian may take. It answers in microseconds. The limit is for a
-/// machine under such a load that nothing answers. Meanwhile the guardian knows the deadline.
+/// The timeout for a guardian's response. It normally responds in microseconds, so this only
+/// matters on an overloaded machine. The guardian already knows the deadline during this wait.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How often a guardian that does not answer is continued, in case that it was stopped.
+/// How often to resume an unresponsive guardian, in case it was stopped.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Whether this process was started to be a guardian.
+/// Whether this process was started as a guardian.
 pub(crate) fn is_wanted() -> bool {
     tree::is_guardian(NAME)
 }
 
-/// The result of starting the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StartResult {
     Started,
-    /// The deadline had come, so nothing was started.
+    /// The deadline had passed, so nothing was started.
     TooLate,
 }
 
-/// The guardian as `leasehold` sees it. Dropping it ends the guardian and everything that is left
-/// of the command.
+/// A handle to the guardian process. Dropping it terminates the guardian and all of the command's
+/// remaining processes.
 #[derive(Debug)]
 pub(crate) struct Guardian {
     pub(crate) process: tree::Guardian,
-    /// The input of the command, in place of that of this process.
+    /// The command's stdin, if it does not inherit ours.
     pub(crate) input: Option<File>,
-    /// The bytes of a message that is not complete yet.
+    /// Received bytes that have not been decoded yet.
     read: Vec<u8>,
 }
 
 impl Guardian {
-    /// Starts a guardian. It gets ready while the lock is being acquired.
+    /// Spawns a guardian without waiting for it to be ready.
     pub(crate) fn start() -> io::Result<Self> {
         Ok(Self { process: tree::Guardian::start(NAME)?, input: None, read: Vec::new() })
     }
 
-    /// Waits until the guardian ignores signals. Until then, a signal to its group would end it.
+    /// Waits until the guardian ignores signals. Before that, a signal to its group would kill it.
     pub(crate) async fn ready(&mut self) -> io::Result<()> {
         match self.answer().await? {
             GuardianReport::Ready => Ok(()),
@@ -76,8 +74,7 @@ impl Guardian {
         }
     }
 
-    /// Starts the command with the standard streams of this process, and with `added` in its
-    /// environment.
+    /// Starts the command with our standard streams, and with `added` in its environment.
     pub(crate) async fn run(
         &mut self,
         words: &[OsString],
@@ -100,8 +97,8 @@ impl Guardian {
             Ok(GuardianReport::NotStarted { errno }) => Err(io::Error::from_raw_os_error(errno)),
             Ok(other) => Err(unexpected(other)),
             Err(error) => {
-                // The command may run, so the lock must not be released yet. Without its guardian,
-                // this process ends the command.
+                // The command may be running, so the lock must not be released yet. Once the
+                // guardian is dead, the supervisor stops the command itself.
                 tracing::debug!(%error, "the guardian process did not report whether the command \
                                          started");
                 self.process.kill();
@@ -110,30 +107,29 @@ impl Guardian {
         }
     }
 
-    /// Tells the guardian to send TERM and KILL at these moments. A later call replaces them.
+    /// Schedules TERM and KILL in the guardian, replacing the previous schedule.
     pub(crate) fn end_by(&self, term: Option<Moment>, kill: Moment) {
         self.tell(GuardianOrder::EndBy { term, kill });
     }
 
-    /// Lets the guardian send a signal to the command and its group.
+    /// Sends a signal to the command and its process group, through the guardian.
     pub(crate) fn send(&self, signal: Signal) {
         self.tell(GuardianOrder::Send { signal });
     }
 
-    /// Lets the guardian send a signal to all processes that are left of the command. It repeats
-    /// KILL until no process is left.
+    /// Sends a signal to all of the command's remaining processes, through the guardian. KILL is
+    /// repeated until none is left.
     pub(crate) fn send_all(&self, signal: Signal) {
         self.tell(GuardianOrder::SendAll { signal });
     }
 
-    /// Gives the guardian a file that keeps the store from seeing this process dead. So the
-    /// lock is not free before all processes are gone.
+    /// Gives the guardian the lifeline, a file that keeps the store from detecting this process's
+    /// death. The lock then stays held until all of the command's processes are gone.
     pub(crate) fn keep(&self, lifeline: &Lifeline) -> io::Result<()> {
         self.tell_with(GuardianOrder::Lifeline, Attach::Lifeline(lifeline))
     }
 
-    /// Waits for the next report of the guardian. An error means that the guardian is dead. Cancel
-    /// safe.
+    /// Waits for the next report. An error means that the guardian is dead. Cancel safe.
     pub(crate) async fn report(&mut self) -> io::Result<GuardianReport> {
         loop {
             if let Some(message) = self.read.first_chunk::<LEN>() {
@@ -145,9 +141,8 @@ impl Guardian {
         }
     }
 
-    /// If a message cannot be sent, the guardian is dead, or was stopped for so long that its
-    /// channel is full. It then acts on the deadline that it knows, which is earlier. So nothing is
-    /// unsafe.
+    /// Sending only fails if the guardian is dead, or was stopped until its channel filled up. That
+    /// is safe, because a stopped guardian later acts on the earlier deadline that it knows.
     fn tell(&self, order: GuardianOrder) {
         if let Err(error) = self.process.send(&order.encode()) {
             tracing::warn!(%error, ?order, "cannot send a message to the guardian process");
@@ -155,7 +150,7 @@ impl Guardian {
     }
 
     fn tell_with(&self, order: GuardianOrder, files: Attach<'_>) -> io::Result<()> {
-        // The wait for the lock may have taken hours.
+        // The guardian may have been killed during a long wait for the lock.
         self.process.send_with(&order.encode(), files).map_err(|error| {
             io::Error::other(format!(
                 "the guardian process was killed, and nothing was run: {error}"
@@ -169,7 +164,7 @@ impl Guardian {
             match tokio::time::timeout(LOOK, self.report()).await {
                 Ok(answer) => return answer,
                 Err(_) if clock::now() >= until => return Err(io::ErrorKind::TimedOut.into()),
-                // Nobody handles signals during this wait.
+                // The supervisor, which normally resumes the guardian, is not handling signals yet.
                 Err(_) => self.process.keep_awake(),
             }
         }
@@ -186,13 +181,13 @@ mod tests {
 
     use super::*;
 
-    /// A line of the shell in the place of a guardian.
+    /// A fake guardian that runs a shell script.
     fn guardian(script: &str) -> Guardian {
         let process = tree::Guardian::start_as(Command::new("sh").args(["-c", script])).unwrap();
         Guardian { process, input: None, read: Vec::new() }
     }
 
-    /// Once, the user read "Broken pipe", and that the command could not be run.
+    /// The error must name the guardian instead of blaming the command for a "Broken pipe".
     #[tokio::test]
     async fn a_guardian_that_died_during_the_wait_is_named() {
         let mut guardian = guardian("exit");
@@ -201,7 +196,7 @@ mod tests {
         assert!(error.to_string().contains("guardian"), "{error}");
     }
 
-    /// The lock was once released then, and the command went on without it.
+    /// Reporting a failed start would release the lock while the command may be running.
     #[tokio::test]
     async fn a_guardian_that_dies_may_have_started_the_command() {
         let mut guardian = guardian(&format!("head -c {}", LEN + b"true\0".len()));

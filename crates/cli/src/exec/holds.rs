@@ -1,5 +1,4 @@
-//! The holds that a command runs under: one or several. The command must end when one of them is
-//! lost.
+//! The holds that a command runs under. The command must stop when any of them is lost.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -13,12 +12,12 @@ use crate::remote::Lease;
 pub(crate) trait Held: Debug {
     fn key(&self) -> &Key;
     fn fence(&self) -> Fence;
-    /// The holder may act until this moment.
+    /// The holder may act until this deadline.
     fn deadline(&self) -> Moment;
-    /// The time until the loss, which is zero for a lost hold.
+    /// The time until the hold is lost, or zero if it already is.
     fn remaining(&self) -> Duration;
     fn lost(&self) -> BoxFuture<'_, ()>;
-    /// Counts `--max-hold` from now. The library does this itself when it returns a guard.
+    /// Starts the `--max-hold` timer. The library does this itself when it returns a guard.
     fn start_max_hold(&self, _max_hold: Duration) {}
 }
 
@@ -76,7 +75,7 @@ impl Hold {
         }
     }
 
-    /// Stops the renewals and returns the token, with which another process can keep the hold.
+    /// Stops renewing, and returns the token with which another process can keep the hold.
     pub(crate) fn detach(self) -> String {
         match self {
             Self::Store(guard) => guard.detach().token(),
@@ -92,7 +91,7 @@ impl Hold {
     }
 }
 
-/// At least one hold.
+/// A non-empty set of holds.
 #[derive(Debug)]
 pub(crate) struct Holds<'a> {
     first: &'a dyn Held,
@@ -112,22 +111,22 @@ impl<'a> Holds<'a> {
         std::iter::once(self.first).chain(self.others.iter().map(Hold::state))
     }
 
-    /// Whether all holds are still ours.
+    /// Whether no hold has been lost.
     pub(crate) fn are_good(&self) -> bool {
         self.guards().all(|guard| !guard.remaining().is_zero())
     }
 
-    /// The command may act until this moment.
+    /// The earliest deadline of all holds.
     pub(crate) fn deadline(&self) -> Moment {
         self.guards().map(Held::deadline).fold(self.first.deadline(), Moment::min)
     }
 
-    /// Waits until a hold is lost.
+    /// Waits until any hold is lost.
     pub(crate) async fn lost(&self) {
         future::select_all(self.guards().map(Held::lost)).await;
     }
 
-    /// Returns the key of the lost hold. Returns the first key while no hold is lost.
+    /// Returns the key of a lost hold, or the first key if none is lost.
     pub(crate) fn lost_key(&self) -> &'a Key {
         self.guards().find(|guard| guard.remaining().is_zero()).unwrap_or(self.first).key()
     }

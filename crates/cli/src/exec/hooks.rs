@@ -1,5 +1,5 @@
-//! The hooks of a command under a lock: requests to a monitor at its start and its end, and a
-//! command of the user after a loss. The renewals and the release never wait for a hook.
+//! The `--ping` and `--on-lost` hooks, which notify a monitor when a command starts and exits, and
+//! run a script after a lost lock. Renewals and the release never wait for a hook.
 
 use std::io;
 use std::sync::OnceLock;
@@ -15,22 +15,22 @@ use crate::exit::{self, Failure};
 use crate::output::Output;
 use crate::web;
 
-/// How long a request, or the command after a loss, may take.
+/// The timeout for a ping and for the `--on-lost` command.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// How long the first request of an event may take. If it hangs, there is time for another.
+/// The shorter timeout for a ping's first attempt, which leaves time for a retry.
 const FIRST_TRY: Duration = Duration::from_secs(3);
 
-/// The pauses between the requests of an event.
+/// The delays between attempts of a ping.
 const PAUSES: [Duration; 3] =
     [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
 
-/// How long a run that has ended goes on telling its start, and then its end.
+/// How long to wait for the start ping, and then for the end ping, after the command exits.
 const TELLING: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(11));
 
-/// A monitor that expects a request at the start and at the end of each run.
+/// A monitor that expects a ping at the start and the end of each run.
 ///
-/// The URL has a secret, so no message shows more of it than the host.
+/// The URL contains a secret, so messages only show its host.
 pub(crate) struct Monitor {
     url: String,
     host: String,
@@ -49,14 +49,14 @@ impl Monitor {
         Ok(Self { host: host.to_owned(), url: url.to_owned(), output })
     }
 
-    /// Tells the monitor when `work` begins and how it ended.
+    /// Pings the monitor when `work` starts, and with the exit code when it finishes.
     pub(crate) async fn during(&self, work: impl Future<Output = exit::Result>) -> exit::Result {
         let run = run_id();
         let tell = |event: &str| tokio::spawn(send(below(&self.url, event, run.as_deref())));
         let started = tell("start");
         let ended = work.await;
         let telling = async {
-            // A start that came after the end would look like a run that hangs.
+            // A start ping that arrived after the end ping would look like a hung run.
             self.answered(started, "start", TELLING.0).await;
             self.answered(tell(&exit::for_a_monitor(&ended).to_string()), "end", TELLING.1).await;
         };
@@ -81,7 +81,7 @@ impl Monitor {
     }
 }
 
-/// Sends a request from another thread, and again after trouble that may pass.
+/// Sends a ping from a blocking thread, and retries transient errors.
 async fn send(url: String) -> Result<(), ureq::Error> {
     let (mut pauses, mut patience) = (PAUSES.into_iter(), FIRST_TRY);
     loop {
@@ -97,7 +97,7 @@ async fn send(url: String) -> Result<(), ureq::Error> {
     }
 }
 
-/// A random UUID (RFC 9562, version 4). healthchecks.io pairs the start and the end of a run by it.
+/// A random UUID (RFC 9562, version 4), which healthchecks.io uses to pair a run's two pings.
 fn run_id() -> Option<String> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).ok()?;
@@ -109,7 +109,7 @@ fn run_id() -> Option<String> {
     Some(id)
 }
 
-/// Waits for a hook, but not if somebody wants this process to end.
+/// Waits for a hook, unless a termination signal arrives.
 async fn unless_interrupted(hook: impl Future<Output = ()>) {
     match Signals::listen() {
         Ok(mut signals) => tokio::select! {
@@ -120,7 +120,7 @@ async fn unless_interrupted(hook: impl Future<Output = ()>) {
     }
 }
 
-/// Adds an event to the path of a URL, and the id of the run to a query that has none.
+/// Appends `event` to the URL's path, and adds the run id unless the query already has one.
 fn below(url: &str, event: &str, run: Option<&str>) -> String {
     let url = url.split_once('#').map_or(url, |(url, _)| url);
     let (path, query) = url.split_once('?').unwrap_or((url, ""));
@@ -131,7 +131,7 @@ fn below(url: &str, event: &str, run: Option<&str>) -> String {
     format!("{}/{event}?{}", path.trim_end_matches('/'), fields.join("&"))
 }
 
-/// The command of `--on-lost`.
+/// The `--on-lost` command.
 #[derive(Debug)]
 pub(crate) struct LossHook {
     script: Option<String>,
@@ -146,13 +146,13 @@ impl LossHook {
         environment: &[(&'static str, String)],
         output: Output,
     ) -> Self {
-        // The lock is lost. So this command may wait for it, and that is no deadlock.
+        // The lock is lost, so the hook can wait for it without that being a deadlock.
         let inherited = environment.iter().filter(|(name, _)| *name != ClientBuilder::OUTER_HOLDER);
         let (script, environment) = (script.map(ToOwned::to_owned), inherited.cloned().collect());
         Self { script, environment, output, running: OnceLock::new() }
     }
 
-    /// Starts the command, unless it was started already.
+    /// Starts the command at most once.
     pub(crate) fn start(&self) {
         if let Some(script) = &self.script {
             self.running.get_or_init(|| {
@@ -161,7 +161,7 @@ impl LossHook {
         }
     }
 
-    /// Waits until the command has ended.
+    /// Waits for the command to exit, if it was started.
     pub(crate) async fn ended(self) {
         if let Some(running) = self.running.into_inner() {
             // The task does not panic.

@@ -1,4 +1,4 @@
-//! The job that the flags of `once` ask for, and why there may be nothing to do.
+//! Builds a job from the `once` flags, and explains why a job was skipped.
 
 use std::time::Duration;
 
@@ -13,25 +13,24 @@ use crate::duration::{Patience, show, show_time};
 use crate::exit::{Failure, Outcome};
 use crate::output::{Output, printable};
 
-/// The default of `--no-later-than` for the times of `--cron`.
+/// The default `--no-later-than` for `--cron` schedules.
 const LATE: Duration = Duration::from_mins(5);
 
-/// How long a message waits for the times of the job.
+/// The timeout for reading a job's scheduled times, which are only needed for a message.
 const TIMES: Duration = Duration::from_secs(2);
 
-/// Returns the job that the flags ask for, on a host that asked at this moment. The time since then
-/// is not lateness: the host has waited, or has run the job for an earlier period.
+/// Builds the job that this host requested at `asked`. Time since then does not count as lateness,
+/// because the host was waiting or running the job for an earlier period.
 pub(crate) fn job(client: &Client, args: &OnceArgs, asked: Moment) -> leasehold::Result<Job> {
     full_request(args)?.job(client, args.key.clone(), clock::now().since(asked))
 }
 
-/// The flags as a request.
 pub(crate) fn full_request(args: &OnceArgs) -> leasehold::Result<JobRequest> {
     let no_later_than_ms = late(args, &schedule(args)?).map(millis);
     Ok(JobRequest { no_later_than_ms, ..request(args) })
 }
 
-/// Checks the flags before a gateway is asked. Its route for jobs takes no note.
+/// Validates the flags for a gateway, whose job route does not accept a note.
 pub(crate) fn check_for_gateway(
     args: &OnceArgs,
     settings: &Settings,
@@ -47,7 +46,7 @@ pub(crate) fn check_for_gateway(
     Ok(())
 }
 
-/// The flags as a request, without the limit on lateness. Its default depends on the schedule.
+/// Builds the request without the lateness limit, whose default depends on the schedule.
 fn request(args: &OnceArgs) -> JobRequest {
     JobRequest {
         every_ms: args.every.map(millis),
@@ -67,7 +66,7 @@ fn request(args: &OnceArgs) -> JobRequest {
 fn schedule(args: &OnceArgs) -> leasehold::Result<Schedule> {
     let request = request(args);
     let schedule = request.schedule()?;
-    // The library takes UTC for a default, which the zone of the expression replaces.
+    // The library treats UTC as a default, and would let the expression's time zone override it.
     if request.zone.as_deref() == Some("UTC") && schedule.zone().is_some_and(|zone| zone != "UTC") {
         let detail = "the cron expression and --tz specify different time zones. Use only one of \
                       them";
@@ -80,27 +79,27 @@ fn schedule(args: &OnceArgs) -> leasehold::Result<Schedule> {
     Ok(schedule)
 }
 
-/// How long after its time the job may begin. `None` without a limit.
+/// How late the job may start, or `None` if there is no limit.
 fn late(args: &OnceArgs, schedule: &Schedule) -> Option<Duration> {
     match args.no_later_than {
         Some(Patience::None) => Some(Duration::ZERO),
         Some(Patience::For(late)) => Some(late),
-        // Unlike no limit, this also tells monitors that a late start is fine.
+        // Unlike `None`, this also tells monitors that a late start is acceptable.
         Some(Patience::Forever) => Some(Duration::MAX),
         None if args.catch_up => Some(Duration::MAX),
         None => schedule.zone().is_some().then_some(LATE),
     }
 }
 
-/// Whether the last run failed and may be repeated. The exit code of its command does not say this:
-/// an interrupted run has not failed, and a run that took up `--max-hold` has.
+/// Whether the last run failed and may be retried. The exit code is not enough to decide this,
+/// because an interrupted run has not failed, while a run that reached `--max-hold` has.
 pub(crate) async fn may_be_repeated(client: &Client, args: &OnceArgs, asked: Moment) -> bool {
     let Ok(job) = job(client, args, asked) else { return false };
     let failed = |run: Run| run.state == RunState::Failed && run.failures <= args.retry_failed;
     job.last().await.is_ok_and(|run| run.is_some_and(failed))
 }
 
-/// Quotes a word for a shell, if the shell would change it.
+/// Quotes a word for a shell if necessary.
 fn for_a_shell(word: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_./:-".contains(&byte);
     if word.bytes().all(is_plain) {
@@ -109,16 +108,16 @@ fn for_a_shell(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }
 
-/// Says why there is nothing to do, and returns the exit code for it.
+/// Reports why the job was skipped, and returns the matching exit code.
 pub(crate) async fn skipped(args: &OnceArgs, job: &Job, begin: &Begin, output: Output) -> Outcome {
-    // The outcome is certain, also if the store does not answer again.
+    // The outcome is already decided, even if this request fails.
     let times = tokio::time::timeout(TIMES, job.times()).await.ok().and_then(Result::ok).flatten();
     let error = job.no_turn(begin).and_then(|no_turn| no_turn.error);
     let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
     tell_skipped(args, begin, code, times.as_ref(), output)
 }
 
-/// The same for a job whose exit code and times are known.
+/// Like [`skipped`], for a job whose exit code and scheduled times are known.
 pub(crate) fn tell_skipped(
     args: &OnceArgs,
     begin: &Begin,
@@ -127,7 +126,7 @@ pub(crate) fn tell_skipped(
     output: Output,
 ) -> Outcome {
     let key = args.key.as_str();
-    // These messages name the flags of the program.
+    // These messages differ from the library's because they name CLI flags.
     let mut said = match begin {
         Begin::Ran(run) if args.version.as_ref().is_some_and(|asked| *asked != run.period) => {
             format!(
@@ -166,7 +165,7 @@ pub(crate) fn tell_skipped(
     Outcome::Code(code)
 }
 
-/// The end of a sentence about a run that a signal may have killed.
+/// A message suffix that names the signal that killed a run, if any.
 pub(crate) fn killed(signal: Option<i32>) -> String {
     signal.map(|signal| format!(", killed by signal {signal}")).unwrap_or_default()
 }
@@ -185,23 +184,23 @@ pub(crate) fn shown_code(code: Option<i32>, reason: Option<&str>) -> Option<i32>
     code.filter(|code| *code != 1 || own_reason(reason).is_none())
 }
 
-/// The end of a table cell about a failed run.
+/// A table cell suffix with the reason for a failure.
 pub(crate) fn because(reason: Option<&str>) -> String {
     own_reason(reason).map(|reason| format!(": {reason}")).unwrap_or_default()
 }
 
-/// The result of an interrupted run that has an exit code.
+/// Describes an interrupted run that has an exit code, which means that it never started.
 pub(crate) fn not_started(code: i32) -> String {
     format!("could not start (exit code {code})")
 }
 
-/// Says who has paused a job, until when, and why.
+/// Describes who paused a job, until when, and why.
 pub(crate) fn paused(pause: &Pause) -> String {
     let until = pause.until.map_or_else(|| "it is resumed".to_owned(), show_time);
     format!("paused by {} until {until}: {}", printable(&pause.by), printable(&pause.reason))
 }
 
-/// Says why a job that nobody ran is not run now, and what may be wrong.
+/// Explains why a job that no host ran is skipped, with the likely cause.
 fn missed(args: &OnceArgs, times: Option<&Times>) -> String {
     let (key, schedule) = (args.key.as_str(), schedule(args).ok());
     if times.is_some_and(|times| times.previous.is_none()) {
@@ -214,7 +213,7 @@ fn missed(args: &OnceArgs, times: Option<&Times>) -> String {
         show(late)
     );
     let zone = schedule.as_ref().and_then(Schedule::zone);
-    // A line `CRON_TZ=…` in a crontab also becomes a variable of the job.
+    // cron also exports a crontab's `CRON_TZ=…` line to the job.
     let of_cron = std::env::var("CRON_TZ").ok().filter(|of_cron| !of_cron.is_empty());
     let cause = match (zone, of_cron) {
         _ if times.is_some_and(|times| times.note.is_some()) => return said,
@@ -233,7 +232,7 @@ fn missed(args: &OnceArgs, times: Option<&Times>) -> String {
     )
 }
 
-/// Names the previous and the next time of a job, by the clocks of its zone.
+/// Formats a job's previous and next scheduled times in its time zone.
 fn around(times: &Times) -> String {
     let shown = |time: Option<Duration>| {
         let Some(time) = time else { return "none".to_owned() };
@@ -250,7 +249,7 @@ fn began(run: &Run) -> String {
     format!("at {} on {}", show_time(run.started), printable(&run.owner))
 }
 
-/// Says why a job is not tried again after this run, and how the user can allow it.
+/// Explains why a job is not retried after `run`, and how to allow a retry.
 fn not_again(args: &OnceArgs, run: &Run) -> String {
     let (key, began) = (args.key.as_str(), began(run));
     if let Some(asked) = args.version.as_deref().filter(|asked| *asked != run.period) {

@@ -1,4 +1,4 @@
-//! The payload of `leasehold idempotent`. It may be the input that the command needs too.
+//! Reads the payload of `leasehold idempotent`, and preserves stdin if the command needs it too.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -9,10 +9,10 @@ use leasehold_system::files::Facts;
 use leasehold_system::stdio;
 use sha2::{Digest as _, Sha256};
 
-/// The names of stdin. Not each system gives them the identity of the open file.
+/// Paths that mean stdin. On some systems, their file identity differs from the open file's.
 const STDIN: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
 
-/// The pause before the next read of an empty input that the parent has made non-blocking.
+/// The polling interval for an empty stdin that the parent made non-blocking.
 const POLL: Duration = Duration::from_millis(5);
 
 pub(crate) struct Payload {
@@ -37,7 +37,7 @@ impl Payload {
         }
         let mut stdin = stdio::input()?;
         if path != Path::new("-") && stdin.metadata()?.is_file() {
-            // On macOS, a read of /dev/stdin moves the position of stdin.
+            // On macOS, reading /dev/stdin moves stdin's file position.
             let position = stdin.stream_position()?;
             let bytes = fs::read(path)?;
             stdin.seek(SeekFrom::Start(position))?;
@@ -57,7 +57,8 @@ impl Payload {
     }
 }
 
-/// Whether `path` is `-` and a file has this name. Release 0.2.1 read that file, so it wins over stdin.
+/// Whether `path` is `-` and a file has that name. Release 0.2.1 read that file, so it takes
+/// precedence over stdin.
 pub(crate) fn is_file_named_dash(path: &Path) -> bool {
     path == Path::new("-") && path.is_file()
 }

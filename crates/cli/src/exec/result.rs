@@ -1,4 +1,4 @@
-//! The file into which a command writes its result, for `leasehold idempotent`.
+//! The file to which a command under `leasehold idempotent` writes its result.
 
 use std::io::{self, Read as _};
 
@@ -9,7 +9,7 @@ use crate::exec::holds::Held;
 use crate::output::Output;
 use crate::remote::RemoteWork;
 
-/// The right to do the work for an id.
+/// The right to do the work for an idempotency key.
 #[derive(Debug)]
 pub(crate) enum IdWork {
     Store(Box<Processing>),
@@ -39,7 +39,6 @@ impl IdWork {
     }
 }
 
-/// The work for an id, with the file for its result.
 #[derive(Debug)]
 pub(crate) struct WithResult {
     pub(crate) work: IdWork,
@@ -56,7 +55,7 @@ impl WithResult {
         self.file.metadata().is_ok_and(|file| file.len() > 0)
     }
 
-    /// The result. `None` if it is no text, or is too large.
+    /// Returns the result, or `None` if it is unreadable, not UTF-8 or too large.
     pub(crate) fn read(&self) -> Option<String> {
         let (mut result, most) = (String::new(), IdempotencyKey::MAX_RESULT);
         std::fs::File::open(&self.file)
@@ -68,7 +67,7 @@ impl WithResult {
     }
 }
 
-/// Prints the result of work that is done. The work stays done if nobody reads it.
+/// Prints the result of completed work. A failure is only a warning, because the work stays done.
 pub(crate) fn print(result: Option<&str>, output: Output) {
     match result.map(IdempotencyKey::plain_result) {
         Some(Some(plain)) => output.print(plain).unwrap_or_else(|it| output.warn_anyway(it)),

@@ -1,4 +1,4 @@
-//! The signals that `leasehold` passes on to the command, or that end its wait.
+//! Handles the signals that `leasehold` forwards to the command, or that cancel a wait.
 
 use std::future::poll_fn;
 use std::io;
@@ -13,8 +13,8 @@ use leasehold_system::signal::{self, ChildListener, ENDING, Listener, Signal};
 use leasehold_system::terminal::can_be_resumed;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-/// The signals that are passed on to the command's group. Signals such as ALRM and PIPE concern one
-/// process only.
+/// The signals forwarded to the command's process group. Others, such as ALRM and PIPE, only
+/// concern the process that receives them.
 const FORWARDED: [Signal; 9] = [
     Signal::TERM,
     Signal::INT,
@@ -27,43 +27,42 @@ const FORWARDED: [Signal; 9] = [
     Signal::TSTP,
 ];
 
-/// The last requests to the store may take this long, even after a signal. The signal that ended
-/// the command often arrives here a little later.
+/// The minimum time allowed for the final store requests, even after a signal. The signal that
+/// stopped the command often reaches this process slightly later.
 const PROMPT: Duration = Duration::from_millis(500);
 
-/// Two TERMs within this time count as one. `timeout` signals its child and then its group, and a
-/// second signal means "abort" here and to many commands.
+/// Two TERMs within this window count as one. `timeout` signals its child and then its group, but
+/// leasehold and many commands treat a second signal as "abort".
 const ECHO: Duration = Duration::from_millis(50);
 
-/// Returns the next signal that asks this process to end, for a verb that waits for its own
-/// children: [`Signals`] would reap them. The signals are handled from now on, and not only while
-/// somebody waits for them.
+/// Waits for a termination signal without reaping children as [`Signals`] does, for subcommands
+/// that wait for their own. The handlers are installed immediately, not on the first poll.
 pub(crate) fn end_beside_children() -> io::Result<impl Future<Output = Signal>> {
     let mut listener = Listener::new(&ENDING)?;
     Ok(poll_fn(move |context| listener.poll(context)))
 }
 
-/// The signals that arrive after [`Signals::listen`].
+/// A stream of the signals received since [`Signals::listen`].
 #[derive(Debug)]
 pub(crate) struct Signals {
     listener: Listener,
     children: ChildListener,
-    /// A signal has ended the last requests to the store.
+    /// A signal cancelled the final store requests.
     hurry: bool,
-    /// The last signal that has asked this process to end, and when it came.
+    /// The latest termination signal and its arrival time.
     ending: Option<(Signal, Moment)>,
-    /// Stands for a TERM.
+    /// A cancellation that is reported as TERM.
     term: Option<Pin<Box<WaitForCancellationFutureOwned>>>,
 }
 
 impl Signals {
-    /// Handles the signals from now on, unless this process ignores them.
+    /// Installs handlers for the forwarded signals, except those that this process ignores.
     pub(crate) fn listen() -> io::Result<Self> {
         let (listener, children) = (Listener::new(&FORWARDED)?, ChildListener::new()?);
         Ok(Self { listener, children, hurry: false, ending: None, term: None })
     }
 
-    /// Reports a TERM when `token` is cancelled, unless a signal has asked for the end before.
+    /// Reports a TERM when `token` is cancelled, unless a termination signal came first.
     pub(crate) fn with_term_at(self, token: CancellationToken) -> Self {
         Self { term: Some(Box::pin(token.cancelled_owned())), ..self }
     }
@@ -79,18 +78,18 @@ impl Signals {
         received
     }
 
-    /// Whether the signal arrives here. Otherwise it is ignored.
+    /// Whether `signal` is handled rather than ignored.
     pub(crate) fn handle(&self, signal: Signal) -> bool {
         self.listener.handles(signal)
     }
 
-    /// The last signal that has asked this process to end, also while it did something else.
+    /// Returns the latest termination signal, including one that was still pending.
     pub(crate) fn asked_to_end(&mut self) -> Option<Signal> {
         while self.next().now_or_never().is_some() {}
         self.ending.map(|(signal, _)| signal)
     }
 
-    /// Returns the next event. Cancel safe: no event is lost.
+    /// Waits for the next event. Cancel safe.
     pub(crate) async fn next(&mut self) -> Event {
         poll_fn(|context| {
             if self.children.poll(context).is_ready() {
@@ -113,20 +112,20 @@ impl Signals {
         .await
     }
 
-    /// Returns the next signal that asks this process to end: INT, TERM, HUP or QUIT. Cancel safe.
+    /// Waits for a termination signal: INT, TERM, HUP or QUIT. Cancel safe.
     pub(crate) async fn end(&mut self) -> Signal {
         loop {
             match self.next().await {
                 Event::Signal(signal) if ENDING.contains(&signal) => return signal,
-                // There is no command yet, so the stop is for this process.
+                // No command is running, so suspend this process instead.
                 Event::Signal(Signal::TSTP) if can_be_resumed() => signal::raise(Signal::STOP),
                 Event::Signal(_) | Event::Child => {}
             }
         }
     }
 
-    /// Does the last requests to the store. Returns `None` if a signal ended them. The store may be
-    /// away, so after that signal no other request is made.
+    /// Runs the final store requests, and returns `None` if a signal cancels them. Later calls then
+    /// return `None` immediately, because the store may be unreachable.
     pub(crate) async fn last<T>(&mut self, requests: impl Future<Output = T>) -> Option<T> {
         if self.hurry {
             return None;
@@ -143,8 +142,8 @@ impl Signals {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Event {
-    /// A child was stopped, or it ended and was reaped.
+    /// A child was stopped, or exited and was reaped.
     Child,
-    /// A signal that is passed on.
+    /// One of the forwarded signals.
     Signal(Signal),
 }

@@ -1,6 +1,5 @@
-//! The time between the grant and the end of the command. Signals are passed on to the command. If
-//! the command is stopped, the shell gets its prompt back. If the lock is lost, the command is
-//! ended before the deadline.
+//! Supervises a running command. The supervisor forwards signals, returns the terminal to the shell
+//! when the command is suspended, and kills the command before the deadline if the lock is lost.
 
 use std::io;
 use std::time::Duration;
@@ -20,14 +19,13 @@ use crate::exec::signals::{Event, Signals};
 use crate::log;
 use crate::output::{Output, printable};
 
-/// How often to look for processes that are left, when there is no guardian to report it.
+/// How often to poll for remaining processes once the guardian is dead.
 const POLL: Duration = Duration::from_millis(5);
 
-/// How long to wait for a killed process. A process that is still there hangs in the kernel, or
+/// How long to wait for a killed process. One that survives this long is stuck in the kernel or
 /// belongs to another user.
 const UNKILLABLE: Duration = Duration::from_secs(2);
 
-/// The parts that the supervision works with.
 #[derive(Debug)]
 pub(crate) struct Supervisor<'a> {
     pub(crate) holds: Holds<'a>,
@@ -37,38 +35,37 @@ pub(crate) struct Supervisor<'a> {
     pub(crate) grace: Duration,
     pub(crate) ttl: Duration,
     pub(crate) on_lost: &'a LossHook,
-    /// The work of `leasehold idempotent`.
+    /// Set for `leasehold idempotent`.
     pub(crate) work: Option<&'a WithResult>,
     pub(crate) output: Output,
     pub(crate) state: SupervisionState,
 }
 
-/// The result of the supervision.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SupervisionResult {
     pub(crate) ended: Ended,
-    /// The lock was lost while the command ran, or while processes that it left behind ran.
+    /// The lock was lost while the command, or a process that it left behind, was running.
     pub(crate) lost: bool,
-    /// A signal that ends the command was passed on, or the command reports a key that did.
+    /// A termination signal was forwarded, or the exit code reports a keyboard interrupt.
     pub(crate) interrupted: bool,
-    /// The guardian was killed, and the command was ended for this reason.
+    /// The command was stopped because the guardian was killed.
     pub(crate) unguarded: bool,
-    /// A key of the terminal ended the command with this signal. The command had the terminal to
-    /// itself. Otherwise the parent of `leasehold` would have got the signal too.
+    /// The keyboard signal (INT or QUIT) that killed the command while it owned the terminal.
+    /// Without that handover, `leasehold`'s parent would have received the signal too.
     pub(crate) typed: Option<Signal>,
 }
 
-/// The state of the supervision.
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct SupervisionState {
-    /// The loss was noticed, and the user was told.
+    /// The loss was noticed and reported.
     losing: bool,
-    /// A signal that ends the command was passed on.
+    /// A termination signal was forwarded.
     interrupted: bool,
-    /// The result file was not empty when such a signal arrived.
+    /// The result file was not empty when a termination signal arrived.
     early_result: bool,
-    /// The guardian went by the deadline that it knew, because this process did not run in time.
+    /// The guardian acted on its last known deadline, because this process was not scheduled in
+    /// time.
     by_guardian: bool,
     /// The guardian died.
     unguarded: bool,
@@ -76,35 +73,35 @@ pub(crate) struct SupervisionState {
     kill: Option<Moment>,
     /// When all processes were killed.
     killed: Option<Moment>,
-    /// The deadline that the guardian knows.
+    /// The last deadline sent to the guardian.
     told: Moment,
-    /// When to look for a later deadline.
+    /// When to check whether a renewal moved the deadline.
     look: Moment,
 }
 
-/// An event of the supervision. Each phase decides what to do about it.
+/// An event that each phase of supervision handles in its own way.
 enum SupervisionEvent {
-    /// The guardian reports something.
+    /// A report arrived from the guardian.
     Report(GuardianReport),
     /// The guardian is dead.
     Unguarded(io::Error),
-    /// This process got a signal.
+    /// This process received a signal.
     Signal(Signal),
-    /// A hold was lost, and `losing` does not say so yet.
+    /// A hold was lost, and `losing` is not set yet.
     Lost,
-    /// The time [`UNKILLABLE`] has passed since the kill, and a process is still there.
+    /// A process is still alive [`UNKILLABLE`] after the kill.
     Unkillable,
-    /// There is nothing to decide. The deadline may have moved.
+    /// The event needs no further handling, but the deadline may have moved.
     Handled,
 }
 
 impl Supervisor<'_> {
-    /// Runs until the command and everything that it started has ended.
+    /// Runs until the command and every process that it started have exited.
     pub(crate) async fn watch(&mut self) -> io::Result<SupervisionResult> {
         let (ended, alone) = self.until_ended().await?;
-        // While this process was stopped, the guardian may have ended the command by the deadline
-        // that it knew. A renewal that was under way may have moved the deadline meanwhile. If the
-        // guardian acts after the end of the command, this alone is no loss.
+        // While this process was stopped, the guardian may have killed the command at its last
+        // known deadline, even if an in-flight renewal has since extended the lease. Check now,
+        // because it is not a loss if the guardian only acts after the command has exited.
         let by_guardian = self.state.by_guardian || self.guardian_has_acted();
         let typed = self.typed(ended);
         let by_a_key = self.says_interrupted(ended);
@@ -115,7 +112,7 @@ impl Supervisor<'_> {
             terminal.restore();
         }
         if !alone {
-            // A command that a signal ended could not end its own processes.
+            // A command that was killed by a signal had no chance to stop its children.
             let by_itself =
                 matches!(ended, Ended::Exited(_)) && !self.state.interrupted && !self.state.losing;
             if !by_itself || !self.rest_ends_soon().await {
@@ -124,7 +121,7 @@ impl Supervisor<'_> {
                 }
                 self.end_the_rest().await;
             }
-            // A job of a shell under the lock may have had the terminal to the last.
+            // If the command was a shell, one of its jobs may have owned the terminal until now.
             self.take_terminal_back();
         }
         let lost = self.state.losing || by_guardian || !self.holds.are_good();
@@ -135,8 +132,8 @@ impl Supervisor<'_> {
         Ok(SupervisionResult { ended, lost, interrupted, unguarded: self.state.unguarded, typed })
     }
 
-    /// Waits for the next event. Does the work that is the same in all phases: keeps the guardian
-    /// awake, tells it the deadline, and kills all processes when it is time. Cancel safe.
+    /// Waits for the next event. Also does the work common to all phases: resuming a stopped
+    /// guardian, sending it new deadlines, and killing all processes when due. Cancel safe.
     async fn next(&mut self) -> SupervisionEvent {
         tokio::select! {
             report = self.guardian.report() => {
@@ -152,7 +149,7 @@ impl Supervisor<'_> {
                 return SupervisionEvent::Unkillable;
             }
             () = until(Some(self.state.look)), if !self.state.losing => {
-                // A later deadline must not hide that the guardian went by the earlier one.
+                // A new deadline must not hide that the guardian acted on the old one.
                 self.state.by_guardian |= self.guardian_has_acted();
                 self.tell_deadline();
             }
@@ -160,7 +157,7 @@ impl Supervisor<'_> {
         SupervisionEvent::Handled
     }
 
-    /// Returns how the command ended, and whether it left no process behind.
+    /// Returns how the command exited, and whether it left no processes behind.
     async fn until_ended(&mut self) -> io::Result<(Ended, bool)> {
         let killed = (Ended::Killed(Signal::KILL.number()), true);
         loop {
@@ -193,8 +190,8 @@ impl Supervisor<'_> {
         self.guardian.send_all(Signal::KILL);
     }
 
-    /// Notes a request to stop. Call it before the signal is forwarded, while the result file is
-    /// still as the command had left it.
+    /// Records a request to stop. Call this before forwarding the signal, so that the command has
+    /// not yet changed the result file in response.
     fn interrupt(&mut self) {
         self.state.interrupted = true;
         self.state.early_result |= self.work.is_some_and(WithResult::is_written);
@@ -209,7 +206,7 @@ impl Supervisor<'_> {
     }
 
     fn pass_on(&mut self, signal: Signal) {
-        // The process may have been stopped for longer than the lease. The command must not go on
+        // We may have been stopped for longer than the lease, and the command must not resume
         // without the lock.
         if signal == Signal::CONT && !self.state.losing && !self.holds.are_good() {
             self.lose();
@@ -222,10 +219,11 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Handles a stop of the command. A key stopped it, or it wants the terminal.
+    /// Handles a command that was suspended from the keyboard, or because it needs the terminal.
     fn stopped(&mut self, signal: i32) {
         let Some(terminal) = self.terminal else {
-            // No shell has this command as a job. The command stays stopped, and keeps the lock.
+            // Without a terminal there is no job control, so the command stays stopped and keeps
+            // the lock.
             return;
         };
         let wants_terminal = signal == Signal::TTIN.number() || signal == Signal::TTOU.number();
@@ -233,23 +231,21 @@ impl Supervisor<'_> {
             terminal.give(self.guardian.process.group());
             self.guardian.send(Signal::CONT);
         } else if can_be_resumed() {
-            // `timeout` may be in the group of this process. It ignores TTIN, so that it can end a
-            // command that waits for the terminal for ever.
+            // `timeout` may be in our process group. It ignores TTIN, so it can still kill a
+            // command that waits for the terminal forever.
             self.suspend(terminal, if wants_terminal { Signal::TTIN } else { Signal::STOP });
         } else if signal == Signal::TSTP.number() {
-            // There is no shell that could continue the command. The key has no effect then, as in
-            // every such group.
+            // No shell could resume the command, so ignore Ctrl-Z, as any orphaned process group
+            // does.
             self.guardian.send(Signal::CONT);
         }
     }
 
-    /// Stops this job by a signal, so that the shell gets its prompt. Returns when the shell
-    /// continues the job. The signal cannot be TSTP, which this process handles, or TTOU, which it
-    /// blocks.
+    /// Suspends this shell job so that the prompt returns, and blocks until the shell resumes it.
+    /// `stop` cannot be TSTP, which this process handles, or TTOU, which it blocks.
     fn suspend(&mut self, terminal: &Terminal, stop: Signal) {
         terminal.take_back(self.guardian.process.group());
-        // The terminal sent the key's signal to the other processes of the job only if the job had
-        // the terminal.
+        // Stop the whole group, because the terminal only signals the group that owns it.
         send_to_own_group(stop);
         if !self.holds.are_good() {
             self.lose();
@@ -258,14 +254,14 @@ impl Supervisor<'_> {
         if terminal.is_for_the_command() {
             terminal.give(self.guardian.process.group());
         }
-        // The signal CONT that ended the stop is in the queue of signals, and is passed on from
-        // there. It is not sent here as well, because a second CONT could undo the next stop.
+        // If we handle CONT, the one that resumed us is queued and will be forwarded. Sending
+        // another could undo the next stop.
         if !self.signals.handle(Signal::CONT) {
             self.guardian.send(Signal::CONT);
         }
     }
 
-    /// Ends the command before the deadline, because the lock was lost.
+    /// Stops the command before the deadline, because the lock was lost.
     fn lose(&mut self) {
         if self.state.losing {
             return;
@@ -273,18 +269,18 @@ impl Supervisor<'_> {
         self.state.losing = true;
         let (now, deadline) = (clock::now(), self.holds.deadline());
         let kill = kill_at(now, deadline, self.grace);
-        // The guardian acts if this process does not run in time.
+        // The guardian is the fallback if this process is not scheduled in time.
         self.guardian.end_by(None, kill + margin(self.grace) / 2);
         if kill <= now {
             self.kill();
         } else {
             self.guardian.send(Signal::TERM);
-            // A stopped process does not see the TERM until it is continued.
+            // A stopped process only handles TERM once it is resumed.
             self.guardian.send(Signal::CONT);
             self.state.kill = Some(kill);
         }
         self.on_lost.start();
-        // This comes last, because the command needs the time.
+        // Report last, so that printing does not use up the command's grace period.
         self.tell_loss("Stopping the command");
     }
 
@@ -293,8 +289,8 @@ impl Supervisor<'_> {
         self.output.error(format_args!("lost the lock on {key:?}: {cause}. {consequence}"));
     }
 
-    /// Tells the guardian the deadline if it moved, and decides when to look again. The first call
-    /// comes before the command is started, because the command must not outlive the deadline.
+    /// Sends the deadline to the guardian if it changed, and schedules the next check. Call this
+    /// before starting the command, so that it cannot outlive the deadline.
     pub(crate) fn tell_deadline(&mut self) {
         let deadline = self.holds.deadline();
         let slack = margin(self.grace) / 2;
@@ -303,15 +299,15 @@ impl Supervisor<'_> {
             let (term, kill) = self.guardian_acts();
             self.guardian.end_by(Some(term), kill);
         }
-        // The guardian must learn of every renewal well before the earlier deadline. It also gets a
-        // last message just before it would act.
+        // The guardian must learn of each renewal well before the old deadline, so check regularly
+        // and once more just before it would act.
         let now = clock::now();
         let due = (deadline - self.grace).max(now + slack / 4);
         self.state.look = due.min(now + self.ttl / 10);
     }
 
-    /// When the guardian sends TERM and KILL for the deadline that it knows: later than this
-    /// process would send them, and still before the deadline.
+    /// When the guardian sends TERM and KILL: after this process would, but before the last
+    /// deadline that it was sent.
     fn guardian_acts(&self) -> (Moment, Moment) {
         let slack = margin(self.grace) / 2;
         (self.state.told - self.grace + slack, self.state.told - slack)
@@ -327,7 +323,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Returns the signal if a key of the terminal ended the command by it.
+    /// Returns the keyboard signal that killed the command, if any.
     fn typed(&self, ended: Ended) -> Option<Signal> {
         let Ended::Killed(number) = ended else { return None };
         [Signal::INT, Signal::QUIT]
@@ -336,22 +332,21 @@ impl Supervisor<'_> {
             .filter(|_| self.had_terminal())
     }
 
-    /// Whether a key of the terminal signals the command, and not this process.
+    /// Whether keyboard signals go to the command instead of this process.
     fn had_terminal(&self) -> bool {
         self.terminal.is_some_and(|terminal| terminal.is_of(self.guardian.process.group()))
     }
 
-    /// Whether the command had the terminal, ended by itself and reports that a key interrupted it.
-    /// Like a shell, it reports this with 128 and the number of the signal.
+    /// Whether the command owned the terminal and reported a keyboard interrupt as shells do, by
+    /// exiting with 128 plus the signal number.
     fn says_interrupted(&self, ended: Ended) -> bool {
         let code = |signal: Signal| Ended::Exited(signal.exit_code());
         let said = [Signal::INT, Signal::QUIT].into_iter().any(|signal| ended == code(signal));
         said && self.had_terminal()
     }
 
-    /// Waits a moment for the processes that the command left running. Returns whether all of them
-    /// have ended. A shell does not wait for the `tee` of `exec > >(tee log)`, which still has to
-    /// write the last lines.
+    /// Waits briefly for leftover processes, and returns whether they all exited. For example, a
+    /// shell does not wait for `tee` in `exec > >(tee log)`, which may still have lines to write.
     async fn rest_ends_soon(&mut self) -> bool {
         let patience = clock::now() + self.grace / 10;
         loop {
@@ -372,8 +367,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Names the processes that the command left running, because one of them may be a daemon that
-    /// the user wants to keep.
+    /// Lists the leftover processes, because one may be a daemon that the user wants to keep.
     fn tell_the_rest(&self) {
         let left = self.guardian.process.names();
         let left = left.unwrap_or_else(|_| vec!["the other processes".to_owned()]);
@@ -391,14 +385,14 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Ends the processes that the command left running. They would go on without the lock.
+    /// Stops the leftover processes, which would otherwise keep running without the lock.
     async fn end_the_rest(&mut self) {
         let asked = clock::now();
         if self.state.killed.is_none() {
             self.guardian.send_all(Signal::TERM);
             self.guardian.send_all(Signal::CONT);
         }
-        // After a loss, the moment of the kill is set already.
+        // After a loss, the kill is already scheduled.
         let lost_before = self.state.losing;
         loop {
             if self.state.killed.is_none() && !lost_before {
@@ -406,10 +400,10 @@ impl Supervisor<'_> {
             }
             match self.next().await {
                 SupervisionEvent::Report(GuardianReport::Alone) => return,
-                // The guardian may have sent KILL to its whole group, and so to itself.
+                // The guardian may have sent KILL to its whole group, including itself.
                 SupervisionEvent::Unguarded(_) if self.state.killed.is_some() => return,
                 SupervisionEvent::Unguarded(_) => {
-                    // An error of wait(2) leaves nothing to do.
+                    // Nothing more can be done if wait(2) fails.
                     let _ = self.end_unguarded().await;
                     return;
                 }
@@ -438,9 +432,8 @@ impl Supervisor<'_> {
         );
     }
 
-    /// Ends the command after the guardian was killed. Only a KILL from outside can do that. The
-    /// processes of the command cannot get a new guardian. If this process were killed as well,
-    /// nobody would end them. So the command ends here.
+    /// Stops the command after the guardian died, which takes an external KILL. A running command
+    /// cannot get a new guardian, so nothing would stop it if this process were killed too.
     async fn end_unguarded(&mut self) -> io::Result<()> {
         self.state.unguarded = true;
         let now = clock::now();
@@ -475,8 +468,9 @@ impl Supervisor<'_> {
     }
 }
 
-/// Waits until a moment on the clock that counts the time asleep. The runtime's clock does not
-/// count it. Without a moment, this waits for ever.
+/// Sleeps until `moment`, or forever if it is `None`. `moment` is on the clock that includes system
+/// suspend, so the remaining time is recomputed on each call. Tokio's timer itself does not count a
+/// suspend during the sleep.
 async fn until(moment: Option<Moment>) {
     match moment {
         Some(moment) => tokio::time::sleep(moment.since(clock::now())).await,

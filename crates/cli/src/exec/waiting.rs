@@ -1,4 +1,4 @@
-//! How the program asks for a lock: how long it waits, and how the wait is given up.
+//! Waits for locks, with a timeout, cancellation by signals and a status line.
 
 mod line;
 
@@ -22,19 +22,19 @@ use crate::exit::{self, Failure};
 use crate::output::{Output, printable};
 use crate::remote::{Need, Remote, Waited, Waiter};
 
-/// The shortest and the longest pause between two looks at what the holder waits for. Each look
-/// reads the lines of all keys that somebody waits for.
+/// The minimum and maximum interval between checks of what the holder is waiting for. Each check
+/// reads the queue of every key that has waiters.
 const LOOKS: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
 
-/// How long `--try` waits for the end of a quarantine. PostgreSQL has no longer one.
+/// How long `--try` waits for a quarantine to end. This covers PostgreSQL's longest quarantine.
 const QUARANTINE: Duration = Duration::from_secs(61);
 
-/// The result of asking, if it did not fail.
+/// The result of a wait that did not fail.
 #[derive(Debug)]
 pub(crate) enum Asked<T = Vec<Hold>> {
-    /// All locks are ours, in the order in which they were asked for.
+    /// All locks were acquired, and are listed in request order.
     Held(T),
-    /// A signal ended the wait, and the place in line was given up.
+    /// A signal cancelled the wait, and the place in the queue was given up.
     GaveUp(Signal),
 }
 
@@ -47,7 +47,7 @@ impl<T> Asked<T> {
     }
 }
 
-/// Returns the request that the flags ask for.
+/// Builds a lock request from the flags.
 pub(crate) fn request_of(
     sharing: &Sharing,
     choice: Option<&ChoiceArgs>,
@@ -65,7 +65,7 @@ pub(crate) fn request_of(
     }
 }
 
-/// Waits for the locks in a store, for as long as `patience` lasts.
+/// Waits for locks in a store until `patience` runs out.
 pub(crate) async fn ask(
     client: &Client,
     asked: Vec<Lock>,
@@ -89,7 +89,7 @@ pub(crate) async fn ask(
     show(&line, signals, locking).await
 }
 
-/// The same through gateways. `attempt` asks for locks or for a job.
+/// Like [`ask`], through gateways. `attempt` requests locks or a job.
 pub(crate) async fn ask_gateway<T>(
     members: Option<usize>,
     patience: Patience,
@@ -114,7 +114,7 @@ pub(crate) async fn ask_gateway<T>(
     show(&line, signals, asking).await
 }
 
-/// Waits for locks through gateways, for as long as `patience` lasts.
+/// Waits for locks through gateways until `patience` runs out.
 pub(crate) async fn ask_for_leases(
     remote: &Remote,
     (wanted, need): (&[(Key, LockRequest)], Need),
@@ -128,7 +128,7 @@ pub(crate) async fn ask_for_leases(
     Ok(asked.map(|leases| leases.into_iter().map(|it| Hold::Gateway(Box::new(it))).collect()))
 }
 
-/// Shows the line until the wait ends, or a signal ends it.
+/// Shows the status line until the wait finishes or a signal cancels it.
 async fn show<T>(
     line: &WaitingLine,
     signals: &mut Signals,
@@ -146,7 +146,7 @@ async fn show<T>(
     outcome.map_err(|failure| line.explain(failure))
 }
 
-/// Tells the line what the holder waits for, if a person sees the line.
+/// Keeps the status line updated with what the holder is waiting for, if the line is visible.
 async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> Infallible {
     // Each check lists all keys, which DynamoDB bills as a scan of the whole table.
     if !is_seen || client.store().to_string().contains("dynamodb://") {
@@ -157,8 +157,8 @@ async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> In
     loop {
         tokio::time::sleep(pause).await;
         let (key, began) = (line.awaited().await, clock::now());
-        // Trouble with the store has the waiting line already. A server may also refuse to list
-        // all keys. The wait then goes on without this help.
+        // Ignore errors. The status line already shows store failures, and a server may not allow
+        // listing all keys.
         line.explain_holder(client.why(key, "").await.unwrap_or_default());
         pause = (clock::now().since(began) * 100).clamp(shortest, longest);
     }
@@ -224,8 +224,8 @@ fn busy(key: &Key, ahead: &Ahead) -> Failure {
     Failure::busy(format!("{:?} is not free{}", key.as_str(), holder.unwrap_or_default()))
 }
 
-/// Tries again after a short quarantine. A server that starts for each night's job begins with
-/// one, and the job would fail every night.
+/// Retries after a short quarantine. A server that is started for each nightly job begins in
+/// quarantine, so the job would otherwise fail every night.
 async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
     output: Output,
     attempt: impl Fn() -> F,
@@ -244,7 +244,7 @@ async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
     }
 }
 
-/// Describes a holder in a few words.
+/// Describes a holder by its name and note.
 pub(crate) fn describe(party: &Party) -> String {
     let owner = party.owner.as_str();
     let mut text = match (owner.is_empty(), party.claim) {

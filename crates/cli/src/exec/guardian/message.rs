@@ -1,49 +1,46 @@
-//! The messages between `leasehold` and its guardian. Each has a fixed length: a tag and two
-//! numbers.
+//! The messages between `leasehold` and its guardian. Each has a fixed length and consists of a tag
+//! and two numbers.
 
 use leasehold::Moment;
 use leasehold_system::command::Ended;
 use leasehold_system::signal::Signal;
 
-/// The length of a message.
 pub(super) const LEN: usize = 17;
 
 /// A message from `leasehold` to the guardian.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum GuardianOrder {
-    /// Send TERM at the first moment, if there is one, and KILL at the second.
+    /// Send TERM at `term`, if set, and KILL at `kill`.
     EndBy { term: Option<Moment>, kill: Moment },
-    /// Keep the descriptor that comes with the message. While it is open, the store does not see
-    /// `leasehold` dead.
+    /// Keep the attached descriptor open, so that the store does not detect `leasehold`'s death.
     Lifeline,
-    /// Start the command with the three standard streams that come with the message. `length` bytes
-    /// follow: first the arguments, as many as `arguments` says, and then the additions to the
-    /// environment.
+    /// Start the command with the three attached standard streams. The next `length` bytes contain
+    /// `arguments` arguments, followed by the additional environment variables.
     Start { length: usize, arguments: usize },
-    /// Send the signal to the command and its group.
+    /// Signal the command and its process group.
     Send { signal: Signal },
-    /// Send the signal to all processes that are left of the command.
+    /// Signal all of the command's remaining processes.
     SendAll { signal: Signal },
 }
 
 /// A message from the guardian to `leasehold`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum GuardianReport {
-    /// The guardian ignores signals now.
+    /// The guardian now ignores signals.
     Ready,
-    /// The command runs, with this process id.
+    /// The command is running with this process id.
     Started { id: u32 },
-    /// The command could not be started, for this `errno`.
+    /// Spawning the command failed with this `errno`.
     NotStarted { errno: i32 },
-    /// The command was not started, because the deadline had come.
+    /// The command was not started, because the deadline had passed.
     TooLate,
     /// The command was stopped by this signal.
     Stopped { signal: i32 },
-    /// The command has got a signal that asks it to end.
+    /// The command received a termination signal.
     Asked,
-    /// The command ended. `alone` says whether it left no process behind.
+    /// The command exited. `alone` is true if it left no processes behind.
     Ended { ended: Ended, alone: bool },
-    /// No process of the command is left.
+    /// All of the command's processes are gone.
     Alone,
 }
 
@@ -64,8 +61,7 @@ fn numbers(message: &[u8; LEN]) -> (u8, u64, u64) {
     (message[0], number(1), number(9))
 }
 
-/// A signal, an error or an exit code as a number of a message. An exit code of Windows may be
-/// negative.
+/// Encodes a signal, an `errno` or an exit code. Windows exit codes may be negative.
 fn wide(number: i32) -> u64 {
     number.cast_unsigned().into()
 }

@@ -1,4 +1,5 @@
-//! The guardian as a process: a loop over its orders, its deadline and its tree, without a runtime.
+//! The guardian's main loop, which handles orders, enforces the deadline and watches the process
+//! tree. It runs without an async runtime.
 
 use std::io;
 use std::process::ExitCode;
@@ -10,14 +11,14 @@ use leasehold_system::tree::{Attached, Change, Tree};
 
 use super::message::{GuardianOrder, GuardianReport};
 
-/// How long to wait for a killed process. A process that hangs in the kernel for longer does not go
-/// on with the command's work.
+/// How long to wait for killed processes. One that is stuck in the kernel for longer does not
+/// continue the command's work.
 const LAST_WAIT: Duration = Duration::from_mins(1);
 
-/// How often a KILL is repeated if no process ends meanwhile.
+/// How often KILL is repeated while no process exits.
 const AGAIN: Duration = Duration::from_millis(5);
 
-/// Runs the guardian until its channel ends.
+/// Runs the guardian until its channel closes.
 pub(crate) fn main() -> ExitCode {
     let Ok(tree) = Tree::new() else { return ExitCode::from(64) };
     let mut guarded = Guarded {
@@ -28,22 +29,22 @@ pub(crate) fn main() -> ExitCode {
         kill: None,
         killing: false,
     };
-    // After any error, no process of the tree may outlive the watch.
+    // Whatever the error, no process may outlive the guardian's loop.
     let _ = guarded.watch();
     guarded.end_all();
     ExitCode::SUCCESS
 }
 
-/// The command and all processes that it started, and the times at which they have to end.
+/// The command's process tree, and when to signal it.
 struct Guarded {
     tree: Tree,
-    /// The command was started, and `leasehold` was not told that all processes are gone.
+    /// The command was started, and we have not yet reported that all its processes are gone.
     has_processes: bool,
-    /// A file that only has to be open: the store then does not see `leasehold` dead.
+    /// Kept open so that the store does not detect `leasehold`'s death.
     lifeline: Option<Attached>,
     term: Option<Moment>,
     kill: Option<Moment>,
-    /// KILL was sent, and is repeated.
+    /// KILL was sent and is being repeated.
     killing: bool,
 }
 
@@ -51,7 +52,7 @@ impl Guarded {
     fn watch(&mut self) -> io::Result<()> {
         self.report(GuardianReport::Ready)?;
         loop {
-            // Orders come first. After a stop, they may have a later deadline than the known one.
+            // Read orders first. If this process was stopped, they may contain a later deadline.
             while let Some((order, attached)) = self.tree.receive()? {
                 let order = GuardianOrder::decode(&order).ok_or(io::ErrorKind::InvalidData)?;
                 self.obey(order, attached)?;
@@ -82,8 +83,8 @@ impl Guarded {
     fn start(&mut self, length: usize, arguments: usize, streams: Attached) -> io::Result<()> {
         let mut packed = vec![0; length];
         self.tree.read_exact(&mut packed)?;
-        // `leasehold` has just checked its hold. But if `leasehold` or the guardian was stopped
-        // since, the deadline may have passed.
+        // `leasehold` just checked its hold, but the deadline may have passed if either process has
+        // been stopped since.
         let now = clock::now();
         if self.killing || [self.term, self.kill].into_iter().flatten().any(|at| at <= now) {
             return self.report(GuardianReport::TooLate);
@@ -96,7 +97,7 @@ impl Guarded {
         })
     }
 
-    /// Reports how the command ended, and whether any process is left.
+    /// Reports changes in the command's state, and whether any processes remain.
     fn look(&mut self) -> io::Result<()> {
         let mut ended = None;
         let alone = loop {
@@ -117,7 +118,7 @@ impl Guarded {
         Ok(())
     }
 
-    /// Sends the signals that are due now.
+    /// Sends the signals that are due.
     fn act(&mut self) {
         let now = clock::now();
         if self.kill.is_some_and(|at| at <= now) {
@@ -128,7 +129,7 @@ impl Guarded {
         if self.term.is_some_and(|at| at <= now) {
             self.term = None;
             self.tree.send(Signal::TERM);
-            // A stopped process would not see the TERM otherwise.
+            // A stopped process only handles TERM once it is resumed.
             self.tree.send(Signal::CONT);
         }
         if self.is_killing() {
@@ -140,8 +141,8 @@ impl Guarded {
         self.killing && self.has_processes
     }
 
-    /// Kills all processes, and waits until they are gone. A process may die slowly, for example in
-    /// the middle of a write to a disk.
+    /// Kills all processes and waits up to [`LAST_WAIT`] for them to exit, which can be slow during
+    /// a disk write, for example.
     fn end_all(&mut self) {
         let until = clock::now() + LAST_WAIT;
         while clock::now() < until {

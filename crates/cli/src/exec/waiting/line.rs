@@ -1,4 +1,4 @@
-//! The line that a person sees during a wait.
+//! The status line shown while waiting for a lock.
 
 use std::fmt::Write as _;
 use std::io;
@@ -14,44 +14,43 @@ use crate::exit::{self, Failure};
 use crate::otel;
 use crate::output::{Output, columns, printable};
 
-/// How often the line shows a new time.
 const REDRAW: Duration = Duration::from_secs(1);
 
-/// A shorter wait is not told if there is no terminal.
+/// Without a terminal, shorter waits are not reported.
 const SHORT: Duration = Duration::from_secs(1);
 
-/// The first and the longest pause between two signs of life without a terminal. CI services end a
-/// job that has printed nothing for ten minutes.
+/// The initial and maximum interval between progress messages without a terminal. CI services
+/// cancel a job that prints nothing for ten minutes.
 const SIGNS: (Duration, Duration) = (Duration::from_secs(30), Duration::from_mins(5));
 
-/// Trouble with the store that lasts for so long is told, whatever the user wants to hear. A cron
-/// job would otherwise wait for a mistyped address for ever, without a word.
+/// Store failures that last this long are reported even with `--quiet`. Otherwise, a cron job with
+/// a mistyped address would wait forever in silence.
 const LONG: Duration = Duration::from_mins(1);
 
-/// The line on the terminal while the lock is not granted. Without a terminal, there is a line for
-/// a wait that lasts, one from time to time, and one for its end. The library reports trouble with
-/// the store, once when it begins and once when it ends.
+/// Reports the progress of a wait. On a terminal, it redraws one line. Otherwise, it logs the start
+/// of a long wait, occasional progress and the end. The library itself logs when store failures
+/// begin and end.
 #[derive(Debug)]
 pub(super) struct WaitingLine {
     output: Output,
     since: Moment,
     state: watch::Sender<WaitState>,
-    /// Somebody without a terminal was told of the wait.
+    /// The wait was logged, so its end must be logged too.
     told: AtomicBool,
 }
 
 #[derive(Debug, Default)]
 struct WaitState {
-    /// The size of the pool, if any of its members ends the wait.
+    /// The pool size, when waiting for any member of a pool.
     members: Option<usize>,
-    /// The key that is waited for, and the claims ahead.
+    /// The awaited key and the claims ahead of ours.
     waits: Option<(Key, Ahead)>,
-    /// The wait of the holder, as of the last look.
+    /// What the holder was waiting for at the last check.
     why: Why,
     trouble: Option<WaitTrouble>,
 }
 
-/// The store cannot be asked about a key at present.
+/// An ongoing failure of store requests for a key.
 #[derive(Debug)]
 struct WaitTrouble {
     key: Key,
@@ -61,7 +60,7 @@ struct WaitTrouble {
 }
 
 impl WaitState {
-    /// Says once that the trouble lasts.
+    /// Returns a warning, once, when the failure has lasted for [`LONG`].
     fn lasting_trouble(&mut self, now: Moment) -> Option<String> {
         let trouble = self.trouble.as_mut()?;
         let lasts = now.since(trouble.since) >= LONG;
@@ -95,7 +94,7 @@ impl WaitingLine {
                 let is_told = old.is_some_and(|old| old.is_told);
                 state.trouble = Some(WaitTrouble { key, since, error, is_told });
             }
-            // The library may add news.
+            // The library may add variants.
             _ => {}
         });
     }
@@ -104,7 +103,7 @@ impl WaitingLine {
         self.state.send_modify(|state| state.why = why);
     }
 
-    /// Names the holder in the error about a wait that was too short.
+    /// Adds the holder's name to a timeout error.
     pub(super) fn explain(&self, mut failure: Failure) -> Failure {
         if failure.code == exit::TIMEOUT
             && let Some((key, Ahead { holder: Some(holder), .. })) = &self.state.borrow().waits
@@ -115,7 +114,7 @@ impl WaitingLine {
         failure
     }
 
-    /// The key that is waited for. Returns once there is one.
+    /// Returns the awaited key, once there is one.
     pub(super) async fn awaited(&self) -> Key {
         let mut changes = self.state.subscribe();
         loop {
@@ -127,10 +126,10 @@ impl WaitingLine {
         }
     }
 
-    /// Draws the line at every change, and every second. Never ends.
+    /// Redraws the line on every change and every second. Never returns.
     pub(super) async fn keep_drawn(&self) {
         let mut changes = self.state.subscribe();
-        // A free lock is granted without a wait, so there is nothing to draw yet.
+        // Draw nothing unless there is a wait, because a free lock is granted immediately.
         let _ = changes.wait_for(|state| state.waits.is_some() || state.trouble.is_some()).await;
         let mut sign = SIGNS.0;
         loop {
@@ -158,10 +157,10 @@ impl WaitingLine {
         }
     }
 
-    /// Tells a log once that the wait lasts, and who holds the lock.
+    /// Logs the wait and the current holder once.
     fn tell_begin(&self) {
         let state = self.state.borrow();
-        // The log tells of trouble already.
+        // The library already logs store failures.
         let waits = state.waits.is_some() && state.trouble.is_none();
         if waits && !self.told.swap(true, Ordering::Relaxed) {
             self.output.note(describe_wait(&state, self.waited()));
@@ -174,25 +173,24 @@ impl WaitingLine {
         }
     }
 
-    /// How long the wait has lasted, in whole seconds.
     fn waited(&self) -> Duration {
         Duration::from_secs(clock::now().since(self.since).as_secs())
     }
 
     fn draw(&self) {
         let text = format!("leasehold: {}", describe_wait(&self.state.borrow(), self.waited()));
-        // A line that wraps could not be drawn over.
+        // A wrapped line could not be redrawn in place.
         let text: String = text.chars().take(columns(io::stderr()).max(20) - 1).collect();
         Output::redraw(&text);
     }
 }
 
-/// The time of the wait at which the next sign of life is due.
+/// The total wait time at which the next progress message is due.
 fn next_sign(waited: Duration) -> Duration {
     waited + waited.min(SIGNS.1)
 }
 
-/// Describes the wait. The holder comes last, because a terminal cuts off the end of a long line.
+/// Describes the wait. The holder comes last, because long lines are truncated.
 fn describe_wait(state: &WaitState, waited: Duration) -> String {
     let mut text = "waiting".to_owned();
     // Writing to a `String` cannot fail.
@@ -274,7 +272,7 @@ mod tests {
             describe_wait(&trouble, Duration::ZERO),
             "waiting for jobs/\\u{1b}[2J: store requests are failing"
         );
-        // With `--quiet`, a program waited for a mistyped address without a word.
+        // Even with `--quiet`, a mistyped address must not cause a silent wait.
         let told = [59, 60, 61]
             .map(|second| trouble.lasting_trouble(Moment::ORIGIN + Duration::from_secs(second)));
         assert!(told[1].as_ref().is_some_and(|told| told.contains("no such host")), "{told:?}");
