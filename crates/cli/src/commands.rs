@@ -1,4 +1,4 @@
-//! The verbs.
+//! The subcommands and their shared helpers.
 
 pub(crate) mod acquire;
 mod admin;
@@ -41,7 +41,6 @@ use crate::config::typos;
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-/// Runs the verb that the user asked for.
 pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exit::Result {
     for warning in verb.names().into_iter().filter_map(typos::of_a_name) {
         output.warn(warning);
@@ -89,26 +88,26 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
     }
 }
 
-/// A client that holds nothing of its own. It looks at locks, and works on grants of others.
+/// Builds a client that holds no locks itself, for inspecting locks and managing detached grants.
 fn plain_client(common: &Common) -> Result<Client, Failure> {
     client_for("this subcommand", common)
 }
 
-/// The same for `what`, which does not work through a gateway.
+/// Like [`plain_client`], but names `what` in the error if the store is a gateway.
 fn client_for(what: &str, common: &Common) -> Result<Client, Failure> {
     let settings = Settings::without_a_lock(common, Flags::default())?;
     settings.refuse_gateway(what)?;
     settings.client(|client| client.detached(true))
 }
 
-/// The same for a subcommand that also works through a gateway.
+/// Like [`plain_client`], for a subcommand that also works through a gateway.
 fn plain_backend(common: &Common) -> Result<Backend, Failure> {
     let settings = Settings::without_a_lock(common, Flags::default())?;
     Backend::open(&settings, |client| client.detached(true))
 }
 
-/// Says that a list is empty, and at which store. The shell of an operator may lack the setting
-/// that names the store of the other programs. The default store has none of their keys.
+/// Describes an empty list. It names the store, because an operator's shell may lack the
+/// applications' store setting and fall back to the default store.
 fn found_nothing(what: &str, prefix: &str, store: &dyn Display) -> String {
     let beginning = if prefix.is_empty() {
         String::new()

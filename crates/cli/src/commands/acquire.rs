@@ -1,4 +1,4 @@
-//! `leasehold acquire`: takes a lock for a script, which keeps it after this process has ended.
+//! `leasehold acquire`: acquires a lock that a script keeps after this process exits.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::Need;
 
-/// The output of the verb. The field names are part of the interface.
+/// The JSON output. The field names are part of the interface.
 #[derive(Serialize)]
 struct GrantOutput<'a> {
     key: &'a str,
@@ -32,22 +32,22 @@ pub(crate) async fn acquire(args: AcquireArgs, common: &Common, output: Output) 
     outcome.map_err(|failure| args.lock.codes.apply(failure))
 }
 
-/// The grant as commands of a shell. The words cannot end their quotes.
+/// Formats the grant as a shell `export`, with the values safely quoted.
 fn for_a_shell(grant: &GrantOutput<'_>, names_key: bool) -> String {
     let [token, key] = [&*grant.token, grant.key].map(|word| word.replace('\'', r"'\''"));
     let key = if names_key { format!(" LEASEHOLD_KEY='{key}'") } else { String::new() };
     format!("export LEASEHOLD_TOKEN='{token}' LEASEHOLD_FENCE='{}'{key}\n", grant.fence)
 }
 
-/// The name of the holder has the id of this process, which ends now. An operator who finds no such
-/// process could take the lock for a forgotten one, and break it. So the note names the caller.
+/// Names the calling process. The holder's name contains our own process id, which is about to
+/// disappear, so an operator might otherwise think that the lock is abandoned and break it.
 fn default_note() -> String {
     format!("acquire for process {}", leasehold_system::process::parent_id())
 }
 
 async fn grant(args: &AcquireArgs, common: &Common, output: Output) -> exit::Result {
     if args.lock.codes.have_zero() {
-        // The script goes on after a success. With `run`, a 0 is harmless, because nothing is run.
+        // `run` allows 0 because it skips the command, but here the script would continue.
         let message = "`acquire` cannot exit with 0 unless it got the lock, or the script would \
                        continue without it. Choose a different exit code";
         return Err(Failure::new(exit::USAGE, message));
@@ -82,8 +82,8 @@ async fn grant(args: &AcquireArgs, common: &Common, output: Output) -> exit::Res
     let outcome = match asked {
         Ok(Asked::Held(mut guards)) => {
             let (guard, ttl) = (guards.remove(0), settings.ttl.value);
-            // The reader of stdout may stand still. Until there is room, this process renews the
-            // hold, and a signal ends it.
+            // The reader of stdout may be stalled. Keep renewing until stdout is writable, and
+            // release the lock if a signal arrives.
             match unless_ended(signals.end(), Output::has_room()).await {
                 None => hand_over(args, guard, ttl, &backend, output).await,
                 Some(signal) => {
@@ -99,8 +99,8 @@ async fn grant(args: &AcquireArgs, common: &Common, output: Output) -> exit::Res
     outcome
 }
 
-/// Waits for `room`. Returns the signal if there is one, even if there is room as well: the signal
-/// may have come together with the grant.
+/// Waits for `room`, or returns the signal. The signal wins if both are ready, because it may have
+/// arrived together with the grant.
 async fn unless_ended(
     signal: impl Future<Output = Signal>,
     room: impl Future<Output = ()>,
@@ -112,7 +112,7 @@ async fn unless_ended(
     }
 }
 
-/// Prints the grant. From then on, the script keeps the lock.
+/// Prints the grant, which makes the script responsible for the lock.
 async fn hand_over(
     args: &AcquireArgs,
     guard: Hold,
@@ -127,8 +127,7 @@ async fn hand_over(
         let message = format!("the lock on {key:?} was lost before it could be printed: {cause}");
         return Err(Failure::new(exit::NOT_BEGUN, message));
     }
-    // The hold is detached before the grant is printed. So this process does not renew a hold that
-    // a reader already knows.
+    // Detach first, so that this process never renews a hold that the script already knows.
     let token = guard.detach();
     let granted = GrantOutput {
         key: key.as_str(),
@@ -144,7 +143,7 @@ async fn hand_over(
         output.json(&granted)
     };
     if printed.is_err() || Output::reader_is_gone() {
-        // Nobody learned the token, so nobody else could release the lock.
+        // Nobody received the token, so nobody else could release the lock.
         let _ = backend.release(&key, &token).await;
         let message = "cannot print the grant, so the lock was released";
         return Err(Failure::new(exit::INTERNAL, message));
@@ -158,7 +157,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, half of the signals that came together with the grant were lost.
+    /// An unbiased `select!` would lose half of the signals that arrive together with the grant.
     #[tokio::test]
     async fn a_signal_counts_more_than_room_for_the_grant() {
         for _ in 0..64 {

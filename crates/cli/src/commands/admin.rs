@@ -1,4 +1,4 @@
-//! The subcommands by which an operator changes a store.
+//! The subcommands with which an operator changes a store.
 
 pub(crate) mod r#break;
 pub(crate) mod forget;

@@ -1,4 +1,4 @@
-//! `leasehold advise`: which TTL suits a lock, from the renewals that its holders needed.
+//! `leasehold advise`: recommends a TTL from the renewal delays that a lock's holders recorded.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use crate::duration::show;
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-/// Losses are counted for each hour of a longer hold.
+/// For holds longer than this, losses are counted per hour instead of per hold.
 const HOUR: Duration = Duration::from_hours(1);
 
-/// A lock with the experience of its holders, and the advice from it.
+/// A lock with its recorded statistics and the resulting advice.
 struct AdvisedLock {
     key: Key,
     seen: Experience,
@@ -34,7 +34,7 @@ pub(crate) async fn advise(args: &AdviseArgs, common: &Common, output: Output) -
     };
     let guarantees = client.store().guarantees();
     let judge = |(key, seen): (Key, Experience)| {
-        // The holders know their TTL better than the settings of this process.
+        // Prefer the TTL that the holders recorded to this process's configuration.
         let present = args.ttl.or(seen.ttl).unwrap_or(settings.ttl.value);
         let advised = seen.advice(guarantees.min_ttl, present);
         let choices = seen.choices(guarantees.min_ttl, present, guarantees.lapse_delay);
@@ -60,7 +60,7 @@ pub(crate) async fn advise(args: &AdviseArgs, common: &Common, output: Output) -
     Ok(if is_known { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })
 }
 
-/// Says why nothing is known about a key, or about any key. A lock may well be held meanwhile.
+/// Explains why there is no data for a key, or for any key, even if a lock is currently held.
 async fn why_unknown(client: &Client, key: Option<&Key>) -> String {
     if !client.store().guarantees().has(Property::Records) {
         return "no data, because this store does not keep records".to_owned();
@@ -85,17 +85,18 @@ impl AdvisedLock {
         Advice::new(key, seen, *present, *advised, choices)
     }
 
-    /// How long a hold lasted, on average.
+    /// The average hold time.
     fn hold(&self) -> Duration {
         self.seen.held / u32::try_from(self.seen.holds).unwrap_or(u32::MAX).max(1)
     }
 
-    /// The unit of the losses. Both words are of the same length.
+    /// The unit in which losses are counted. Both words have the same length, to keep tables
+    /// aligned.
     fn each(&self) -> &'static str {
         if self.hold() > HOUR { "hours" } else { "holds" }
     }
 
-    /// The consequences of a TTL. `None` without any renewal.
+    /// The estimates for `ttl`, or `None` if no renewals were recorded.
     fn choice(&self, ttl: Duration) -> Option<&Choice> {
         self.choices.iter().find(|choice| choice.ttl == ttl)
     }
@@ -122,7 +123,7 @@ impl AdvisedLock {
                 self.each()
             );
         }
-        // Longer ones than the advised and the present TTL tell nothing new.
+        // TTLs above both the recommended and the current one add no information.
         let last = advised.unwrap_or_default().max(*present);
         for Choice { ttl, risk, others_wait, longest_grace, .. } in
             choices.iter().filter(|choice| choice.ttl <= last)
@@ -155,7 +156,7 @@ impl AdvisedLock {
         format!("{text}\n{}{}{max_hold}\n", self.advice(), self.outage().unwrap_or_default())
     }
 
-    /// The figure of `doctor`, for the present TTL.
+    /// Describes the longest store outage that the current TTL survives, as `doctor` does.
     fn outage(&self) -> Option<String> {
         let (ttl, grace) = (self.present, Timing::grace_of_a_command(self.present));
         let outage = Timing::custom(ttl, None, None, Some(grace)).ok()?.outage();
@@ -185,7 +186,6 @@ impl AdvisedLock {
     }
 }
 
-/// A line for each lock.
 fn table(locks: &[AdvisedLock]) -> String {
     let mut text = "     TTL   advised   lost by mistake, of 1000         key\n".to_owned();
     for lock in locks {
@@ -208,7 +208,7 @@ fn losses(risk: Risk) -> String {
     format!("{}, at most {}", share(risk.expected), share(risk.at_most))
 }
 
-/// A number of holds: whole, or with one digit if it is small.
+/// Formats a number of holds, with one decimal place if it is small.
 fn share(number: f64) -> String {
     if number == 0.0 || number >= 10.0 { format!("{number:.0}") } else { format!("{number:.1}") }
 }

@@ -1,7 +1,7 @@
-//! `leasehold completions`: scripts for shells, made from the description of the command line.
+//! `leasehold completions`: generates shell completion scripts.
 //!
-//! Behind `--` stands another command. `clap_complete` would complete it with the flags of
-//! leasehold. So bash, zsh and fish get some lines that complete it as if it stood alone.
+//! `clap_complete` would offer leasehold's flags for the command after `--`. The bash, zsh and fish
+//! scripts are therefore patched to use that command's own completions.
 
 use clap_complete::Shell;
 
@@ -9,10 +9,10 @@ use crate::args;
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
-/// The first line of the function that bash and zsh call.
+/// The first line of the completion function in bash and zsh.
 const FUNCTION: &str = "_leasehold() {\n";
 
-/// The next lines of this function in bash. The package bash-completion has `_command_offset`.
+/// Inserted after [`FUNCTION`] for bash. `_command_offset` comes from the bash-completion package.
 const BASH: &str = r#"    local at
     for ((at = 2; at < COMP_CWORD; at++)); do
         [[ ${COMP_WORDS[at]} == -- ]] || continue
@@ -26,7 +26,7 @@ const BASH: &str = r#"    local at
 
 "#;
 
-/// The next lines of this function in zsh.
+/// Inserted after [`FUNCTION`] for zsh.
 const ZSH: &str = "    local at=${words[(i)--]}
     if ((at < CURRENT)); then
         shift at words
@@ -37,7 +37,7 @@ const ZSH: &str = "    local at=${words[(i)--]}
 
 ";
 
-/// The last lines of the script for fish.
+/// Appended to the fish script.
 const FISH: &str = "
 function __fish_leasehold_command
     set -l words (commandline -opc)
@@ -48,7 +48,7 @@ complete -c leasehold -n 'contains -- -- (commandline -opc)' -a '(__fish_leaseho
 ";
 
 pub(crate) fn completions(shell: Shell, output: Output) -> exit::Result {
-    // If a list of words can follow, the script for zsh offers no flags behind KEY.
+    // The zsh script offers no flags after KEY if a variadic argument can follow.
     let mut program = args::command().mut_subcommands(|verb| {
         verb.mut_args(|arg| if arg.is_last_set() { arg.num_args(1) } else { arg })
     });

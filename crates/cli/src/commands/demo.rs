@@ -1,4 +1,4 @@
-//! `leasehold demo`: shows how a distributed lock works, live, with real processes.
+//! `leasehold demo`: demonstrates a distributed lock with real processes.
 
 mod duties;
 mod locking;
@@ -23,7 +23,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::file;
 use crate::output::Output;
 
-/// How long a node works before it writes. People can watch the work for that time.
+/// How long a node works before it writes, so that viewers can follow along.
 const WORK: Duration = Duration::from_millis(250);
 
 pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Result {
@@ -35,7 +35,7 @@ pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Re
     let shown = connected.to_string();
     let remembers = connected.guarantees().has(Property::Records);
     let ttl = args.ttl;
-    // The nodes would refuse this TTL too, but that would look like trouble with the store.
+    // Validate the TTL here, because a node that rejects it would look like a store failure.
     blocking::Client::build(Client::builder().shared_store(connected).ttl(ttl))?;
     file::check("--svg", &args.svg)?;
     output.note(format_args!(
@@ -48,7 +48,6 @@ pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Re
     }
     let drawn = match play(store, &shown, ttl, remembers, output) {
         Ok(drawn) => drawn,
-        // Nobody reads the output any more.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(Outcome::OK),
         Err(error) => {
             return Err(Failure::new(exit::UNAVAILABLE, format!("the demo failed: {error}")));
@@ -59,8 +58,8 @@ pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Re
     Ok(Outcome::OK)
 }
 
-/// Plays the demo on the store at `store`, and returns the timeline as an SVG. `shown` is the URL
-/// without its password. A store without records has no scenes about elections and jobs.
+/// Runs the demo and returns its timeline as SVG. `shown` is the store URL without its password.
+/// The election and job scenes are skipped unless the store keeps records (`remembers`).
 fn play(
     store: &str,
     shown: &str,
@@ -88,8 +87,7 @@ fn play(
     Ok(svg::draw(&stage.timeline.scenes, shown))
 }
 
-/// The resource that the lock protects. It remembers the greatest fence that it has seen, and
-/// refuses a smaller one.
+/// The protected resource, which rejects fencing tokens below the highest that it has seen.
 #[derive(Default)]
 struct Resource {
     greatest: Option<Fence>,
@@ -107,7 +105,7 @@ struct Stage<'a> {
     timeline: Timeline,
     nodes: [Node; 2],
     resource: Resource,
-    /// The first fence that was granted.
+    /// The first fencing token granted.
     first: Option<u64>,
     store: &'a str,
     key: &'a str,
@@ -119,7 +117,7 @@ const fn actor(node: usize) -> Actor {
 }
 
 impl Stage<'_> {
-    /// Waits until a node is granted what it asked for, and returns the fence.
+    /// Waits until a node's request is granted, and returns the fencing token.
     fn awaited(&mut self, node: usize) -> io::Result<u64> {
         match self.nodes[node].report()? {
             NodeReport::Granted { fence } => Ok(fence),
@@ -132,29 +130,29 @@ impl Stage<'_> {
         self.answer(node, Tone::Good, text)
     }
 
-    /// Shows a request of a node to the lock service.
+    /// Draws a node's request to the lock service.
     fn request(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(actor(node), Actor::Service, Tone::Plain, text)
     }
 
-    /// Shows a node that waits for the answer to its request.
+    /// Draws a request that has to wait.
     fn waits(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(actor(node), Actor::Service, Tone::Refused, text)
     }
 
-    /// Shows an answer of the lock service.
+    /// Draws a response from the lock service.
     fn answer(&mut self, node: usize, tone: Tone, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(Actor::Service, actor(node), tone, text)
     }
 
-    /// Shows a fence as a small number, counted from the first fence. Stores count in microseconds
-    /// or in revisions, and nobody compares sixteen digits at a glance.
+    /// Renumbers a fencing token so that the first is 1. Real tokens are based on microseconds or
+    /// revisions, and sixteen digits are hard to compare at a glance.
     fn short(&mut self, fence: u64) -> u64 {
         let first = *self.first.get_or_insert(fence);
         fence.saturating_sub(first) + 1
     }
 
-    /// Kills a node, and returns the time of its death.
+    /// Kills a node and returns the time of the kill.
     fn kill(&mut self, victim: usize, when: &str) -> io::Result<Instant> {
         self.nodes[victim].process.kill()?;
         let killed = Instant::now();
@@ -162,14 +160,13 @@ impl Stage<'_> {
         Ok(killed)
     }
 
-    /// Starts a node again after it was killed.
     fn restart(&mut self, node: usize) -> io::Result<()> {
         self.nodes[node] = Node::start(actor(node).name(), self.store, self.key, self.ttl)?;
         Ok(())
     }
 
-    /// Stops a node. In a transaction of SQLite it would keep the other node waiting for ever, so it
-    /// goes on until a stop leaves the store free.
+    /// Suspends a node. If it was inside a SQLite transaction, it would block the other node
+    /// forever, so this resumes it and retries until the store is left unlocked.
     fn stop(&self, node: usize) -> io::Result<()> {
         let client = blocking::Client::open(self.store).map_err(Error::other)?;
         let is_embedded = !client.store().guarantees().has(Property::Machines);

@@ -1,4 +1,4 @@
-//! `leasehold doctor`: which guarantees hold at a store, and which do not.
+//! `leasehold doctor`: checks which guarantees a store provides.
 
 mod human;
 mod json;
@@ -18,12 +18,12 @@ use crate::output::{Output, columns};
 pub(crate) async fn doctor(args: &DoctorArgs, common: &Common, output: Output) -> exit::Result {
     let flags = Flags { ttl: args.ttl, demand: args.demand, ..Flags::default() };
     let settings = Settings::of_process(common, flags)?;
-    // `check_reach` refuses a store in memory, but such a store may be examined. So only `--system`
-    // is checked.
+    // `check_reach` rejects in-memory stores, which `doctor` may examine, so only call it for
+    // `--system`.
     if common.system {
         settings.check_reach()?;
     }
-    // The client has the timing of `run`, because this timing is judged.
+    // Use the same timing as `run`, because that is the timing being assessed.
     let client =
         settings.client(|client| client.grace(settings.grace.value).demand(settings.demanded()))?;
     let mut found = client.examine(&args.prefix).await?;
@@ -31,7 +31,7 @@ pub(crate) async fn doctor(args: &DoctorArgs, common: &Common, output: Output) -
     if let Some(says) = second_store(&settings.store, &store, &process_environment) {
         found.add(Finding::note("second-store", says));
     }
-    // The guarantees are read after the connection, because the store knows them best then.
+    // Read the guarantees after connecting, when the store knows the most about its server.
     let guarantees = client.store().guarantees();
     if args.json {
         output.json(&DoctorOutput::new(&store, ttl, guarantees, &found))?;
@@ -43,9 +43,9 @@ pub(crate) async fn doctor(args: &DoctorArgs, common: &Common, output: Output) -
     Ok(Outcome::Code(code(found.worst())))
 }
 
-/// The exit codes of plugins for monitoring programs: 1 is a warning, 2 is critical.
+/// Follows the convention for monitoring plugins: 1 is a warning and 2 is critical.
 const fn code(worst: Severity) -> u8 {
-    // A severity that a later version adds counts as the worst.
+    // Treat any future severity as the worst.
     match worst {
         Severity::Fine | Severity::Note => 0,
         Severity::Unknown | Severity::Warning => exit::DOUBTFUL,

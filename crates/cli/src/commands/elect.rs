@@ -1,4 +1,4 @@
-//! `leasehold elect`: a command that runs while this node leads.
+//! `leasehold elect`: runs a command while this node is the leader.
 
 use crate::args::{Common, ElectArgs};
 use crate::config::settings::Flags;

@@ -1,4 +1,4 @@
-//! `leasehold fence`: refuses stale writers, for scripts and for databases.
+//! `leasehold fence`: rejects stale writes from scripts, and prints fencing code for databases.
 
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ struct FenceOutput<'a> {
     resource: &'a str,
     accepted: bool,
     fence: u64,
-    /// The earlier name of `fence`.
+    /// The former name of `fence`.
     token: u64,
     greatest: u64,
 }
@@ -93,7 +93,7 @@ fn advance(_fences: Option<PathBuf>, _resource: &str, _fence: Fence) -> leasehol
 fn write(args: &FenceWrite, output: Output) -> exit::Result {
     let fence = fence_of(&args.fence)?;
     let mut contents = Vec::new();
-    // All contents are read before the file is locked, because their source may be slow.
+    // Read all input before locking the file, because its source may be slow.
     std::io::stdin().lock().read_to_end(&mut contents).map_err(|error| {
         Failure::new(exit::INTERNAL, format!("cannot read the contents from stdin: {error}"))
     })?;
@@ -101,7 +101,7 @@ fn write(args: &FenceWrite, output: Output) -> exit::Result {
     report(&args.file.to_string_lossy(), fence, written, &args.fence, output)
 }
 
-/// The writer's fence: from the flag, or from the variable that `run` gave to its command.
+/// Reads the fencing token from `--fence`, or from the variable that `run` sets.
 fn fence_of(args: &FenceArgs) -> Result<Fence, Failure> {
     if let Some(fence) = args.fence {
         return Ok(fence);
@@ -128,7 +128,7 @@ fn report(
         Err(error) => (error.stale_fence().map(|stale| stale.greatest), exit::STALE),
     };
     match greatest {
-        // An error other than a stale fence is reported as a failure.
+        // Errors other than a stale token fall through and are reported as failures.
         Some(greatest) if args.json => {
             let (fence, greatest) = (fence.get(), greatest.get());
             let accepted = accepted.is_ok();

@@ -1,4 +1,4 @@
-//! `leasehold renew`, `release` and `check`: a script works on the hold that `acquire` gave it.
+//! `leasehold renew`, `release` and `check`: manage a hold that a script got from `acquire`.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::duration::show;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
-/// How long `renew` asks for the fence, which is only there to be read.
+/// The timeout for looking up the fencing token, which `renew` only needs for its output.
 const FOR_THE_FENCE: Duration = Duration::from_secs(2);
 
 /// The output of `check` and `renew` with `--json`. The field names are part of the interface.
@@ -46,7 +46,7 @@ pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> 
     ours_or_lost(args, standing.is_some(), "")
 }
 
-/// Reports the time that the renewal proved. A later question to the store could only tell less.
+/// Reports the remaining time that the renewal guarantees. A later query could only report less.
 pub(crate) async fn renew(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
     let (backend, token) = (plain_backend(common)?, token(args)?);
     let deadline = backend.renew(&args.key, &token).await?;
@@ -85,7 +85,7 @@ pub(crate) async fn release(args: &GrantArgs, common: &Common, output: Output) -
     ours_or_lost(args, ended.held, meaning)
 }
 
-/// The end of the program. A reader of JSON knows the loss already.
+/// Converts `held` to an exit code. JSON output already reports a loss, so it gets no message.
 fn ours_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
     match held {
         true => Ok(Outcome::OK),
@@ -97,7 +97,7 @@ fn ours_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
     }
 }
 
-/// The token of the hold that a script means.
+/// Reads the hold's token from `--token`, stdin or the environment.
 fn token(args: &GrantArgs) -> Result<String, Failure> {
     let token = match args.token.as_deref() {
         Some("-") => leasehold::input::read_text(std::io::stdin()).map_err(|error| {

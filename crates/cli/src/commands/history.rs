@@ -1,4 +1,4 @@
-//! `leasehold history`: the last holds of a key, or the last runs of a job.
+//! `leasehold history`: shows a key's recent holds or a job's recent runs.
 
 mod incidents;
 mod table;
@@ -18,7 +18,7 @@ use crate::exec::job::{because, killed, not_started, shown_code};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-/// The first and the last millisecond of a time.
+/// The first and last millisecond of a time span.
 type TimeSpan = (Duration, Duration);
 
 pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output) -> exit::Result {
@@ -56,7 +56,7 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     Ok(if is_in_doubt { Outcome::Code(exit::DOUBTFUL) } else { Outcome::OK })
 }
 
-/// The ends of a span have two zones if summer time begins or ends within it.
+/// Formats a span. If it crosses a daylight saving change, each end shows its own time zone.
 fn when((first, last): TimeSpan) -> String {
     let [from, to] = [first, last].map(|time| local(time, "%F %T %Z"));
     if last == Duration::MAX {
@@ -70,7 +70,7 @@ fn when((first, last): TimeSpan) -> String {
     }
 }
 
-/// The answer for a time without a hold. It is "nobody" only if the history reaches back so far.
+/// Describes a span without recorded holds, with a caveat if the history does not cover it.
 fn nothing_then(history: &KeyHistory, asked: TimeSpan) -> String {
     let key = printable(history.key.as_str());
     let doubt = match reach(history) {
@@ -80,7 +80,7 @@ fn nothing_then(history: &KeyHistory, asked: TimeSpan) -> String {
     format!("{STRONG}{key}{STRONG:#} has no recorded holds {}{doubt}\n", when(asked))
 }
 
-/// Says how far back the history reaches, if this is not far enough.
+/// Describes how far back the history goes, if it is incomplete.
 fn reach(history: &KeyHistory) -> Option<String> {
     let since = local(history.complete_since, DAY_AND_TIME);
     (!history.is_complete).then(|| format!("the history is only complete since {since}"))
@@ -116,7 +116,7 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
         let heading = ["started", "ended", "held", "waited", "owner", fence, "state", "note"];
         text += &table(heading, history.holds.iter().map(hold_row));
     }
-    // The hold of a run says who broke it.
+    // Only a run's hold records who broke the lock.
     for hold in history.holds.iter().filter(|hold| shows_runs && hold.state == HoldState::Broken) {
         let (time, owner) = (local(hold.seen, DAY_AND_TIME), printable(&hold.owner));
         // Writing to a `String` cannot fail.

@@ -1,4 +1,4 @@
-//! `leasehold inspect`: the holders of a key, and the claims that wait for it.
+//! `leasehold inspect`: shows a key's holders and waiters.
 
 use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _};
@@ -15,11 +15,11 @@ use crate::exec::waiting::{describe, describe_quarantine};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-/// How many holders and how many waiters a terminal shows. A long line would push its holder off
-/// the screen.
+/// The maximum number of holders, and of waiters, shown on a terminal. A long queue would push the
+/// holder off the screen.
 pub(crate) const ON_SCREEN: usize = 20;
 
-/// A key with its line, as `--json` prints it. The field names are part of the interface.
+/// A key's holders and waiters for `--json`. The field names are part of the interface.
 #[derive(Serialize)]
 pub(crate) struct LineOutput<'a> {
     key: &'a str,
@@ -52,7 +52,7 @@ impl<'a> LineOutput<'a> {
     }
 }
 
-/// A holder or a waiter with its whole note. The note may name a span, for programs that trace.
+/// Converts a holder or waiter with its full note, which may contain a span for tracing tools.
 pub(crate) fn shown(party: &Party) -> leasehold_json::Party {
     leasehold_json::Party::new(party, party.note.as_str().to_owned())
 }
@@ -69,8 +69,8 @@ pub(crate) async fn inspect(args: &InspectArgs, common: &Common, output: Output)
     Ok(Outcome::OK)
 }
 
-/// Describes a key without a known holder. It may be held at another store, so the text names the
-/// store that was asked.
+/// Describes a key with no known holder. It names the store, because the key may be held in a
+/// different one.
 pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>, is_done: bool) -> String {
     let store = printable(store);
     match quarantine {
@@ -80,12 +80,12 @@ pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>, is_done:
     }
 }
 
-/// How many holders and waiters stdout gets. Another program gets the whole line.
+/// How many holders and waiters to print. JSON and redirected output include all of them.
 pub(crate) fn most(json: bool) -> usize {
     if !json && io::stdout().is_terminal() { ON_SCREEN } else { usize::MAX }
 }
 
-/// Writes the line of a key for people.
+/// Formats a key's holders and waiters as text.
 pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> String {
     let LineHead { line, more_holders, more_waiters } = head;
     let mut text = format!("{STRONG}{}{STRONG:#}", printable(key));
@@ -105,7 +105,7 @@ pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> S
     text + &others(*more_waiters)
 }
 
-/// Reads the reports of the clients about their own queues.
+/// Reads what clients have reported about their local queues.
 pub(crate) async fn contention(store: &dyn Store, output: Output) -> Contention {
     let contention = Contention::read(store).await;
     if !contention.is_complete() {
@@ -114,7 +114,7 @@ pub(crate) async fn contention(store: &dyn Store, output: Output) -> Contention 
     contention
 }
 
-/// Writes how many callers wait in each process.
+/// Formats the number of waiting callers in each process.
 pub(crate) fn human_callers(all: &[Callers]) -> String {
     let mut text = match all.iter().map(|callers| callers.count).sum::<usize>() {
         0 => return String::new(),
@@ -140,7 +140,8 @@ pub(crate) fn facts(party: &Party, verb: &str) -> String {
     match party.left {
         Some(left) if party.is_freeze() => facts.push(format!("expires in {}", show(left))),
         Some(left) => facts.push(format!("expires in {} unless renewed", show(left))),
-        // A foreign claim in ZooKeeper lapses with its session, and one in Redis may have no TTL.
+        // Another program's claim expires with its session in ZooKeeper, and may have no TTL in
+        // Redis.
         None if party.claim.is_none() => facts.push("may never expire".to_owned()),
         None => {}
     }
@@ -155,13 +156,13 @@ pub(crate) fn facts(party: &Party, verb: &str) -> String {
     format!("  {FAINT}{}{FAINT:#}", facts.join(", "))
 }
 
-/// Writes the share of the key that a party has. A mutex has no shares.
+/// Describes a party's share of the key. Returns `None` for a mutex.
 fn share(units: u32, limit: u32) -> Option<String> {
     match (units, limit) {
         (_, 1) => None,
         (1, u32::MAX) => Some("reads".to_owned()),
         (u32::MAX, u32::MAX) => Some("writes".to_owned()),
-        // This is a claim on stored slots, which is a fraction of the whole.
+        // With stored slots, a claim is a fraction of the whole key.
         (_, u32::MAX) => {
             Some(format!("{:.1} % of the capacity", f64::from(units) / f64::from(limit) * 100.0))
         }

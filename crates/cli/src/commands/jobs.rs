@@ -1,4 +1,4 @@
-//! `leasehold jobs`: the jobs that `once` ran.
+//! `leasehold jobs`: lists jobs with their health and recent runs.
 
 mod nagios;
 
@@ -19,7 +19,7 @@ use crate::output::{FAINT, Output, STRONG, printable};
 
 const TROUBLE: Style = AnsiColor::Red.on_default().bold();
 
-/// The number of signs in a strip.
+/// The maximum number of symbols in the strip of recent runs.
 const STRIP: usize = 50;
 /// How many reasons for an incomplete list are shown.
 const GAPS: usize = 10;
@@ -59,7 +59,7 @@ struct PauseOutput<'a> {
     until: Option<String>,
 }
 
-/// The jobs, and the sentence that says that there are none.
+/// Returns the jobs, and the message to show if there are none.
 async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, String), Failure> {
     let settings = Settings::without_a_lock(common, Flags::default())?;
     let backend = Backend::open(&settings, |client| client.detached(true))?;
@@ -101,7 +101,7 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
         if args.json {
             output.json(&JobOutput {
                 key: key.as_str(),
-                // The scripts of the release 2145e984 expect milliseconds (docs/upgrading.md).
+                // Scripts written for release 2145e984 expect milliseconds (docs/upgrading.md).
                 period: if run.is_former { run.period.clone() } else { period(run) },
                 state: run.state.as_str(),
                 owner: &run.owner,
@@ -141,7 +141,7 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
     Ok(if is_wrong { Outcome::Code(exit::DOUBTFUL) } else { Outcome::OK })
 }
 
-/// The version or the period of the run. A period is shown by the time at which it began.
+/// The run's version, or the start time of its period.
 fn period(run: &Run) -> String {
     run.period_begins.map_or_else(|| run.period.clone(), show_time)
 }
@@ -197,9 +197,9 @@ fn human(job: &JobStatus) -> String {
     )
 }
 
-/// The last runs as signs, and how many there are of each kind.
+/// Shows each recent run as a symbol, followed by a count per state.
 fn strip(job: &JobStatus) -> String {
-    /// More missed periods in a row would push the runs out of the strip.
+    /// Caps consecutive missed periods, so that they do not push real runs out of the strip.
     const MISSED: u64 = 10;
     const SIGNS: [(RunState, char); 6] = [
         (RunState::Succeeded, '+'),

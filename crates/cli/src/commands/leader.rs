@@ -1,4 +1,4 @@
-//! `leasehold leader`: the leader of an office, and each change of leader.
+//! `leasehold leader`: shows an election's leader, and optionally follows changes.
 
 use futures::StreamExt as _;
 use leasehold::{Leadership, Observed};
@@ -23,14 +23,13 @@ struct LeaderOutput<'a> {
     changes: Option<u64>,
 }
 
-/// This verb holds nothing, so a signal may end the process at once, also while it waits for the
-/// reader of stdout.
+/// Holds no locks, so a signal may kill the process immediately, even while stdout is blocked.
 pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let office = client.election(args.name.clone())?;
     if !args.follow {
         let now = office.leader().await?.map_or(Observed::Vacant, Observed::Leads);
-        // Without a leader, the exit code says so, and there is no line to print.
+        // In text mode, only the exit code reports that there is no leader.
         if args.json || now != Observed::Vacant {
             print(args, &now, output)?;
         }
@@ -51,7 +50,7 @@ pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -
             }
             Some(Err(error)) if error.is_transient() => {
                 if !std::mem::replace(&mut in_trouble, true) {
-                    // Nothing else tells that the last line may be out of date.
+                    // This is the only sign that the last line may be out of date.
                     output.warn_anyway(format_args!("{error:?}. Retrying"));
                 }
             }
@@ -64,7 +63,7 @@ pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -
 fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failure> {
     if args.json {
         let Event { event, fence: term, owner, changes, .. } = Event::of_office(&args.name, now);
-        // Unlike the event, the program also shows a note that names a span.
+        // Unlike the shared event type, the CLI also shows a note that contains a span.
         let address = if let Observed::Leads(who) = now { Some(who.note.as_str()) } else { None };
         let (name, owner) = (args.name.as_str(), owner.as_deref());
         return output.json(&LeaderOutput { event, name, term, address, owner, changes });
@@ -79,7 +78,7 @@ fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failur
     }
 }
 
-/// The address of the leader, or its owner name if it gave no address.
+/// The leader's address, or its owner name if it has none.
 fn called(leadership: &Leadership) -> String {
     let Leadership { note, owner, .. } = leadership;
     let is_address = !note.as_str().is_empty() && !names_span(note.as_str());

@@ -1,4 +1,4 @@
-//! `leasehold limit`: a command that runs if a rate has a permit for it.
+//! `leasehold limit`: runs a command if a rate limit allows it.
 
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::{Permits, Remote};
 
-/// How long the connection to the store may take. The help text has the sum of this time and of the
-/// second in which the limiter wants its answer.
+/// The timeout for connecting to the store. The help text quotes the sum of this and the limiter's
+/// one-second timeout.
 const CONNECT: Duration = Duration::from_secs(3);
 
 /// The output of `--json`. The field names are part of the interface.
@@ -36,7 +36,6 @@ struct LimitOutput<'a> {
     alone: bool,
 }
 
-/// Who decides.
 enum Source<'a> {
     Store(Limiter),
     Gateway(&'a Remote),
@@ -56,21 +55,20 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
         }
         Backend::Gateway(remote) => Source::Gateway(remote),
     };
-    // A permit cannot be given back.
+    // Check the command first, because a used permit cannot be returned.
     if let Some(failure) = args.command.first().and_then(|program| obstacle(program)) {
         return Err(failure);
     }
-    // The limiter wants an answer within a second. A new connection over a long distance takes
-    // longer, and this program makes only one call. If this fails, the limiter finds the same
-    // trouble.
+    // Connect in advance, because connecting to a distant store can exceed the limiter's one-second
+    // timeout and this process makes only one call. If this fails, the limiter hits the same error.
     let begun = clock::now();
     settings.prefetch().await;
     if let Some(client) = backend.client() {
         let _ = tokio::time::timeout(CONNECT, client.store().read(&args.key)).await;
     }
-    // An error names the rest of the wait, so it is in whole seconds.
+    // Round to whole seconds, because errors show the remaining wait.
     let waited = Duration::from_secs(clock::now().since(begun).as_secs());
-    // A waiter may have reserved permits, which `close` gives back.
+    // Handle signals while waiting, so that `close` can return any reserved permits.
     let mut ending = args.wait.map(|_| signals::end_beside_children().map(Box::pin)).transpose()?;
     let asked = tokio::select! {
         biased;
@@ -81,11 +79,12 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
         asked = ask(args, &source, waited) => asked,
     };
     let shown = backend.to_string();
-    // The client is closed before the command starts, because the command replaces this program.
+    // Close the client now, because the command replaces this process.
     backend.close().await;
     if let Some(ending) = ending {
         signals::end_at_once();
-        // The runtime delivers a signal that came since the wait, so that the command does not start.
+        // Let the runtime deliver any signal received since the wait, so that it prevents the
+        // start.
         tokio::task::yield_now().await;
         if let Some(signal) = ending.now_or_never() {
             return Ok(Outcome::Interrupted(signal));
@@ -99,8 +98,8 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
         && !args.peek
         && let [program, arguments @ ..] = args.command.as_slice()
     {
-        // The command then has the signals, the terminal and the exit code of this process. This is
-        // possible because a permit is not given back at the end.
+        // Nothing needs releasing afterwards, so the command can replace this process and take over
+        // its signals, terminal and exit code.
         let mut added = store_url::for_the_command(
             &settings.store.value,
             &shown,

@@ -1,4 +1,4 @@
-//! `leasehold ls`: the keys that somebody holds or waits for.
+//! `leasehold ls`: lists the keys that have a holder or a waiter.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::exec::waiting::describe_quarantine;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, printable};
 
-/// How many keys `--long` reads at the same time.
+/// How many keys `--long` reads concurrently.
 const AT_ONCE: usize = 8;
 
 /// The output of `--json` for each key. The field names are part of the interface.
@@ -61,8 +61,8 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
     Ok(Outcome::OK)
 }
 
-/// A key's holders and waiters, whether its work is done, and the callers to show. People only see
-/// the callers if some of them are queued inside their clients.
+/// Returns a key's holders and waiters, whether its work is done, and the callers to show. Text
+/// output only includes the callers if some are queued inside their clients.
 async fn details(
     backend: &Backend,
     contention: &Contention,
@@ -80,21 +80,21 @@ async fn details(
         }
     };
     let head = backend.head(key, most).await?;
-    // The work for an id may have ended since the list was read.
+    // An idempotency key may have been completed since it was listed.
     let is_done = head.line.holders.is_empty() && client.is_done(key).await?;
     let callers = match contention.queued(key) {
         _ if json => contention.callers(key, &head.line),
-        // The head may lack waiters.
+        // Read the whole queue, because `head` may omit waiters.
         Some(_) => contention.callers(key, &client.store().inspect(key).await?),
         None => Vec::new(),
     };
     Ok((head, is_done, callers))
 }
 
-/// A store reports its quarantine only with a key, so this reads one. Of several shards, it asks
-/// only one. A failure does not stop the list, which may need fewer permissions.
+/// A store only reports its quarantine per key, so this reads one key, which covers only one shard.
+/// Errors are ignored, because listing may need fewer permissions.
 async fn quarantine(backend: &Backend, prefix: &str, keys: &[Key]) -> Option<Duration> {
-    // A gateway logs a warning for a key that the access token may not read.
+    // Prefer a listed key, because a gateway logs a warning if the access token may not read it.
     let listed = keys.first().filter(|_| backend.client().is_none()).cloned();
     let key = listed.or_else(|| Key::new(&format!("{prefix}*")).ok())?;
     backend.head(&key, 1).await.ok()?.line.quarantine

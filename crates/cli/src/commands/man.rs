@@ -1,4 +1,4 @@
-//! `leasehold man`: the man pages, made from the description of the command line.
+//! `leasehold man`: generates the man pages from the clap definitions.
 
 use std::io;
 use std::path::Path;
@@ -35,36 +35,36 @@ pub(crate) fn man(verb: Option<&str>, dir: Option<&Path>, output: Output) -> exi
     Ok(Outcome::OK)
 }
 
-/// The program with its verbs named `leasehold-VERB`, like their pages.
+/// Builds the clap command, with subcommands named `leasehold-VERB` like their pages.
 fn program() -> Command {
-    // `clap_mangen` leaves out the text of options that the short help hides.
+    // `clap_mangen` omits the text of options that are hidden from the short help.
     let mut program = args::command()
         .after_long_help(args::help::all_topics())
         .disable_help_subcommand(true)
         .mut_subcommands(|verb| verb.mut_args(|option| option.hide_short_help(false)));
-    // This call adds the options of every verb to each verb.
+    // This propagates the global options to each subcommand.
     program.build();
     program
 }
 
 fn page(mut command: Command) -> io::Result<String> {
-    // The synopsis of `clap_mangen` leaves out the `--` before CMD.
+    // `clap_mangen`'s synopsis omits the `--` before CMD.
     let usage = command.render_usage().to_string();
     let synopsis = usage.trim_start_matches("Usage: ").to_owned();
     let source = concat!("leasehold ", env!("CARGO_PKG_VERSION"));
     let mut page = Vec::new();
     Man::new(command.override_usage(synopsis)).source(source).render(&mut page)?;
-    // Readers copy paths and variables, so they must not be hyphenated at the end of a line.
+    // Turn off hyphenation, because readers copy paths and variable names.
     let begin = ".SH NAME\n";
     let page = String::from_utf8_lossy(&page).replacen(begin, &format!(".nh\n.ad l\n{begin}"), 1);
     Ok(hang_rows(&page))
 }
 
-/// Gives each indented row of a list or a table a hanging indent. Otherwise the rest of a long row
-/// would begin at the left margin.
+/// Gives each indented list or table row a hanging indent, so that a long row does not wrap to the
+/// left margin.
 fn hang_rows(page: &str) -> String {
     let mut hung = Vec::new();
-    // The column at which the rest of the present row begins.
+    // The column at which the current row's continuation lines start.
     let mut column = None;
     for line in page.lines() {
         let row = line.trim_start_matches(' ');
@@ -73,7 +73,7 @@ fn hang_rows(page: &str) -> String {
             let is_after_rows = column.take().is_some();
             hung.push(if is_after_rows { after_rows(line) } else { line.to_owned() });
         } else if column == Some(indent) {
-            // `\&` has no width, and keeps a dot after it from beginning a command.
+            // The zero-width `\&` keeps a leading dot from being read as a roff request.
             hung.push(format!(r"\&{row}"));
         } else {
             if column.is_none() {
@@ -87,13 +87,13 @@ fn hang_rows(page: &str) -> String {
     hung.join("\n") + "\n"
 }
 
-/// The width of a row before its last cell. A row of a list has the width of its dash.
+/// The width of a row before its last cell, or of the dash for a list item.
 fn width_of_head(row: &str) -> usize {
     let shown = row.replace(r"\*(Aq", "'").replace(r"\-", "-");
     shown.rfind("  ").map_or(0, |gap| shown[..gap].chars().count()) + 2
 }
 
-/// A line that follows rows. Rows have no space between them, and `.PD` brings it back.
+/// Formats the line after a block of rows. `.PD` restores the spacing that the rows turned off.
 fn after_rows(line: &str) -> String {
     match line.chars().next() {
         None => ".PD\n.PP".to_owned(),
@@ -102,7 +102,7 @@ fn after_rows(line: &str) -> String {
     }
 }
 
-/// Writes the page of a command, and the pages of its verbs.
+/// Writes the pages for a command and all its subcommands.
 fn write_family(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
     for verb in command.get_subcommands().filter(|verb| verb.get_name() != "help") {
         write_family(verb, &format!("{name}-{}", verb.get_name()), dir)?;

@@ -1,4 +1,4 @@
-//! `leasehold once`: a command that runs once in a period, or for a version.
+//! `leasehold once`: runs a command once per period or version.
 
 use leasehold::clock;
 
@@ -13,8 +13,8 @@ pub(crate) async fn once(args: OnceArgs, common: &Common, output: Output) -> exi
     let flags = Flags::of_a_lock(&args.lock, Some(args.wait.unwrap_or(Patience::None)));
     let job = CommandClaim::Job(&args, clock::now());
     match claimed::run(job, flags, &args.command, common, output).await {
-        // With `once`, it is normal that another host runs the job. So this is not an error: cron
-        // would send a mail about an error.
+        // It is normal for another host to be running the job. Print a note instead of an error,
+        // which cron would send by email.
         Err(failure) if matches!(failure.code, exit::BUSY | exit::TIMEOUT) => {
             output.note(&failure);
             Ok(Outcome::Code(args.lock.codes.apply(failure).code))

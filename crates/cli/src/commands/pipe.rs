@@ -1,4 +1,4 @@
-//! `pipe`: locks for the parent process, through the standard input and output.
+//! `leasehold pipe`: manages locks for the parent process over stdin and stdout.
 
 use leasehold_pipe::{ConfiguredStore, Problem, serve_parent};
 

@@ -1,4 +1,4 @@
-//! `leasehold run`: a command under a lock.
+//! `leasehold run`: runs a command under a lock.
 
 use crate::args::{Another, Common, RunArgs, Sharing};
 use crate::config::settings::Flags;

@@ -1,4 +1,4 @@
-//! `leasehold serve`: locks over HTTP.
+//! `leasehold serve`: runs the HTTP gateway.
 
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
@@ -19,9 +19,9 @@ use crate::exit::{self, Failure, Outcome};
 use crate::metrics;
 use crate::output::Output;
 
-/// How long a gateway may take to tell that it runs.
+/// The timeout for `--probe`.
 const PROBE: Duration = Duration::from_secs(5);
-/// How long the end of the gateway waits for the reader of `--log-holds`.
+/// How long shutdown waits for the remaining `--log-holds` lines to be written.
 const LAST_LINES: Duration = Duration::from_secs(2);
 
 pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> exit::Result {
@@ -51,7 +51,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     options.hold_log = args.log_holds.then(HoldEvents::default);
     let printed = options.hold_log.clone().map(|events| print_holds(events, output)).transpose()?;
     let mut signals = Signals::listen()?;
-    // Each request that waits has a connection.
+    // Each waiting request keeps a connection open.
     if let Err(error) = allow_many_files() {
         tracing::warn!(%error, "cannot raise the open file limit");
     }
@@ -60,7 +60,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
             ErrorKind::PermissionDenied => exit::USAGE,
             _ => exit::UNAVAILABLE,
         };
-        // The other refusals say what to do.
+        // Errors that do not come from the OS already include advice.
         let advice =
             error.raw_os_error().map_or("", |_| ". Choose a different address with --listen");
         Failure::new(code, format!("cannot listen on {}: {error}{advice}", args.listen))
@@ -81,7 +81,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
              crates/cli",
         );
     }
-    // HUP asks a server to read its files again, and the gateway does this by itself.
+    // Ignore HUP. It conventionally requests a reload, and the gateway reloads its files by itself.
     let stop = async move {
         while signals.end().await == Signal::HUP {}
         tell_systemd("STOPPING=1");
@@ -97,7 +97,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     Ok(Outcome::OK)
 }
 
-/// Reads the files of TLS, if the settings name them.
+/// Loads the TLS files, if any are configured.
 fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
     let [Some(cert), Some(key), client_ca] = &settings.tls else {
         let Some(given) = settings.tls.iter().flatten().next() else { return Ok(None) };
@@ -113,8 +113,8 @@ fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
     tls.map(Some).map_err(|error| Failure::new(exit::CONFIG, error))
 }
 
-/// Prints the events on a thread of its own, because the reader of stdout may stand still. The
-/// thread sends a message after the last event.
+/// Prints events on a separate thread, because stdout may block. The returned channel receives a
+/// message after the last event.
 fn print_holds(events: HoldEvents, output: Output) -> io::Result<mpsc::Receiver<()>> {
     let (done, is_done) = mpsc::channel();
     thread::Builder::new().name("stdout".to_owned()).spawn(move || {
@@ -131,14 +131,14 @@ fn print_holds(events: HoldEvents, output: Output) -> io::Result<mpsc::Receiver<
     Ok(is_done)
 }
 
-/// Tells the service manager about this service. Without one, this does nothing.
+/// Notifies the service manager, if there is one.
 fn tell_systemd(state: &str) {
     if let Err(error) = service::notify(state) {
         tracing::warn!(%error, "cannot notify systemd");
     }
 }
 
-/// Tells systemd that the runtime works, if the unit has a watchdog. Never ends.
+/// Pings systemd's watchdog, if the unit has one, to show that the runtime is alive. Never returns.
 async fn feed_watchdog() {
     let Some(limit) = service::watchdog() else { return std::future::pending().await };
     loop {
@@ -147,9 +147,9 @@ async fn feed_watchdog() {
     }
 }
 
-/// Finds out whether a gateway runs at this address. A request of `--ping` goes through the proxy
-/// of the environment, and this request must not. A gateway with TLS refuses the request in words
-/// of its own, so the probe needs no certificate.
+/// Checks whether a gateway is running at `address`. Unlike `--ping`, this must bypass any proxy
+/// set in the environment. A TLS gateway rejects plain HTTP with a recognizable error, so the probe
+/// needs no certificate.
 fn probe(address: SocketAddr) -> exit::Result {
     let agent = Agent::config_builder().proxy(None).max_redirects(0).timeout_global(Some(PROBE));
     let agent = agent.http_status_as_error(false).build().new_agent();

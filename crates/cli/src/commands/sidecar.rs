@@ -1,4 +1,4 @@
-//! `leasehold elect --listen`: a candidate that tells over HTTP whether it leads.
+//! `leasehold elect --listen`: a sidecar that campaigns, and reports over HTTP whether it leads.
 
 use std::net::SocketAddr;
 
@@ -66,7 +66,7 @@ pub(crate) async fn sidecar(
                 }
                 Err(error) => break Err(Failure::from(error)),
             }
-            // No signal cuts this short, because an answer may still be valid.
+            // Signals must not cut this short, because an earlier response may still be valid.
             sidecar.resign().await;
         };
         signals.last(sidecar.resign()).await;

@@ -1,5 +1,5 @@
-//! `leasehold torture`: processes that lock at the user's store while they are killed, stopped and
-//! cut off, and a judgement of what they saw.
+//! `leasehold torture`: runs lock clients against the user's store while killing, pausing and
+//! disconnecting them, and then checks the recorded history.
 
 mod bench;
 mod mixed;
@@ -28,7 +28,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::file;
 use crate::output::{Output, STRONG};
 
-/// The promises that --disturb may test.
+/// The guarantees that `--disturb` may test.
 const ENDURANCE: Properties = Properties::of(&[
     Property::SurvivesCrash,
     Property::SurvivesPowerLoss,
@@ -39,7 +39,7 @@ const ENDURANCE: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// How long deleting the test's records may take, at the end and after an interrupt.
+/// The timeouts for deleting the test's records, after a normal end and after an interrupt.
 const CLEAN_UP: Duration = Duration::from_mins(2);
 const QUICK_CLEAN_UP: Duration = Duration::from_secs(3);
 
@@ -77,12 +77,12 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     let settings = Settings::checked(common, Flags::default())?;
     settings.refuse_credentials_command("torture")?;
     if settings.store.value.starts_with("shard:") {
-        // The keys of the test need a prefix, and each shard would need it in its URL.
+        // The test's keys need a prefix, which would have to be added to each shard's URL.
         let message = "`torture` cannot test a sharded store. Test each shard's URL separately";
         return Err(Failure::new(settings.store.origin.exit_code(), message));
     }
     let client = settings.client(|client| client.detached(true).history(false))?;
-    // The first request shows whether there is a store at all.
+    // Fail early if the store is unreachable.
     client.store().keys("leasehold-torture/").await?;
     let seed = args.seed.unwrap_or_else(turmoil::any_seed);
     let bench = UserStore::new(&settings.store.value, seed, args.disturb.clone());
@@ -115,7 +115,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     let running = Box::pin(run(&bench, &plan, programs.as_ref().map(|it| &it.0), linger));
     let ended = tokio::select! {
         ended = running => Ok(ended),
-        // The test ends its processes and deletes its file when it is dropped.
+        // Dropping the test kills its processes and deletes its file.
         signal = interrupted => Err(signal),
     };
     signals::end_at_once();
@@ -139,7 +139,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     if report.verdict.is_ok() {
         return written.map(|()| Outcome::OK);
     }
-    // A broken rule is worse than a full disk.
+    // A safety violation takes precedence over a failure to write the files.
     written.map_err(|failure| Failure { code: exit::UNSAFE, ..failure })?;
     Ok(Outcome::Code(exit::UNSAFE))
 }
@@ -179,24 +179,24 @@ fn apply_warnings(warnings: &[String], is_strict: bool, report: &mut Report, out
     }
 }
 
-/// Some guarantees depend on the settings of the server, which a store learns with its first
-/// session, even if it refuses that session.
+/// Some guarantees depend on server settings, which a store learns when it opens its first session,
+/// even if it rejects that session.
 async fn learn_guarantees(bench: &UserStore) -> Guarantees {
     let store = bench.handle();
     let _ = try_once(Arc::clone(&store), turmoil::usual_ttl(&store.guarantees())).await;
     store.guarantees()
 }
 
-/// Fails if the store would refuse each worker. This is no broken rule.
+/// Fails if the store would reject every worker, which must not be reported as a violation.
 async fn try_once(store: Arc<dyn Store>, ttl: Duration) -> leasehold::Result<()> {
     let client = Client::builder().shared_store(store).ttl(ttl).history(false).build()?;
     let tried = client.mutex("trial")?.try_lock().await.map(drop);
-    // The TTL ends the hold otherwise.
+    // If this fails, the hold expires after its TTL.
     let _ = client.close().await;
     tried.or_else(|error| if error.is_transient() { Ok(()) } else { Err(error) })
 }
 
-/// Refuses a TTL below the `shortest` of the store, and a linger that the workers would refuse.
+/// Rejects a TTL below the store's minimum, and a linger that the workers would reject.
 fn check_times(
     store: &str,
     shortest: Duration,
@@ -213,7 +213,7 @@ fn check_times(
     Err(Failure::new(exit::USAGE, message))
 }
 
-/// Writes every step if a rule was broken, and draws the worst moment if the user wants it.
+/// Saves the full history after a violation, and the timeline of the worst moment if requested.
 fn write_files(args: &TortureArgs, report: &Report, output: Output) -> Result<(), Failure> {
     if report.verdict.is_err() {
         file::write("--history", &args.history, &report.history)?;
@@ -320,7 +320,7 @@ fn human(report: &Report, quarantine: Duration, missing: Properties) -> String {
     text
 }
 
-/// What the mixed workload exercised. Empty for locks only.
+/// Describes what the mixed workload exercised. Empty for the locks-only workload.
 fn exercised(Coverage { features, reached, .. }: &Coverage) -> String {
     if features.is_empty() {
         return String::new();
@@ -358,7 +358,7 @@ mod tests {
         assert!(text.contains("12s  or more in quarantine") && !text.contains("never"), "{text}");
     }
 
-    /// A lost addition is the proof that two processes wrote at the same time.
+    /// A lost increment proves that two processes wrote concurrently.
     #[test]
     fn people_see_the_writes_also_if_a_rule_was_broken() {
         let writes = Writes { all: 9, lost: 4, refused: 3, accepted: 0 };

@@ -1,4 +1,4 @@
-//! `leasehold watch`: the events of a key, as they happen.
+//! `leasehold watch`: prints a key's events as they happen.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG};
 
-/// A shorter interval would only put load on the store.
+/// The minimum polling interval. Polling faster would only add load on the store.
 const SHORTEST: Duration = Duration::from_millis(10);
 
-/// The least time between two searches for a deadlock. Each search reads all lines with waiters.
+/// The minimum interval between deadlock searches, each of which reads every non-empty queue.
 const SEARCH: Duration = Duration::from_secs(10);
 
 /// An event, as `--json` prints it. The field names are part of the interface.
@@ -36,20 +36,19 @@ struct WatchOutput<'a> {
     done: bool,
 }
 
-/// This verb holds nothing, so a signal may end the process at once, also while it waits for the
-/// reader of stdout.
+/// Holds no locks, so a signal may kill the process immediately, even while stdout is blocked.
 pub(crate) async fn watch(args: &WatchArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let printer = Printer { key: args.key.as_str(), json: args.json, output };
     let awaited = Notify::new();
-    // A search for a deadlock may take longer than the pause between two looks at the line.
+    // Search concurrently, because a deadlock search may take longer than the polling interval.
     tokio::select! {
         ended = tell_changes(&client, args, &printer, &awaited) => ended,
         failure = tell_deadlocks(&client, &printer, &awaited) => Err(failure),
     }
 }
 
-/// Tells what happens to the key. Notifies `awaited` while somebody waits.
+/// Polls the key and prints its changes. Notifies `awaited` while the key has waiters.
 async fn tell_changes(
     client: &Client,
     args: &WatchArgs,
@@ -89,20 +88,21 @@ async fn tell_changes(
     }
 }
 
-/// Reads the line. If it has just become free, also reads whether the key is an id that is done.
+/// Reads the holders and waiters. If the key just became free, also checks whether it is a
+/// completed idempotency key.
 async fn poll(client: &Client, key: &Key, seen: Option<&Line>) -> leasehold::Result<(Line, bool)> {
     let line = inspect_after(client.store().as_ref(), key, seen).await?;
     let became_free = changes(seen, &line).iter().any(|change| matches!(change, Change::Free));
     Ok((line, became_free && client.is_done(key).await?))
 }
 
-/// Tells of each deadlock once. Ends only if it cannot print.
+/// Prints each deadlock once. Only returns if printing fails.
 async fn tell_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notify) -> Failure {
     let mut last_told = None;
     loop {
         awaited.notified().await;
         let began = clock::now();
-        // A server may refuse to list all keys. The events go on without this help.
+        // Ignore errors, because a server may not allow listing all keys.
         if let Ok(why) = client.why(printer.key, "").await
             && let Some((last, text)) = why.last_of_deadlock().zip(describe_deadlock(&why))
             && last.claim != last_told

@@ -1,4 +1,4 @@
-//! `leasehold why`: who holds a key, and what the holder waits for.
+//! `leasehold why`: shows who holds a key and what that holder is waiting for.
 
 use std::fmt::Write as _;
 
@@ -56,7 +56,7 @@ fn name(key: &str) -> String {
     format!("{STRONG}{}{STRONG:#}", printable(key))
 }
 
-/// The deadlock in a sentence, if there is one.
+/// Describes the deadlock, if there is one.
 pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
     let closing = describe(why.last_of_deadlock()?);
     let circle: Vec<_> = why.deadlock().iter().map(|link| name(link.key.as_str())).collect();
@@ -95,7 +95,7 @@ fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers])
     if let Some(deadlock) = describe_deadlock(why) {
         let _ = writeln!(text, "{deadlock}");
     }
-    // A freeze is not the holder while an earlier holder goes on.
+    // A freeze only becomes the holder once the earlier holder has finished.
     let holder = why.links.first().map(|link| &link.holder);
     if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
         let freeze = describe(freeze) + &facts(freeze, "waiting");

@@ -1,4 +1,4 @@
-//! `leasehold break`: an operator ends the hold of somebody else.
+//! `leasehold break`: revokes another client's hold.
 
 use std::io::{self, BufRead as _, IsTerminal as _};
 
@@ -21,7 +21,7 @@ struct BreakOutput<'a> {
     key: &'a str,
     broken: bool,
     holders: Vec<Party>,
-    /// `None` without a reason, and if nothing was broken.
+    /// `None` if no reason was given or nothing was broken.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason_is_recorded: Option<bool>,
 }
@@ -68,7 +68,7 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     Ok(Outcome::OK)
 }
 
-/// Whether the history has the break. A warning says if it has not.
+/// Checks that the history recorded the break, and warns otherwise.
 async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: Output) -> bool {
     let is_ours = |hold: &leasehold::PastHold| {
         let is_holder = |it: &leasehold::Party| {
@@ -85,7 +85,7 @@ async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: O
     false
 }
 
-/// Ends the holders of this line, but no holder that came after them.
+/// Revokes the holders in `line`, but not any that acquired the lock since it was read.
 async fn revoke(backend: &Backend, args: &BreakArgs, line: &Line) -> Result<bool, Failure> {
     let (reason, mut broken) = (args.reason.as_ref().map_or("", Note::as_str), false);
     for holder in &line.holders {

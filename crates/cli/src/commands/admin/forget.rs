@@ -1,4 +1,4 @@
-//! `leasehold forget`: an operator lets a key begin anew.
+//! `leasehold forget`: deletes a key's stored state.
 
 use leasehold::Forgotten;
 

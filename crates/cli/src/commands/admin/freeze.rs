@@ -1,4 +1,4 @@
-//! `leasehold freeze` and `leasehold unfreeze`: an operator keeps new holders from a key.
+//! `leasehold freeze` and `unfreeze`: block and allow new acquisitions of a key.
 
 use leasehold::duration::exact;
 

@@ -1,4 +1,4 @@
-//! `leasehold pause` and `leasehold resume`: an operator keeps a job from running.
+//! `leasehold pause` and `resume`: block and allow new runs of a job.
 
 use leasehold::PauseEnd;
 

@@ -1,4 +1,4 @@
-//! `leasehold reshard`: an operator changes the stores that share the keys.
+//! `leasehold reshard`: changes the servers of a sharded store.
 
 use leasehold::stores;
 

@@ -1,4 +1,4 @@
-//! `leasehold schema`: the SQL that makes or upgrades the tables of a PostgreSQL store.
+//! `leasehold schema`: prints the SQL that creates or upgrades the PostgreSQL tables.
 
 use leasehold::stores::postgres;
 

@@ -1,4 +1,4 @@
-//! `leasehold slots`: the number of holds that a key may have at a time.
+//! `leasehold slots`: shows or sets how many holders a key allows at once.
 
 use leasehold::Party;
 

@@ -1,4 +1,4 @@
-//! `leasehold move`: takes the records and the fencing tokens to another store.
+//! `leasehold move`: migrates records and fencing tokens to another store.
 
 use std::fmt::Write as _;
 use std::io::{self, Write as _};
@@ -24,7 +24,7 @@ pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -
     output.note(format_args!("plan for moving from {from} to {to}"));
     match (args.json, args.dry_run) {
         (false, true) => output.print(&table(&rows))?,
-        // Scripts read the result in the first lines of stdout.
+        // The plan goes to stderr, because scripts read the result from the first lines of stdout.
         (false, false) if !common.quiet => output.draw(&table(&rows)),
         _ => {}
     }
@@ -68,7 +68,7 @@ pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -
     ended.map(|_| Outcome::OK)
 }
 
-/// The names of the source and the target, and the plan.
+/// Returns the source's name, the target's name and the plan.
 async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, TransferPlan), Failure> {
     let setting = |flag: &Option<String>, variable| {
         flag.clone().or_else(|| process_environment(variable)?.into_string().ok())
@@ -101,7 +101,7 @@ async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, Trans
     Ok((old.store().to_string(), new.store().to_string(), plan))
 }
 
-/// `None` after a dry run.
+/// Applies the plan. Returns `None` for a dry run.
 async fn carry_out(
     plan: TransferPlan,
     args: &MoveArgs,
@@ -153,8 +153,8 @@ fn save_anywhere(text: &str) -> Option<PathBuf> {
     folders.map(|folder| folder.join(&name)).find(|file| save(file, text).is_ok())
 }
 
-/// Writes a file that only this user can read, and waits for the disk. An earlier undo file may be the
-/// only copy of its records, so it is never replaced.
+/// Writes and syncs a file that only this user can read. An existing undo file is never replaced,
+/// because it may be the only copy of its records.
 fn save(file: &Path, text: &str) -> io::Result<()> {
     let file = std::path::absolute(file)?;
     if file.symlink_metadata().is_ok() {

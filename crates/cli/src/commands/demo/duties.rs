@@ -1,4 +1,4 @@
-//! The scenes about an office and a job.
+//! The demo scenes for leader election and jobs.
 
 use std::io;
 
@@ -6,16 +6,15 @@ use super::timeline::Tone;
 use super::worker::{NodeOrder, NodeReport};
 use super::{Stage, WORK, millis, unexpected};
 
-/// The addresses that the two nodes announce.
 const ADDRESSES: [&str; 2] = ["10.0.0.1:8080", "10.0.0.2:8080"];
-/// The address of the first leader after its move.
+/// The new address that the first leader announces.
 const MOVED: &str = "10.0.0.1:9090";
 
 const BEGIN: &str = "start the migration to v42";
 
 impl Stage<'_> {
-    /// A node leads, and the others know its address. When it dies, another node is elected in a
-    /// later term.
+    /// One node leads and the other learns its address. When the leader dies, the other node is
+    /// elected with a higher term.
     pub(super) fn election(&mut self) -> io::Result<()> {
         self.timeline.scene("An election: one node leads, and the others learn its address")?;
         self.request(0, format!("campaign as {}", ADDRESSES[0]))?;
@@ -35,8 +34,8 @@ impl Stage<'_> {
         self.asks_who_leads(0, ADDRESSES[1])
     }
 
-    /// Both nodes are to do a job. The node that begins dies, the other does the job, and nobody
-    /// does it again.
+    /// Both nodes request a job. The first one dies while running it, the second completes it, and
+    /// it is not run again.
     pub(super) fn job(&mut self) -> io::Result<()> {
         self.timeline
             .scene("A job completes once, even though both nodes start it and one crashes")?;
@@ -70,7 +69,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Removes everything that these scenes left in the store.
+    /// Deletes what these scenes stored.
     pub(super) fn clean_up(&mut self) -> io::Result<()> {
         self.does(1, &NodeOrder::CleanUp)
     }

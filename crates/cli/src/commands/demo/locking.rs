@@ -1,4 +1,4 @@
-//! The scenes about the lock.
+//! The demo scenes for locks: contention, handover, a crash and a pause.
 
 use std::io::{self, Error};
 use std::time::Instant;
@@ -11,7 +11,6 @@ use super::worker::{NodeOrder, NodeReport};
 use super::{Stage, WORK, actor, millis, unexpected};
 
 impl Stage<'_> {
-    /// Plays the lock in four scenes.
     pub(super) fn lock_scenes(&mut self) -> io::Result<()> {
         let (winner, fence) = self.contention()?;
         self.hand_over(winner, fence)?;
@@ -19,8 +18,8 @@ impl Stage<'_> {
         self.pause(survivor, fence)
     }
 
-    /// Both nodes ask at the same moment. One is granted the lock, the other is refused. Returns
-    /// the winner.
+    /// Both nodes request the lock at once, and one gets it. Returns the winner and its fencing
+    /// token.
     fn contention(&mut self) -> io::Result<(usize, u64)> {
         self.timeline.scene("Two nodes request the same key at once, and one gets it")?;
         for node in 0..2 {
@@ -47,8 +46,7 @@ impl Stage<'_> {
         Ok((winner, fence))
     }
 
-    /// The loser waits. The winner works and releases, and the loser is woken. Leaves the lock
-    /// free.
+    /// The loser waits and is woken by the winner's release. Leaves the lock free.
     fn hand_over(&mut self, winner: usize, fence: u64) -> io::Result<()> {
         let waiter = 1 - winner;
         self.timeline.scene("The other node waits in the queue and is woken by the release")?;
@@ -63,7 +61,7 @@ impl Stage<'_> {
         self.release(waiter)
     }
 
-    /// The holder is killed, and the lock frees itself. Returns the next holder.
+    /// The holder is killed and its lock is freed. Returns the next holder and its fencing token.
     fn crash(&mut self, victim: usize) -> io::Result<(usize, u64)> {
         let waiter = 1 - victim;
         self.timeline.scene("A holder crashes, and its lock is freed automatically")?;
@@ -81,7 +79,7 @@ impl Stage<'_> {
         Ok((waiter, fence))
     }
 
-    /// The holder is paused past its lease and writes late. The resource refuses its old fence.
+    /// The holder is paused past its lease, and the resource rejects its late write.
     fn pause(&mut self, sleeper: usize, old: u64) -> io::Result<()> {
         let waiter = 1 - sleeper;
         self.timeline
@@ -100,7 +98,7 @@ impl Stage<'_> {
         self.write(waiter, fence)?;
         self.victim(sleeper).resume()?;
         self.timeline.remark(actor(sleeper), Tone::Plain, "resumes, unaware of the loss")?;
-        // A correct node would check its guard first, and stop here. This node writes all the same.
+        // A correct node would stop after this check. This one writes anyway, to show fencing.
         let good =
             self.nodes[sleeper].ask(&NodeOrder::Check)? == (NodeReport::Checked { good: true });
         self.write(sleeper, old)?;
@@ -109,7 +107,7 @@ impl Stage<'_> {
         self.release(waiter)
     }
 
-    /// The node is refused first, so that the audience sees the holder. Then it waits in line.
+    /// Tries the lock once to learn the holder's name, and then joins the queue.
     fn wait(&mut self, node: usize) -> io::Result<()> {
         let NodeReport::Refused { holder, .. } = self.nodes[node].ask(&NodeOrder::Try)? else {
             return Err(Error::other("a held lock was granted again"));

@@ -1,4 +1,4 @@
-//! The timeline as a sequence diagram.
+//! Renders the demo's timeline as an SVG sequence diagram.
 
 use std::fmt::Write as _;
 
@@ -12,8 +12,8 @@ const TOP: f64 = 52.0;
 const ROW: f64 = 20.0;
 const TITLE: f64 = 40.0;
 
-/// Draws the scenes from top to bottom. Each actor has a column, and each event has a row with its
-/// time at the left. The rows are in order, but not to scale.
+/// Draws the scenes from top to bottom, with a column per actor and a row per event. The rows are
+/// in time order, but not to scale.
 pub(super) fn draw(scenes: &[Scene], store: &str) -> String {
     let width = lane(Actor::Resource) + 100.0;
     let events: usize = scenes.iter().map(|scene| scene.events.len()).sum();
@@ -73,7 +73,7 @@ fn row(svg: &mut String, event: &DemoEvent, y: f64) {
     let _ = writeln!(svg, "<text class=\"time\" x=\"26\" y=\"{}\">{at:.3} s</text>", y + 4.0);
     let (from, to) = (lane(event.from), lane(event.to));
     if event.from == event.to {
-        // Higher than an arrow, because the label of the next arrow is above it.
+        // Move the remark up, to leave room for the next arrow's label.
         let y = y - 4.0;
         let _ = write!(
             svg,

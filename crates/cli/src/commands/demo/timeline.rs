@@ -1,4 +1,4 @@
-//! The events of the demo, with their times and actors.
+//! Records and prints the demo's events.
 
 use std::io;
 use std::time::{Duration, Instant};
@@ -29,20 +29,20 @@ impl Actor {
     }
 }
 
-/// The meaning of an event, which decides about its colour.
+/// The kind of event, which determines its colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tone {
-    /// A request, or a step.
+    /// A request or an ordinary step.
     Plain,
-    /// A grant, an accepted write.
+    /// A grant or an accepted write.
     Good,
-    /// A refusal that is part of normal work.
+    /// An expected rejection.
     Refused,
-    /// A crash, a pause, a stale write.
+    /// A crash, a pause or a stale write.
     Bad,
 }
 
-/// An arrow between two actors. If `from` and `to` are the same, it is a remark beside this actor.
+/// An arrow between two actors, or a remark next to one actor if `from` equals `to`.
 #[derive(Debug, Clone)]
 pub(super) struct DemoEvent {
     pub(super) at: Duration,
@@ -52,7 +52,6 @@ pub(super) struct DemoEvent {
     pub(super) text: String,
 }
 
-/// A part of the demo.
 #[derive(Debug, Clone)]
 pub(super) struct Scene {
     pub(super) title: &'static str,
@@ -101,7 +100,7 @@ impl Timeline {
         self.arrow(actor, actor, tone, text)
     }
 
-    /// Fails if nobody reads the demo any more.
+    /// Fails if stdout has been closed.
     fn print(&self, text: &str) -> io::Result<()> {
         self.output.print(text).map_err(|failure| io::Error::other(failure.message))?;
         if Output::reader_is_gone() { Err(io::ErrorKind::BrokenPipe.into()) } else { Ok(()) }

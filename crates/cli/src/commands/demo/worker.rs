@@ -1,5 +1,5 @@
-//! A node of the demo. It is a process of its own. It gets its orders on its standard input, and
-//! reports on its standard output, with a line of JSON for each message.
+//! A demo node: a child process that reads orders from stdin and writes reports to stdout, with one
+//! line of JSON per message.
 
 use std::io::{BufRead, BufReader, Lines, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitCode, Stdio};
@@ -9,40 +9,38 @@ use leasehold::blocking::{Attempt, Begin, Client, Election, Guard, Job, Leader, 
 use leasehold::{Ahead, Schedule};
 use serde::{Deserialize, Serialize};
 
-/// The hidden argument that makes this program a node. A name, a key and a TTL follow.
+/// The hidden argument that starts a node. It is followed by a name, a key and a TTL.
 const ARGUMENT: &str = "__demo-node";
 
-/// An order for a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum NodeOrder {
     /// Take the lock if it is free.
     Try,
     /// Wait for the lock.
     Lock,
-    /// Look at the guard.
+    /// Check whether the lock is still held.
     Check,
     /// Release the lock.
     Release,
-    /// Campaign for the office, to lead at this address.
+    /// Campaign for leadership with this address.
     Campaign(String),
-    /// Lead at another address.
+    /// Announce a new address as leader.
     Proclaim(String),
-    /// Say who leads.
+    /// Report the current leader.
     WhoLeads,
-    /// Begin the job if nobody does it.
+    /// Start the job unless another node is running it.
     Begin,
-    /// Wait for the job's present run, and begin the job then.
+    /// Wait for the job's current run, and then try to start it.
     BeginOrWait,
-    /// Write down that the job is done.
+    /// Record the job's success.
     Succeed,
-    /// Remove everything that the demo left in the store.
+    /// Delete what the demo stored.
     CleanUp,
 }
 
-/// A report of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum NodeReport {
-    /// The node has the lock, the office, or the turn.
+    /// The node acquired the lock, the leadership or the job.
     Granted {
         fence: u64,
     },
@@ -56,11 +54,11 @@ pub(super) enum NodeReport {
     Released {
         ours: bool,
     },
-    /// Somebody leads, at this address. It is `None` if nobody leads.
+    /// The leader's address, or `None` if there is no leader.
     Leads {
         address: Option<String>,
     },
-    /// The job has been done.
+    /// The job is already done.
     Ran {
         owner: String,
         took: Duration,
@@ -71,7 +69,7 @@ pub(super) enum NodeReport {
     },
 }
 
-/// A node as the demo sees it. Dropping it kills the process.
+/// A handle to a node. Dropping it kills the process.
 #[derive(Debug)]
 pub(super) struct Node {
     pub(super) process: Child,
@@ -88,8 +86,7 @@ impl Node {
     ) -> std::io::Result<Self> {
         let mut process = Command::new(std::env::current_exe()?)
             .args([ARGUMENT, name, key, &ttl.as_millis().to_string()])
-            // The URL may hold a password. Every user of the machine can read arguments, so the URL
-            // is passed as a variable.
+            // The URL may contain a password, and other users can read command-line arguments.
             .env("LEASEHOLD_STORE", store)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -121,17 +118,17 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // KILL ends a stopped process too. If the process is gone already, there is nothing to do.
+        // KILL also works on a stopped process. Errors mean that it has already exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 }
 
-/// Runs this process as a node, if it was started as a node.
+/// Runs the node if this process was started as one.
 pub(crate) fn main() -> Option<ExitCode> {
     let mut arguments = std::env::args_os().skip(1);
     arguments.next().filter(|first| first == ARGUMENT)?;
-    // The end of the demo closes the standard input, but a stopped node does not notice this.
+    // A stopped node would not notice stdin closing when the demo exits.
     leasehold_system::control::end_with_parent();
     let arguments: Vec<_> = arguments.filter_map(|argument| argument.into_string().ok()).collect();
     let Err(error) = serve(&arguments) else { return Some(ExitCode::SUCCESS) };
@@ -157,12 +154,11 @@ fn serve(arguments: &[String]) -> Result<(), Box<dyn std::error::Error>> {
 }
 
 fn say(report: &NodeReport) -> Result<(), Box<dyn std::error::Error>> {
-    // `println!` panics if the demo was killed.
+    // `println!` would panic if the demo was killed.
     writeln!(std::io::stdout(), "{}", serde_json::to_string(report)?)?;
     Ok(())
 }
 
-/// The state of a node.
 struct NodeState {
     client: Client,
     mutex: Lock,

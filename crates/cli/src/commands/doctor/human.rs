@@ -1,4 +1,4 @@
-//! The result for people.
+//! The human-readable output of `doctor`.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use leasehold::{Examination, Finding, Severity};
 use crate::duration::show;
 use crate::output::{FAINT, STRONG, printable};
 
-/// The name and the colour of a severity.
+/// A severity's singular name, plural name and style.
 const fn look(severity: Severity) -> (&'static str, &'static str, Style) {
     match severity {
         Severity::Fine => ("fine", "fine", AnsiColor::Green.on_default()),
@@ -21,8 +21,7 @@ const fn look(severity: Severity) -> (&'static str, &'static str, Style) {
     }
 }
 
-/// Writes the result for people: a verdict, then the findings with the worst first, then the
-/// measurements.
+/// Formats the verdict, the findings (worst first), the guarantees and the measurements.
 pub(super) fn human(
     store: &str,
     ttl: Duration,
@@ -51,7 +50,7 @@ pub(super) fn human(
     text
 }
 
-/// Lists the promises of this kind of store, by the names that can be demanded.
+/// Lists this store type's guarantees, using the names that `--demand` accepts.
 fn promised(guarantees: Guarantees, columns: usize) -> String {
     let mut text = format!("\n{STRONG}guarantees of this store type{STRONG:#}\n");
     let width = columns.saturating_sub(2).max(20);
@@ -102,7 +101,7 @@ pub(super) fn verdict(found: &Examination) -> String {
     format!("{style}{says}{colon}{}.{style:#}\n", counts.join(", "))
 }
 
-/// Writes one finding: its topic with a text beside it, and below them the change to copy.
+/// Formats a finding's topic and text, with the suggested fix below them.
 fn entry(finding: &Finding, several: bool, indent: usize, columns: usize) -> String {
     let server = finding.server.as_ref().filter(|_| several);
     let says = match server {
@@ -115,14 +114,14 @@ fn entry(finding: &Finding, several: bool, indent: usize, columns: usize) -> Str
         let topic = if number == 0 { finding.topic } else { "" };
         let _ = writeln!(text, "  {topic:<0$}{line}", indent - 2);
     }
-    // The change is not wrapped, because the user copies it.
+    // Do not wrap the fix, because the user copies it.
     for change in finding.change.iter().flat_map(|change| change.lines()) {
         let _ = writeln!(text, "{:indent$}{STRONG}{}{STRONG:#}", "", printable(change));
     }
     text
 }
 
-/// Wraps a text into lines. No line is longer than `width`, unless it is a single word.
+/// Wraps `text` at `width`. Only a single long word can exceed it.
 pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {

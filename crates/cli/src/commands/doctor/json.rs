@@ -1,4 +1,4 @@
-//! The result for programs.
+//! The JSON output of `doctor`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `leasehold history` without a key: all that ended badly in the store.
+//! `leasehold history` without a key: lists the incidents across the whole store.
 
 use std::fmt::Write as _;
 

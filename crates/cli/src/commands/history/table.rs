@@ -1,4 +1,4 @@
-//! The tables and the times of `leasehold history`.
+//! Table and time formatting for `leasehold history`.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -10,20 +10,20 @@ use crate::output::{FAINT, printable};
 
 pub(super) const DAY_AND_TIME: &str = "%F %T";
 
-/// A time of the store in the local time zone.
+/// Formats a store timestamp in the local time zone.
 pub(super) fn local(time: Duration, format: &str) -> String {
     let stamp = time.try_into().ok().and_then(|time| Timestamp::from_duration(time).ok());
     stamp.unwrap_or(Timestamp::MAX).to_zoned(TimeZone::system()).strftime(format).to_string()
 }
 
-/// The words for a broken hold.
+/// Describes a broken hold.
 pub(super) fn broken(by: Option<&str>, reason: Option<&str>) -> String {
     let by = by.map(|by| format!(" by {}", printable(by)));
     let reason = reason.map(|reason| format!(": {}", printable(reason)));
     format!("broken{}{}", by.unwrap_or_default(), reason.unwrap_or_default())
 }
 
-/// Rows in columns. A very long cell moves only the rest of its own row.
+/// Aligns rows in columns. A very long cell only shifts the rest of its own row.
 pub(super) fn table<const N: usize>(
     heading: [&str; N],
     rows: impl Iterator<Item = [String; N]>,

@@ -1,4 +1,4 @@
-//! A history as a picture of characters: a lane for each holder, and the time from left to right.
+//! Draws a history as a text timeline, with one lane per holder and time running left to right.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -7,10 +7,10 @@ use leasehold::{HoldState, KeyHistory, PastHold, PastRun, RunState};
 
 use crate::output::{FAINT, printable};
 
-/// The number of characters of a lane, and of its name.
+/// The widths of a lane and of its name, in characters.
 const WIDTH: usize = 56;
 const NAME: usize = 20;
-/// The greatest number of lanes. With more holders, each host has one lane, or all have the same.
+/// The maximum number of lanes. With more holders, they are grouped by host, or else into one lane.
 const LANES: usize = 8;
 
 const LEGEND: [(char, &str); 5] = [
@@ -21,7 +21,7 @@ const LEGEND: [(char, &str); 5] = [
     ('.', "missed"),
 ];
 
-/// A stretch of a lane.
+/// A segment of a lane.
 struct Bar<'a> {
     owner: &'a str,
     from: Duration,
@@ -30,7 +30,7 @@ struct Bar<'a> {
     end: char,
 }
 
-/// The picture. `show` writes a time for its axis.
+/// Draws the timeline. `show` formats the times on its axis.
 pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> String {
     let bars: Vec<_> = if history.runs.is_empty() {
         history.holds.iter().flat_map(of_a_hold).collect()
@@ -56,7 +56,7 @@ pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> S
                 lanes.push((name, [' '; WIDTH]));
             }
             let (from, until) = (column(bar.from), column(bar.until));
-            // Trouble stays visible beside the holds that share its column.
+            // Keep a failure visible when other holds fall into the same column.
             for (place, cell) in lanes[at].1.iter_mut().enumerate().take(until + 1).skip(from) {
                 if *cell != 'x' {
                     *cell = if place == until { bar.end } else { bar.fill };

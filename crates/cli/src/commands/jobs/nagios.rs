@@ -1,4 +1,4 @@
-//! `leasehold jobs --nagios`: one line and an exit code, as a plugin of Nagios and Icinga.
+//! `leasehold jobs --nagios`: prints one status line and exits like a Nagios or Icinga plugin.
 
 use leasehold::input::message;
 use leasehold::{JobHealth, JobStatus, JobVerdict, Listing};
@@ -6,10 +6,10 @@ use leasehold::{JobHealth, JobStatus, JobVerdict, Listing};
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
-/// How many jobs of each health the line names.
+/// How many jobs are named per health state.
 const NAMED: usize = 3;
 
-/// Prints the line for these jobs. `nothing` says where no job was found.
+/// Prints the status line. `nothing` is the message for an empty list.
 pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) -> Outcome {
     let (mut parts, mut data) = (Vec::new(), vec![format!("jobs={}", jobs.found.len())]);
     for health in JobHealth::ALL {
@@ -32,7 +32,7 @@ pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) 
     print(jobs.verdict(), &parts.join(", "), &format!(" | {}", data.join(" ")), output)
 }
 
-/// Prints the line for a check that could not be made.
+/// Prints the status line for a check that could not run.
 pub(super) fn unknown(why: &str, output: Output) -> Outcome {
     print(JobVerdict::Unknown, why, "", output)
 }
@@ -44,7 +44,7 @@ fn print(verdict: JobVerdict, text: &str, data: &str, output: Output) -> Outcome
         JobVerdict::Critical => ("CRITICAL", 2),
         JobVerdict::Unknown => ("UNKNOWN", exit::PLUGIN_UNKNOWN),
     };
-    // The performance data follow the first `|`.
+    // The first `|` starts the performance data.
     let text = message(text).replace('|', "/");
     let printed = output.print(&format!("JOBS {word} - {text}{data}\n"));
     Outcome::Code(if printed.is_ok() { code } else { exit::PLUGIN_UNKNOWN })

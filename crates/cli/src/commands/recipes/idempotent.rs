@@ -1,4 +1,4 @@
-//! `leasehold idempotent`: a command that succeeds once for an id.
+//! `leasehold idempotent`: runs a command unless it has already succeeded for an idempotency key.
 
 use crate::args::{Common, IdempotentArgs};
 use crate::config::settings::Flags;

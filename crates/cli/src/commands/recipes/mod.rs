@@ -1,4 +1,4 @@
-//! The verbs that run a command for an idempotency key, or for each partition.
+//! The `idempotent` and `partitions` subcommands.
 
 pub(crate) mod idempotent;
 pub(crate) mod partitions;

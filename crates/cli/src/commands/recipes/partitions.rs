@@ -1,4 +1,4 @@
-//! `leasehold partitions`: a command for each partition that this worker owns.
+//! `leasehold partitions`: runs a command for each partition that this worker owns.
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold::Partition;
@@ -53,7 +53,7 @@ pub(crate) async fn partitions(
     outcome
 }
 
-/// Runs the command of one partition, and tells how it ended.
+/// Runs one partition's command and reports the result.
 async fn own(
     partition: Partition,
     command: &CommandArgs,

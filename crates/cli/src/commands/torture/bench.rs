@@ -1,4 +1,4 @@
-//! The user's store as a bench of the contract suite.
+//! Adapts the user's store to the contract suite's `Bench` trait, and starts its workers.
 
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::Arc;
@@ -13,15 +13,14 @@ use leasehold_contract::{Bench, Link, Proxied, Reach, Server, worker};
 use leasehold_proxy::Proxy;
 use parking_lot::Mutex;
 
-/// The hidden argument that makes this program a worker. The arguments of a worker of the suite
-/// follow, without the URL.
+/// The hidden argument that starts a worker. The suite's worker arguments follow, except the URL.
 const ARGUMENT: &str = "__torture-worker";
-/// The URL for a worker. Everybody could read a password on its command line.
+/// Passes the URL to a worker, because other users could read a password on its command line.
 const WORKER_STORE: &str = "LEASEHOLD_TORTURE_STORE";
 /// Set for the engines and gateways of a test, which must not outlive it even if it is killed.
 pub(super) const CHILD: &str = "LEASEHOLD_TORTURE_CHILD";
 
-/// Runs this process as a worker, if it was started as a worker.
+/// Runs the worker if this process was started as one.
 pub(crate) fn worker_main() -> Option<ExitCode> {
     if std::env::var_os(CHILD).is_some() {
         leasehold_system::control::end_with_parent();
@@ -35,26 +34,25 @@ pub(crate) fn worker_main() -> Option<ExitCode> {
 }
 
 fn worker(url: &str) -> Command {
-    // Without its own path, this program cannot be started again.
+    // Fall back to `PATH` if this executable's location is unknown.
     let program = std::env::current_exe().unwrap_or_else(|_| "leasehold".into());
     let mut command = Command::new(program);
     command.arg(ARGUMENT).env(WORKER_STORE, url);
     command
 }
 
-/// A store that its user brings.
 #[derive(Debug)]
 pub(super) struct UserStore {
     pub(super) url: String,
-    /// The commands that disturb the store. They take turns.
+    /// The `--disturb` commands, which run in rotation.
     scripts: Vec<String>,
     disturbances: AtomicUsize,
-    /// How long the store was in quarantine, at least.
+    /// A lower bound on the time that the store spent in quarantine.
     pub(super) quarantine: Mutex<Duration>,
 }
 
 impl UserStore {
-    /// All keys get a prefix of their own, unless the URL has one.
+    /// Gives the test's keys their own prefix, inside any prefix that the URL already has.
     pub(super) fn new(url: &str, seed: u64, scripts: Vec<String>) -> Self {
         let url = with_prefix(url, &format!("leasehold-torture/{seed}/"));
         Self { url, scripts, disturbances: AtomicUsize::new(0), quarantine: Mutex::default() }
@@ -133,12 +131,12 @@ fn with_prefix(url: &str, prefix: &str) -> String {
     };
     let (of_theirs, others): (Vec<_>, Vec<_>) =
         options.split('&').partition(|option| option.starts_with("prefix="));
-    // The keys are below theirs as well.
+    // Nest the test's prefix inside the user's.
     let ours = format!("{}{prefix}", of_theirs.first().unwrap_or(&"prefix="));
     format!("{before}?{}", [&others[..], &[&ours]].concat().join("&"))
 }
 
-/// The text before the servers in a URL, each server with its port, and the text behind them.
+/// Splits a URL into the text before its servers, the servers with their ports, and the rest.
 fn servers(url: &str) -> Option<(&str, Vec<String>, &str)> {
     let (scheme, rest) = url.split_once("://")?;
     let mut proxied = stores::descriptors().into_iter().flat_map(|kind| kind.proxied);

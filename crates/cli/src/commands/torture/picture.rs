@@ -1,4 +1,4 @@
-//! The worst moment of a test as a timeline: a row for each process.
+//! Draws the worst moment of a test as an SVG timeline, with one row per process.
 
 use std::fmt::Write as _;
 
@@ -9,17 +9,17 @@ use crate::drawing::{coordinate, escape};
 use crate::duration::show;
 
 const WIDTH: f64 = 1000.0;
-/// The room for the names of the processes.
+/// The width of the column of process names.
 const LEFT: f64 = 110.0;
 const TOP: f64 = 92.0;
 const ROW: f64 = 56.0;
-/// The height of a bar. A process has two turns at a time, one above the other.
+/// The height of a bar. Each process runs two attempts at a time, drawn one above the other.
 const BAR: f64 = 14.0;
 const LANES: u64 = 2;
-/// About as many pixels as one character of a label needs.
+/// The approximate width of a label character, in pixels.
 const LETTER: f64 = 6.5;
 
-/// The scale of the time.
+/// Maps times to x coordinates.
 struct Scale {
     from: Moment,
     nanos: f64,
@@ -32,7 +32,7 @@ impl Scale {
     }
 }
 
-/// Draws the scene as SVG, with colours for light and for dark pages.
+/// Draws the scene as SVG, with light and dark colour schemes.
 pub(super) fn draw(scene: &Scene) -> String {
     let span = scene.to.since(scene.from);
     let scale = Scale { from: scene.from, nanos: span.as_secs_f64().max(1e-9) * 1e9 };
@@ -75,7 +75,7 @@ pub(super) fn draw(scene: &Scene) -> String {
     svg
 }
 
-/// Marks the time in question.
+/// Highlights the period of interest.
 fn about(svg: &mut String, scene: &Scene, scale: &Scale, bottom: f64) {
     let (from, to) = (scale.x(scene.about.0), scale.x(scene.about.1));
     let class = if scene.is_overlap { "overlap" } else { "about" };
@@ -98,14 +98,14 @@ fn draw_row(svg: &mut String, row: &Row, scene: &Scene, scale: &Scale, y: f64) {
     );
     for bar in &row.bars {
         let lane = |bar: &Bar| bar.turn % LANES;
-        // A label that does not fit into its bar may reach as far as the next hold.
+        // A label that does not fit in its bar may extend up to the next hold.
         let later = row.bars.iter().filter(|next| lane(next) == lane(bar) && next.turn > bar.turn);
         let next = later.filter(|next| next.fence.is_some()).filter_map(|next| next.answered);
         let room = scale.x(next.min().unwrap_or(scene.to));
         let y = y + 19.0 + if lane(bar) == 0 { 0.0 } else { BAR + 3.0 };
         draw_bar(svg, bar, scene, scale, (y, room));
     }
-    // Of several faults in quick succession, only the marks fit.
+    // When faults are close together, draw all their marks but skip overlapping labels.
     let mut free = 0.0;
     for (at, what) in &row.faults {
         let x = scale.x(*at);
@@ -128,7 +128,7 @@ fn draw_row(svg: &mut String, row: &Row, scene: &Scene, scale: &Scale, y: f64) {
     }
 }
 
-/// `room` is where the label of the bar has to end.
+/// `room` is the x coordinate by which the bar's label must end.
 fn draw_bar(svg: &mut String, bar: &Bar, scene: &Scene, scale: &Scale, (y, room): (f64, f64)) {
     let mut block = |class: &str, from: Moment, to: Moment| {
         if from < scene.to && to > scene.from {
@@ -167,7 +167,7 @@ fn draw_bar(svg: &mut String, bar: &Bar, scene: &Scene, scale: &Scale, (y, room)
     }
 }
 
-/// The last digits of a long fence. The digits before them are the same in one picture.
+/// Shortens a long fencing token to its last digits. The others are the same across one picture.
 fn label(fence: &str) -> String {
     const LAST: usize = 6;
     match fence.len().checked_sub(LAST) {
