@@ -1,6 +1,6 @@
-//! The command line, with the help text beside each flag.
+//! The command-line definitions. Doc comments on clap types are the help text.
 
-// Terminals print these comments as they are, and Markdown would be hard to read there.
+// Terminals print these comments verbatim, where Markdown would be hard to read.
 #![allow(clippy::doc_markdown, rustdoc::bare_urls, rustdoc::broken_intra_doc_links)]
 
 use std::path::PathBuf;
@@ -66,7 +66,7 @@ pub(crate) struct Args {
     pub(crate) verb: Verb,
 }
 
-/// The command line, with the layout of its help and the examples of each verb.
+/// Builds the clap command with the help layout and each subcommand's examples.
 pub(crate) fn command() -> clap::Command {
     help::with_overview(Args::command()).mut_subcommands(|verb| {
         let name = verb.get_name().to_owned();
@@ -84,7 +84,7 @@ fn with_examples(verb: clap::Command, name: &str) -> clap::Command {
     verb.after_long_help(format!("Examples:\n{examples}{more}"))
 }
 
-/// The heading of the options of every verb.
+/// The help heading for global options.
 const COMMON: &str = "Options of every subcommand";
 
 /// Options of every verb.
@@ -244,7 +244,7 @@ pub(crate) enum Verb {
 }
 
 impl Verb {
-    /// Whether the log goes to the parent process, and not to stderr.
+    /// Whether the log goes to the parent process instead of stderr.
     pub(crate) const fn has_own_log(&self) -> bool {
         match self {
             #[cfg(feature = "pipe")]
@@ -253,7 +253,7 @@ impl Verb {
         }
     }
 
-    /// The names by which the verb excludes other processes, or finds their work.
+    /// The keys and versions that must match exactly between processes, to be checked for typos.
     pub(crate) fn names(&self) -> Vec<&str> {
         match self {
             Self::Run(RunArgs { key, choice, and, and_key, .. }) => {

@@ -16,7 +16,6 @@ use crate::config::settings::Settings;
 use crate::exit::Failure;
 use crate::remote::{HoldStatus, Remote};
 
-/// Where the locks are.
 #[derive(Debug)]
 pub(crate) enum Backend {
     Store(Client),
@@ -34,7 +33,7 @@ impl fmt::Display for Backend {
 }
 
 impl Backend {
-    /// Opens the store or the gateways of the settings, with the other settings that `set` adds.
+    /// Opens the configured store or gateways. `set` applies additional client options.
     pub(crate) fn open(
         settings: &Settings,
         set: impl FnOnce(ClientBuilder) -> ClientBuilder,
@@ -42,7 +41,8 @@ impl Backend {
         if !settings.names_gateway() {
             return settings.client(set).map(Self::Store);
         }
-        // The library validates the timing and names this process. This client takes no locks.
+        // This client takes no locks. It only validates the timing and provides this process's
+        // name.
         let template = set(Client::builder().url("memory:").ttl(settings.ttl.value)).build();
         let is_timing_valid = template.is_ok();
         let remote = Remote::new(&settings.store.value, settings.provider().as_ref(), template);
@@ -56,7 +56,7 @@ impl Backend {
         }
     }
 
-    /// The name under which others see this process.
+    /// The name that other clients see for this process.
     pub(crate) fn owner(&self) -> &str {
         match self {
             Self::Store(client) => client.owner(),
@@ -110,7 +110,7 @@ impl Backend {
         }
     }
 
-    /// The keys that have a holder or a waiter.
+    /// Lists the keys that have a holder or a waiter.
     pub(crate) async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let mut keys = match self {
             Self::Store(client) => client.store().keys(prefix).await?,
@@ -123,7 +123,7 @@ impl Backend {
         Ok(keys)
     }
 
-    /// At most `most` holders and as many waiters.
+    /// Reads at most `most` holders and `most` waiters.
     pub(crate) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         match self {
             Self::Store(client) => client.store().head(key, most).await,
@@ -131,7 +131,7 @@ impl Backend {
         }
     }
 
-    /// The same, and whether the key is a completed idempotency key.
+    /// Like [`Self::head`], but also returns whether the key is a completed idempotency key.
     pub(crate) async fn inspect(&self, key: &Key, most: usize) -> Result<(LineHead, bool)> {
         match self {
             Self::Store(client) => Ok((self.head(key, most).await?, client.is_done(key).await?)),
@@ -197,7 +197,7 @@ impl Backend {
         }
     }
 
-    /// Returns the current holders.
+    /// Freezes the key and returns its current holders.
     pub(crate) async fn freeze(
         &self,
         key: &Key,
@@ -237,7 +237,7 @@ impl Backend {
     }
 }
 
-/// The name of the person who runs this program. A gateway uses the access token's name instead.
+/// Names the user who runs the CLI. A gateway uses the access token's name instead.
 fn operator(client: &Client) -> String {
     let names = ["SUDO_USER"].iter().chain(USER_VARIABLES).copied().filter_map(process_environment);
     let user = names.map(|name| name.to_string_lossy().into_owned()).find(|name| !name.is_empty());

@@ -1,4 +1,4 @@
-//! The settings of the program, and those that it passes on to a command.
+//! The CLI's settings, including those that it passes on to a command.
 
 pub(crate) mod settings;
 pub(crate) mod store_url;

@@ -1,11 +1,11 @@
-//! Pictures that the program draws: SVG.
+//! Helpers for the SVG output of `demo` and `torture`.
 
-/// A number of things, as a coordinate.
+/// Converts a count to a coordinate.
 pub(crate) fn coordinate(number: usize) -> f64 {
     f64::from(u16::try_from(number).unwrap_or(u16::MAX))
 }
 
-/// Writes a text so that it stays text within SVG.
+/// Escapes text for SVG.
 pub(crate) fn escape(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for character in text.chars() {
@@ -14,7 +14,7 @@ pub(crate) fn escape(text: &str) -> String {
             '<' => safe.push_str("&lt;"),
             '>' => safe.push_str("&gt;"),
             '"' => safe.push_str("&quot;"),
-            // XML 1.0 cannot contain the other control characters.
+            // XML 1.0 forbids most control characters.
             control if control.is_control() => safe.push('\u{fffd}'),
             other => safe.push(other),
         }

@@ -1,4 +1,4 @@
-//! Durations and times as people write and read them.
+//! Parses and formats durations and times.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -8,11 +8,11 @@ use leasehold::{Moment, clock};
 /// How long to wait for a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Patience {
-    /// Not at all.
+    /// Do not wait.
     None,
-    /// This long.
+    /// Wait at most this long.
     For(Duration),
-    /// As long as it takes.
+    /// Wait indefinitely.
     Forever,
 }
 
@@ -25,7 +25,7 @@ impl Patience {
         }
     }
 
-    /// The rest of the wait after `waited`. `None` if it is over.
+    /// The time left after `waited`, or `None` if the wait is over.
     pub(crate) fn after(self, waited: Duration) -> Option<Self> {
         match self {
             Self::None => None,
@@ -35,7 +35,7 @@ impl Patience {
     }
 }
 
-/// Reads a time to wait: a duration, or `forever`. With zero there is no wait.
+/// Parses a duration or `forever`. Zero means not to wait.
 pub(crate) fn parse_patience(text: &str) -> Result<Patience, String> {
     if text.trim() == "forever" {
         return Ok(Patience::Forever);
@@ -46,7 +46,7 @@ pub(crate) fn parse_patience(text: &str) -> Result<Patience, String> {
     parse(text).map(patience).map_err(|error| format!("{error} (or \"forever\")"))
 }
 
-/// Writes a duration for a person, rounded down, as in `350ms`, `1.2s`, `1m30s` or `2h5m`.
+/// Formats a duration, rounded down, as in `350ms`, `1.2s`, `1m30s` or `2h5m`.
 pub(crate) fn show(duration: Duration) -> String {
     let seconds = duration.as_secs();
     let (hours, minutes, rest) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
@@ -64,13 +64,13 @@ pub(crate) fn show(duration: Duration) -> String {
     }
 }
 
-/// Writes a moment as Unix time, by the present wall clock.
+/// Converts a moment to Unix time, using the current wall clock.
 pub(crate) fn unix_millis(moment: Moment) -> u128 {
     let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     (wall + moment.since(clock::now())).as_millis()
 }
 
-/// Writes a time of the store as people do.
+/// Formats a store timestamp as RFC 3339, in whole seconds.
 pub(crate) fn show_time(since_1970: Duration) -> String {
     let seconds = i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX);
     jiff::Timestamp::from_second(seconds)
@@ -81,7 +81,7 @@ pub(crate) fn show_time(since_1970: Duration) -> String {
 mod tests {
     use super::*;
 
-    /// Scripts were written for a release that read durations with jiff.
+    /// Existing scripts rely on a release that parsed durations with jiff.
     #[test]
     fn each_duration_of_jiff_is_read_the_same() {
         let units = "h hr hrs hour hours m min mins minute minutes s sec secs second seconds ms \

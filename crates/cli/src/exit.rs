@@ -1,4 +1,4 @@
-//! How the program ends: exit codes, and the failures that lead to them.
+//! Exit codes, and the outcomes and failures that map to them.
 
 use std::fmt::{self, Write as _};
 
@@ -43,7 +43,7 @@ const TABLE: [(u8, &str); 19] = [
     (INTERRUPTED, "interrupted while waiting for the lock (128+n for signal n)"),
 ];
 
-/// The table as text.
+/// Formats the whole exit code table.
 pub(crate) fn help() -> String {
     let mut text = "Exit codes:\n  0..255  if a command was run: its exit code, or 128+n if \
                     signal n killed it"
@@ -62,18 +62,18 @@ fn push(text: &mut String, (code, meaning): (u8, &str)) {
     let _ = write!(text, "\n  {code:<8}{}", meaning.replace('\n', "\n          "));
 }
 
-/// The help of a verb that exits with few codes of its own, and explains them.
+/// The help footer for a subcommand that describes its few exit codes itself.
 pub(crate) const ELSEWHERE: &str = "See `leasehold help exit-codes` for all exit codes.";
 
-/// The codes of the verbs that wait for a lock.
+/// The exit codes of subcommands that wait for a lock.
 pub(crate) const OF_A_WAIT: &[u8] = &[UNAVAILABLE, BUSY, DEADLOCK, TIMEOUT, INTERRUPTED];
-/// The codes of the verbs that run a command under a lock, beside the command's own.
+/// The exit codes of subcommands that run a command under a lock, besides the command's own.
 pub(crate) const OF_A_COMMAND: &[u8] =
     &[UNAVAILABLE, BUSY, DEADLOCK, NOT_BEGUN, LOST, TIMEOUT, CANNOT_RUN, NOT_FOUND, INTERRUPTED];
-/// The codes of `limit`, beside the command's own.
+/// The exit codes of `limit`, besides the command's own.
 pub(crate) const OF_A_LIMIT: &[u8] = &[UNAVAILABLE, BUSY, TIMEOUT, CANNOT_RUN, NOT_FOUND];
 
-/// The rows of the table that belong to one verb.
+/// Formats the table rows for one subcommand's `codes`.
 pub(crate) fn some_help(codes: &[u8]) -> String {
     let mut text = "Exit codes:".to_owned();
     if codes.contains(&CANNOT_RUN) {
@@ -86,22 +86,22 @@ pub(crate) fn some_help(codes: &[u8]) -> String {
     text
 }
 
-/// The result of a verb.
+/// The result of a subcommand.
 pub(crate) type Result = std::result::Result<Outcome, Failure>;
 
-/// How a verb ended.
+/// How the process exits after a subcommand that did not fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The program exits with this code.
+    /// Exit with this code.
     Code(u8),
-    /// The command exited with a code outside of 0 to 255, as it can on Windows. The program does
-    /// the same.
+    /// Exit with the command's code, which on Windows can be outside 0 to 255.
     WideCode(i32),
-    /// The lock was lost. The program exits with this code, which the user may have chosen.
+    /// The lock was lost. Exit with this code, which the user may have chosen.
     Lost(u8),
-    /// This process got the signal. It was handled only to leave nothing behind.
+    /// Re-raise this signal, which was only caught in order to clean up.
     Interrupted(Signal),
-    /// The terminal would have sent the signal to this process and its group as well.
+    /// Send this keyboard signal to our process group, as the terminal would have done if the
+    /// command had not owned it.
     Typed(Signal),
 }
 
@@ -109,7 +109,6 @@ impl Outcome {
     pub(crate) const OK: Self = Self::Code(0);
 }
 
-/// The exit code of a verb that ended like this.
 pub(crate) fn code(ended: &Result) -> u8 {
     match ended {
         Ok(Outcome::Code(code) | Outcome::Lost(code)) => *code,
@@ -119,20 +118,19 @@ pub(crate) fn code(ended: &Result) -> u8 {
     }
 }
 
-/// The same for a monitor, which would take the code 0 for a success.
+/// Like [`code`], but never reports a lost lock as 0, which a monitor would treat as success.
 pub(crate) fn for_a_monitor(ended: &Result) -> u8 {
     if matches!(ended, Ok(Outcome::Lost(0))) { LOST } else { code(ended) }
 }
 
-/// The reason why the program ends without having done its work.
+/// An error that makes the CLI exit without doing its work.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    /// The exit code.
     pub(crate) code: u8,
-    /// One sentence without a full stop.
+    /// The error message, without a final full stop.
     pub(crate) message: String,
-    /// The user asked whether something is possible, and this is the answer: no. So this is a note
-    /// and not an error, and `--quiet` hides it.
+    /// The failure is an expected "no", such as a busy lock. It is printed as a note instead of an
+    /// error, so `--quiet` hides it.
     pub(crate) is_answer: bool,
 }
 
@@ -141,13 +139,13 @@ impl Failure {
         Self { code, message: message.into(), is_answer: false }
     }
 
-    /// The lock is not free, and the caller did not want to wait.
+    /// The lock is busy, and the caller chose not to wait.
     pub(crate) fn busy(message: impl Into<String>) -> Self {
         Self { is_answer: true, ..Self::new(BUSY, message) }
     }
 
-    /// Marks a failure that came before the command began. A lock that is lost before then is
-    /// another outcome than a lock that is lost while the command works under it.
+    /// Changes `LOST` to `NOT_BEGUN`, to distinguish a loss before the command started from a loss
+    /// while it ran.
     pub(crate) fn before_the_command(mut self) -> Self {
         if self.code == LOST {
             self.code = NOT_BEGUN;
@@ -180,7 +178,7 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-/// Returns the code of a process that signal `number` ended, as shells do.
+/// The exit code that shells report for a process killed by signal `number`.
 pub(crate) fn of_signal(number: i32) -> u8 {
     u8::try_from(128 + number).unwrap_or(u8::MAX)
 }

@@ -1,4 +1,4 @@
-//! Files that the program writes for the user. An earlier file stays until the new one is complete.
+//! Writes output files atomically, so an existing file remains until the new one is complete.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::exit::{self, Failure};
 
-/// Checks whether the file of an option can be written, so that the user learns it before the work
-/// begins.
+/// Checks that the file passed to `option` is writable, so that an error appears before the work
+/// starts.
 pub(crate) fn check(option: &str, file: &Path) -> Result<(), Failure> {
     let try_it = || {
         if file.is_dir() {
@@ -16,7 +16,7 @@ pub(crate) fn check(option: &str, file: &Path) -> Result<(), Failure> {
         if stays(file) {
             return Ok(());
         }
-        // access(2) allows root everything, even a write that the filesystem then refuses.
+        // Try a real write, because access(2) allows root even writes that the filesystem rejects.
         let draft = draft(file);
         fs::write(&draft, "")?;
         fs::remove_file(&draft)
@@ -24,14 +24,14 @@ pub(crate) fn check(option: &str, file: &Path) -> Result<(), Failure> {
     try_it().map_err(|error| cannot_write(option, file, &error))
 }
 
-/// Replaces the file of an option in one step. Writes into a link, a device or a pipe.
+/// Atomically replaces the file passed to `option`. Links, devices and pipes are written in place.
 pub(crate) fn write(option: &str, file: &Path, text: &str) -> Result<(), Failure> {
     let written = if stays(file) {
         fs::write(file, text)
     } else {
         let draft = draft(file);
         let written = fs::write(&draft, text).and_then(|()| fs::rename(&draft, file));
-        // The rest would keep a full disk full.
+        // Remove the partial file, which would keep a full disk full.
         written.inspect_err(|_| drop(fs::remove_file(&draft)))
     };
     written.map_err(|error| cannot_write(option, file, &error))
@@ -43,16 +43,16 @@ fn cannot_write(option: &str, file: &Path, error: &io::Error) -> Failure {
     Failure::new(exit::USAGE, message)
 }
 
-/// Whether the file is a link, a device or a pipe. With `--svg /dev/null`, root would otherwise
-/// replace the device for the whole machine.
+/// Whether the file is a link, a device or a pipe, which must not be replaced. Otherwise, root
+/// could replace the machine's `/dev/null` by passing it to `--svg`.
 ///
-/// The program opens a link and does not resolve it. So the kernel can refuse a link that another
-/// user has put into /tmp (`protected_symlinks` in proc(5)).
+/// Links are opened rather than resolved first, so that the kernel can reject one that another user
+/// planted in /tmp (`protected_symlinks` in proc(5)).
 fn stays(file: &Path) -> bool {
     fs::symlink_metadata(file).is_ok_and(|it| !it.is_file() && !it.is_dir())
 }
 
-/// The collector of `node_exporter` reads only files that end with `.prom`, and so not this one.
+/// The temporary file's path. It does not end in `.prom`, so `node_exporter` ignores it.
 fn draft(file: &Path) -> PathBuf {
     file.with_added_extension(std::process::id().to_string())
 }
@@ -64,13 +64,13 @@ mod tests {
     use std::os::unix::fs::{MetadataExt as _, symlink};
     use std::process::Command;
 
-    /// Once, root replaced `/dev/null` by a picture.
+    /// Otherwise, root could replace `/dev/null` with an SVG file.
     #[test]
     fn a_pipe_and_a_link_stay_what_they_are() {
         let folder = tempfile::tempdir().unwrap();
         let [pipe, link, file] = ["pipe", "link", "file"].map(|name| folder.path().join(name));
         assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-        // Linux opens a pipe for both directions without waiting for the other side.
+        // On Linux, opening a pipe for both reading and writing does not block.
         let mut reader = OpenOptions::new().read(true).write(true).open(&pipe).unwrap();
         fs::write(&file, "old").unwrap();
         symlink(&file, &link).unwrap();
@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn a_file_that_cannot_be_written_leaves_nothing() {
         let folder = tempfile::tempdir().unwrap();
-        // The draft can be written, and cannot replace a directory.
+        // The temporary file can be written, but cannot replace a directory.
         let file = folder.path().join("a.svg");
         fs::create_dir(&file).unwrap();
         assert!(super::write("--svg", &file, "<svg/>").is_err());

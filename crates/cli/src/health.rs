@@ -1,4 +1,4 @@
-//! The health of the program beside a sidecar, as an HTTP probe of the kubelet would see it.
+//! Checks the health of a sidecar's application, like a kubelet HTTP probe.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use ureq::http::Uri;
 
 const PERIOD: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(2);
-/// After so many failed probes in a row, the program counts as dead.
+/// The application is unhealthy after this many consecutive failed probes.
 const FAILURES: u32 = 3;
 
 /// The value of `--health-url`.
@@ -20,7 +20,7 @@ impl HealthUrl {
         url.map(Self).ok_or("expected a URL without TLS, such as http://127.0.0.1:8080/healthz")
     }
 
-    /// Resolves after a probe that succeeds. `tell` gets the reason if the first probe fails.
+    /// Waits for a successful probe. If the first probe fails, `tell` receives the reason.
     pub(crate) async fn healthy(&self, tell: impl FnOnce(String)) {
         let Err(why) = self.probe().await else { return };
         tell(why);
@@ -32,7 +32,7 @@ impl HealthUrl {
         }
     }
 
-    /// Resolves with the reason when the program counts as dead.
+    /// Waits until the application is unhealthy, and returns the reason.
     pub(crate) async fn failing(&self) -> String {
         let mut failures = 0;
         loop {
@@ -45,7 +45,7 @@ impl HealthUrl {
         }
     }
 
-    /// A status below 400 is a success. The proxy of the environment is not for this machine.
+    /// Any status below 400 is a success. Proxies are bypassed, because the application is local.
     async fn probe(&self) -> Result<(), String> {
         let agent = Agent::config_builder().proxy(None).max_redirects(0);
         let (agent, url) =

@@ -1,5 +1,5 @@
-//! The messages of the library, on stderr. Warnings look like the program's own messages. Each `-v`
-//! adds more messages, with times and places.
+//! Prints the library's log to stderr. By default, warnings look like the CLI's own messages. Each
+//! `-v` adds a log level, with timestamps and targets.
 
 use std::fmt::{Debug, Write as _};
 
@@ -16,16 +16,15 @@ use crate::otel;
 use crate::output::Output;
 use crate::stderr::LogWriter;
 
-/// The cause of the last loss.
+/// The cause of the most recent lost lock.
 static LOSS: Mutex<Option<String>> = Mutex::new(None);
 
-/// Returns why the last lock was lost.
 pub(crate) fn cause_of_loss() -> String {
-    // After a stop, this process may look at the deadline before the library does.
+    // After being stopped, this process may notice the deadline before the library does.
     LOSS.lock().clone().unwrap_or_else(|| "not renewed in time".to_owned())
 }
 
-/// Begins to listen to the library.
+/// Installs the tracing subscriber.
 pub(crate) fn begin(common: &Common, output: Output) {
     let level = match (common.quiet, common.verbose) {
         (true, _) => LevelFilter::ERROR,
@@ -41,7 +40,7 @@ pub(crate) fn begin(common: &Common, output: Output) {
     if common.verbose == 0 {
         registry.with(ShortMessages(output).with_filter(level)).init();
     } else {
-        // The spans tell of waits, holds and renewals. There are no events about them.
+        // Waits, holds and renewals are only logged as spans, not as events.
         let messages = fmt::layer().with_span_events(FmtSpan::CLOSE).with_ansi(output.has_colour());
         let messages = messages.with_writer(|| {
             Output::erase();
@@ -54,14 +53,14 @@ pub(crate) fn begin(common: &Common, output: Output) {
     }
 }
 
-/// Prints warnings of the library in the same form as the program's own.
+/// Prints the library's warnings in the CLI's own format.
 struct ShortMessages(Output);
 
 impl<S: Subscriber> Layer<S> for ShortMessages {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let Said { message, details, cause } = Said::by(event);
         if cause.is_some() {
-            // The supervision of the command reports the loss, with its cause and its consequence.
+            // The supervisor reports the loss, with its cause and consequence.
             return;
         }
         let text = format!("{message}{details}");
@@ -73,7 +72,7 @@ impl<S: Subscriber> Layer<S> for ShortMessages {
     }
 }
 
-/// Notes the causes of losses, also if the user wants to hear only of errors.
+/// Records the cause of each loss, even with `--quiet`.
 struct Losses;
 
 impl<S: Subscriber> Layer<S> for Losses {
@@ -84,12 +83,12 @@ impl<S: Subscriber> Layer<S> for Losses {
     }
 }
 
-/// A message and its details.
+/// The fields of a log event.
 #[derive(Default)]
 struct Said {
     message: String,
     details: String,
-    /// Why a lock was lost. Only the warning of a loss has this field.
+    /// Why a lock was lost. Only loss warnings have this field.
     cause: Option<String>,
 }
 
@@ -114,7 +113,7 @@ impl Visit for Said {
         // Writing to a `String` cannot fail.
         let _ = match field.name() {
             "message" => write!(self.message, "{value:?}"),
-            // The error says what went wrong, and the name of its field would add nothing.
+            // The error is self-explanatory, so omit the field name.
             "error" => write!(self.details, ": {value:?}"),
             name => write!(self.details, " ({name} {value:?})"),
         };

@@ -1,4 +1,4 @@
-//! The program `leasehold`: see `leasehold --help`.
+//! The entry point of the `leasehold` CLI. See `leasehold --help` for usage.
 
 mod args;
 mod backend;
@@ -32,8 +32,7 @@ use crate::exit::Outcome;
 use crate::output::Output;
 
 fn main() -> ExitCode {
-    // This check comes first, because a guardian is started with every command and has to be ready
-    // soon.
+    // Check this first, because every command waits for a guardian to start.
     if guardian::is_wanted() {
         return guardian::main();
     }
@@ -55,9 +54,9 @@ fn main() -> ExitCode {
     otel::end();
     let code = exit::code(&outcome);
     if is_for_eval && code != 0 {
-        // `eval "$(leasehold acquire …)"` succeeds if it gets no text. The script would then go on
-        // without the lock. A failed print must not hide why there is no lock. Nothing is held any
-        // more, so a signal may end the wait for a reader that stands still.
+        // `eval "$(leasehold acquire …)"` succeeds on empty output, so the script would continue
+        // without the lock. Ignore print errors, which would hide the original failure. No lock is
+        // held any more, so a signal may kill the process if stdout blocks.
         signal::end_at_once();
         let _ = output.print(&format!("(exit {code})\n"));
     }
@@ -72,8 +71,7 @@ fn main() -> ExitCode {
     match outcome {
         Ok(Outcome::Code(_) | Outcome::Lost(_)) | Err(_) => {}
         Ok(Outcome::WideCode(code)) => std::process::exit(code),
-        // A script or another parent that looks at the end of this process then does what it would
-        // have done if this process had no handler.
+        // Re-raise the signal, so that the parent reacts as if it had never been caught.
         Ok(Outcome::Interrupted(by)) => signal::raise(by),
         Ok(Outcome::Typed(by)) => {
             signal::send_to_own_group(by);
@@ -88,7 +86,7 @@ fn start(args: Args, output: Output) -> exit::Result {
     check_room_for_runtime()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let outcome = runtime.block_on(commands::dispatch(args.verb, &args.common, output));
-    // A thread of a store may still be at work. Its result is not worth the wait.
+    // Do not wait for a store's threads, whose results are no longer needed.
     runtime.shutdown_background();
     outcome
 }

@@ -1,4 +1,5 @@
-//! Metrics for Prometheus: at `/metrics` of `serve`, and in a file of `run`, `once` and `elect`.
+//! Prometheus metrics, served at `/metrics` by `serve` and written to `--metrics-file` by
+//! subcommands that run a command under a lock.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -24,15 +25,15 @@ const OPTION: &str = "--metrics-file";
 /// How often the file is written while the command runs.
 const EVERY: Duration = Duration::from_secs(15);
 
-/// How long the end of the program waits for the last write.
+/// How long to wait for the final write before exiting.
 const LAST: Duration = Duration::from_secs(2);
 
-/// The gauges that tell how the last run ended, with their descriptions.
+/// The names and descriptions of the gauges about the end of the last run.
 const EXIT_CODE: (&str, &str) = ("leasehold_last_exit_code", "The exit code of the last run");
 const END: (&str, &str) = ("leasehold_last_end_timestamp_seconds", "When the last run finished");
 const START: &str = "leasehold_last_start_timestamp_seconds";
 
-/// Records the metrics of this process. With a `key`, every metric has it as a label.
+/// Installs the global metrics recorder. If `key` is set, it labels every metric.
 pub(crate) fn record(key: Option<&Key>) -> Result<PrometheusHandle, Failure> {
     let failure = |error| Failure::new(exit::INTERNAL, format!("cannot record metrics: {error}"));
     let mut recorder = PrometheusBuilder::new();
@@ -47,12 +48,13 @@ pub(crate) fn record(key: Option<&Key>) -> Result<PrometheusHandle, Failure> {
     Ok(handle)
 }
 
-/// The exporter takes a backslash before a backslash or a quote for an escape, and drops it.
+/// Doubles backslashes, because the exporter treats one before a backslash or a quote as an escape
+/// and drops it.
 fn literal(value: &str) -> String {
     value.replace('\\', r"\\")
 }
 
-/// A recorder whose labels keep their backslashes.
+/// A recorder that preserves backslashes in labels.
 struct Literal(PrometheusRecorder);
 
 fn with_literal_labels(key: &metrics::Key) -> metrics::Key {
@@ -89,8 +91,8 @@ impl Recorder for Literal {
     }
 }
 
-/// A file for the textfile collector of `node_exporter`. It is written once the command runs. A run
-/// that does not get the lock leaves the file of the last run as it is.
+/// A file for `node_exporter`'s textfile collector. It is only written once the command runs, so an
+/// invocation that does not get the lock leaves the previous run's file unchanged.
 #[derive(Debug)]
 pub(crate) struct MetricsFile {
     path: PathBuf,
@@ -100,8 +102,7 @@ pub(crate) struct MetricsFile {
 }
 
 impl MetricsFile {
-    /// Records the metrics of this process. Fails if the file cannot be written, so that the user
-    /// learns of this before the command runs.
+    /// Starts recording metrics. Fails before the command runs if the file is not writable.
     pub(crate) fn open(path: &Path, key: &Key, output: Output) -> Result<Self, Failure> {
         file::check(OPTION, path)?;
         let recorder = record(Some(key))?;
@@ -112,7 +113,7 @@ impl MetricsFile {
         Ok(Self { path: path.to_owned(), key: key.clone(), recorder, output })
     }
 
-    /// Writes the file from time to time until `work` ends, and once more at the end.
+    /// Writes the file periodically while `work` runs, and once more when it finishes.
     pub(crate) async fn during(&self, work: impl Future<Output = exit::Result>) -> exit::Result {
         let mut work = std::pin::pin!(work);
         gauge!(START).set(unix_seconds());
@@ -121,7 +122,7 @@ impl MetricsFile {
             if let Ok(ended) = tokio::time::timeout(EVERY, &mut work).await {
                 break ended;
             }
-            // If the disk hangs, the last write is still under way.
+            // Skip this write if the previous one is stuck on a hung disk.
             if writing.is_finished() {
                 writing = self.write();
             }
@@ -142,7 +143,8 @@ impl MetricsFile {
         ended
     }
 
-    /// A full disk must not end the command, and a disk that hangs must not stop the renewals.
+    /// Writes on a blocking thread and only warns on errors, so that a hung disk cannot delay
+    /// renewals and a full disk cannot stop the command.
     fn write(&self) -> JoinHandle<()> {
         let (path, key, output) = (self.path.clone(), self.key.clone(), self.output);
         let mut text = self.recorder.render();
@@ -159,10 +161,10 @@ fn unix_seconds() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }
 
-/// Adds the end of the run before from the file, unless `text` has an end of its own. Otherwise a
-/// job that hangs would have no series, and no alert about its last end could fire.
+/// Copies the previous run's end gauges from the file, unless `text` has its own. Otherwise, a hung
+/// job would have no such series, and alerts on its last end could not fire.
 fn keep_last_end(path: &Path, key: &Key, text: &mut String) {
-    // A pipe or a device has no earlier run, and a read could wait for ever.
+    // A pipe or a device has no previous run, and reading it could block forever.
     let Some(Ok(before)) = path.is_file().then(|| leasehold::input::read_file(path)) else {
         return;
     };

@@ -1,4 +1,4 @@
-//! Tells the script `./leasehold` which store it has to build for a command line.
+//! Tells the `./leasehold` script which store feature it must build for a command line.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -9,10 +9,10 @@ use leasehold_operations::{CONFIG_VARIABLE, process_environment};
 use crate::args::usage;
 use crate::config::settings::{Flags, Settings};
 
-/// With this variable, the program only prints the feature that its store needs, if it lacks one.
+/// If this variable is set, the CLI only prints the feature that its store needs, if it is missing.
 const VARIABLE: &str = "__LEASEHOLD_MISSING_FEATURE";
 
-/// Answers the script, if the script has asked. The real run explains all mistakes.
+/// Responds to the script if [`VARIABLE`] is set. Errors are left for the real run to report.
 pub(crate) fn main() -> Option<ExitCode> {
     std::env::var_os(VARIABLE)?;
     if let Some(feature) = missing() {

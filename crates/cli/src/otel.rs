@@ -1,5 +1,5 @@
-//! Traces for OpenTelemetry, if a variable names a collector. The page `traces` of the library's
-//! guide describes them.
+//! Exports OpenTelemetry traces if the environment configures a collector. See the `traces` page of
+//! the library's guide.
 
 mod variables;
 
@@ -36,19 +36,18 @@ mod present {
     use super::variables::{self, process};
     use crate::{exit, web};
 
-    /// How long the end of the program waits for the collector.
+    /// How long to wait for the collector before exiting.
     const FINISH: Duration = Duration::from_secs(1);
 
-    /// The variables of the W3C for a trace that goes on in another process, with their names as
-    /// headers.
+    /// The W3C trace context variables, with the corresponding header names.
     const CONTEXT: [(&str, &str); 2] =
         [("TRACEPARENT", "traceparent"), ("TRACESTATE", "tracestate")];
 
-    /// Sends the spans from a thread of its own.
+    /// Exports spans from its own thread.
     static PROVIDER: OnceLock<SdkTracerProvider> = OnceLock::new();
 
-    /// Sends the spans of leasehold to the collector. `None` without a collector. Adds a warning
-    /// for each variable that has no effect.
+    /// Builds the layer that exports leasehold's spans, or returns `None` without a collector. Adds
+    /// a warning for each variable that has no effect.
     pub(crate) fn layer<S>(warnings: &mut Vec<String>) -> Option<impl Layer<S> + use<S>>
     where
         S: Subscriber + for<'span> LookupSpan<'span>,
@@ -57,11 +56,12 @@ mod present {
         let client = Client(web::agent(variables::timeout(&process)));
         let Ok(exporter) = SpanExporter::builder().with_http().with_http_client(client).build()
         else {
-            // The text of the error has the URL, and the URL may have a password.
+            // Omit the error, because it contains the URL, which may include a password.
             warnings.push(format!("tracing is disabled: {endpoint} is not a URL"));
             return None;
         };
-        // The SDK lets the attributes win over `OTEL_SERVICE_NAME`, against its specification.
+        // Contrary to the specification, the SDK lets resource attributes override
+        // `OTEL_SERVICE_NAME`.
         let name = process("OTEL_SERVICE_NAME").or_else(|| {
             let name = EnvResourceDetector::new().detect().get(&"service.name".into())?;
             Some(name.to_string()).filter(|name| !name.is_empty())
@@ -72,7 +72,7 @@ mod present {
             .with_resource(resource.build())
             .build();
         let tracer = PROVIDER.get_or_init(|| provider).tracer("leasehold");
-        // The libraries below have spans too, which say nothing about locks.
+        // Skip the spans of dependencies, which say nothing about locks.
         let is_ours = |of: &Metadata<'_>| {
             of.target().starts_with("leasehold") && (of.is_span() || *of.level() <= Level::WARN)
         };
@@ -80,7 +80,7 @@ mod present {
         Some(layer.with_threads(false).with_filter(filter_fn(is_ours)))
     }
 
-    /// Does the work in a span, which belongs to the trace of the caller if there is one.
+    /// Runs `work` in a span that joins the caller's trace, if there is one.
     pub(crate) async fn in_trace(
         key: &Key,
         work: impl Future<Output = exit::Result>,
@@ -94,7 +94,7 @@ mod present {
                 Some((header.to_owned(), env::var(variable).ok()?))
             });
             let context: HashMap<String, String> = context.collect();
-            // This fails only for a span that has begun.
+            // This only fails if the span has already started.
             let _ = span.set_parent(TraceContextPropagator::new().extract(&context));
         }
         let ended = work.instrument(span.clone()).await;
@@ -107,7 +107,7 @@ mod present {
         ended
     }
 
-    /// The variables with which the command goes on with the present trace.
+    /// The variables that propagate the current trace to the command.
     pub(crate) fn for_the_command() -> Vec<(&'static str, String)> {
         if PROVIDER.get().is_none() || !variables::propagates(&process) {
             return Vec::new();
@@ -118,8 +118,8 @@ mod present {
         CONTEXT.into_iter().filter_map(named).collect()
     }
 
-    /// The note of a hold that has no other note. It names the present span, so that waiters can
-    /// link to it. Empty if the span is not sent.
+    /// A default note that identifies the current span, so that waiters can link to it. Empty if
+    /// the span is not sampled.
     pub(crate) fn for_the_note() -> String {
         let span = Span::current().context().span().span_context().clone();
         if !span.is_sampled() {
@@ -128,24 +128,24 @@ mod present {
         format!("{NAMES_SPAN}00-{}-{}-01", span.trace_id(), span.span_id())
     }
 
-    /// Links the present span to the span that the note of a holder names, if it names a span.
+    /// Links the current span to the span in a holder's note, if there is one.
     pub(crate) fn link(note: &str) {
         let Some(holder) = note.strip_prefix(NAMES_SPAN) else { return };
         let holder = HashMap::from([("traceparent".to_owned(), holder.to_owned())]);
-        // For a text that is not a `traceparent`, this returns the empty context. It makes no link.
+        // An invalid `traceparent` yields an empty context, which adds no link.
         let holder = TraceContextPropagator::new().extract_with_context(&Context::new(), &holder);
         Span::current().add_link(holder.span().span_context().clone());
     }
 
-    /// Sends the last spans.
+    /// Flushes the remaining spans.
     pub(crate) fn end() {
         if let Some(provider) = PROVIDER.get() {
-            // Nobody waits for a collector that is away.
+            // The timeout keeps an unreachable collector from delaying the exit.
             let _ = provider.shutdown_with_timeout(FINISH);
         }
     }
 
-    /// Sends the requests of the exporter. They come from its own thread, which may block.
+    /// The exporter's HTTP client. It runs on the exporter's own thread, so it may block.
     #[derive(Debug)]
     struct Client(ureq::Agent);
 
@@ -160,11 +160,11 @@ mod present {
         {
             Box::pin(async move {
                 let uri = request.uri().clone();
-                // The other parts may have a password.
+                // Only log the host and port, because the rest of the URL may contain a password.
                 let (host, port) = (uri.host(), uri.port_u16());
                 let request = request.map(|body| body.to_vec());
                 let request = self.0.configure_request(request).http_status_as_error(false).build();
-                // These events are below WARN, so the collector does not get them.
+                // These events are below WARN, so they are not exported.
                 let answer = self.0.run(request).inspect_err(|error| {
                     tracing::debug!(host, port, %error, "tracing is disabled");
                 })?;

@@ -1,4 +1,4 @@
-//! Messages on stderr and results on stdout, for people and programs.
+//! Prints messages to stderr, and results to stdout as text or JSON.
 
 use std::fmt::{Display, Write as _};
 use std::io::{self, IsTerminal as _, Write as _};
@@ -22,16 +22,16 @@ const WARNING: Style = AnsiColor::Yellow.on_default().bold();
 pub(crate) const STRONG: Style = Style::new().bold();
 pub(crate) const FAINT: Style = Style::new().dimmed();
 
-/// How often to look whether stdout still has a reader.
+/// How often to poll stdout for free space or a closed reader.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// The terminal of stderr shows a line that will be drawn over.
+/// A status line is currently shown on stderr.
 static DRAWN: AtomicBool = AtomicBool::new(false);
 
-/// The reader of stdout went away (`| head`).
+/// The reader of stdout has closed it, as `| head` does.
 static READER_GONE: AtomicBool = AtomicBool::new(false);
 
-/// The choices of the user for the output.
+/// The user's output options.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Output {
     quiet: bool,
@@ -48,7 +48,6 @@ impl Output {
         Self { quiet: common.quiet, colour }
     }
 
-    /// Whether stderr gets colours.
     pub(crate) fn has_colour(self) -> bool {
         match self.colour {
             ColorChoice::Auto => {
@@ -58,8 +57,8 @@ impl Output {
         }
     }
 
-    /// Whether a line on stderr can be drawn again and again. In the background, it would erase the
-    /// line that the person types.
+    /// Whether a status line can be redrawn on stderr. A background job must not redraw, because it
+    /// would erase what the user is typing.
     pub(crate) fn is_live(self) -> bool {
         !self.quiet
             && io::stderr().is_terminal()
@@ -68,67 +67,63 @@ impl Output {
             && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
     }
 
-    /// Says something that a person may want to know.
+    /// Prints an informational message, unless `--quiet` is set.
     pub(crate) fn note(self, message: impl Display) {
         if !self.quiet {
             self.say("", Style::new(), message);
         }
     }
 
-    /// Says something that a person should know.
+    /// Prints a warning, unless `--quiet` is set.
     pub(crate) fn warn(self, message: impl Display) {
         if !self.quiet {
             self.warn_anyway(message);
         }
     }
 
-    /// Says something that a person must know, and that nothing else tells. So `--quiet` does not
-    /// hide it.
+    /// Prints a warning even with `--quiet`, for problems that the user has no other way to notice.
     pub(crate) fn warn_anyway(self, message: impl Display) {
         self.say("warning: ", WARNING, message);
     }
 
-    /// Says why the program failed.
     pub(crate) fn error(self, message: impl Display) {
         self.say("error: ", ERROR, message);
     }
 
-    /// Writes the line in one piece, so that lines of several processes do not mix. The message may
-    /// repeat any text, so it is escaped and has a limit.
+    /// Writes the line at once, so that lines from several processes do not interleave. The message
+    /// may contain arbitrary input, so it is escaped and limited in length.
     fn say(self, label: &str, style: Style, message: impl Display) {
         let message = leasehold::input::message(&message.to_string());
         let line = format!("leasehold: {style}{label}{style:#}{message}\n");
         self.draw(&line);
     }
 
-    /// Writes text to stderr in one piece, with its colours if they are wanted.
+    /// Writes text to stderr at once, without colours if they are disabled.
     pub(crate) fn draw(self, text: &str) {
         Self::erase();
-        // `AutoStream` would write the text between two colours by itself.
+        // `AutoStream` would split the write at each colour change.
         let text = if self.has_colour() { text.to_owned() } else { strip_str(text).to_string() };
         stderr::write(text.into_bytes());
     }
 
-    /// Replaces the last line of stderr's terminal. Moving the cursor is not a colour, so the
-    /// choice of colours has no effect here.
+    /// Replaces the status line. Cursor movement does not depend on the colour setting.
     pub(crate) fn redraw(line: &str) {
         if !line.is_empty() && stderr::is_behind() {
-            // Nobody would see it before the next line.
+            // The line would be replaced before anyone saw it.
             return;
         }
         DRAWN.store(!line.is_empty(), Ordering::Relaxed);
         stderr::write(format!("\r\x1b[K{line}").into_bytes());
     }
 
-    /// Removes the line that was drawn last, if there is one.
+    /// Erases the status line, if there is one.
     pub(crate) fn erase() {
         if DRAWN.load(Ordering::Relaxed) {
             Self::redraw("");
         }
     }
 
-    /// Prints a result. If the reader went away (`| head`), it wants no more, and this is not a
-    /// failure. The exit code stays the same.
+    /// Prints a result. A closed pipe (`| head`) is not an error and does not change the exit code.
     pub(crate) fn print(self, text: &str) -> Result<(), Failure> {
         let mut stdout = AutoStream::new(io::stdout(), self.colour);
         let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
@@ -142,20 +137,20 @@ impl Output {
         })
     }
 
-    /// Waits until stdout takes text. The reader of a full pipe may stand still.
+    /// Waits until stdout is writable, since the reader of a full pipe may be stalled.
     pub(crate) async fn has_room() {
         while !stdio::has_room() {
             tokio::time::sleep(LOOK).await;
         }
     }
 
-    /// Whether the reader of stdout went away. A verb that goes on printing can then end.
+    /// Whether a write found stdout closed, so that a subcommand can stop printing.
     pub(crate) fn reader_is_gone() -> bool {
         READER_GONE.load(Ordering::Relaxed)
     }
 
-    /// Waits until the reader of stdout leaves (`leader --follow | head -n 1`). A verb that waits
-    /// for events may print nothing for months, and a shell waits for the verb.
+    /// Waits until the reader closes stdout, as in `leader --follow | head -n 1`. Otherwise, the
+    /// shell would wait until the next event, which may be months away.
     pub(crate) async fn reader_leaves() {
         while !Self::reader_is_gone() && !stdio::reader_is_gone() {
             tokio::time::sleep(LOOK).await;
@@ -166,7 +161,7 @@ impl Output {
     pub(crate) fn json(self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value)
             .map_err(|error| Failure::new(exit::INTERNAL, error.to_string()))?;
-        // JSON allows some control characters in its texts, and a terminal would obey them.
+        // JSON strings allow some control characters that a terminal would interpret.
         let mut line = String::with_capacity(text.len() + 1);
         for character in text.chars() {
             if is_hidden(character) {

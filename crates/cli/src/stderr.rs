@@ -1,5 +1,5 @@
-//! A thread that writes to stderr. The reader of stderr may stand still (`| less`, Ctrl-S, a full
-//! pipe), and this process has to renew its locks meanwhile.
+//! Writes to stderr from a separate thread, so that a stalled reader (`| less`, Ctrl-S, a full
+//! pipe) cannot block lock renewals.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -9,24 +9,24 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-/// How long a caller waits until its text is written. So the text comes before the output of a
-/// command that the caller starts next.
+/// How long a caller waits for its write, so that the text appears before the output of a command
+/// that it starts next.
 const PROMPT: Duration = Duration::from_millis(50);
-/// How many texts wait for a reader that stands still. Later texts are lost.
+/// The maximum number of queued messages. Further messages are dropped.
 const MOST: usize = 1024;
 
-/// The texts that are not written yet. The thread is writing the first one.
+/// The queued messages. The first one is being written.
 static TEXTS: Mutex<VecDeque<Vec<u8>>> = Mutex::new(VecDeque::new());
-/// A text came, or was written.
+/// Notified when a message is queued or written.
 static CHANGED: Condvar = Condvar::new();
 /// Whether the thread could be started.
 static RUNS: LazyLock<bool> =
     LazyLock::new(|| thread::Builder::new().name("stderr".to_owned()).spawn(work).is_ok());
 
-/// Writes a text in one piece.
+/// Queues `text` to be written in one piece.
 pub(crate) fn write(text: Vec<u8>) {
     if !*RUNS {
-        // If the write fails, there is nobody to tell.
+        // There is nowhere to report a failed write.
         let _ = io::stderr().write_all(&text);
         return;
     }
@@ -41,13 +41,13 @@ pub(crate) fn write(text: Vec<u8>) {
     }
 }
 
-/// Whether the reader has not taken all texts yet.
+/// Whether any messages are still queued.
 pub(crate) fn is_behind() -> bool {
     !TEXTS.lock().is_empty()
 }
 
-/// Waits until everything is written. Call this when the process holds nothing any more. If the
-/// reader stands still, the wait may last for ever, and `stalled` is called first.
+/// Waits until the queue is empty. Only call this when no locks are held, because a stalled reader
+/// can block it forever. In that case, `stalled` is called first.
 pub(crate) fn finish(stalled: impl FnOnce()) {
     let mut texts = TEXTS.lock();
     if CHANGED.wait_while_for(&mut texts, |texts| !texts.is_empty(), PROMPT).timed_out() {
@@ -57,7 +57,7 @@ pub(crate) fn finish(stalled: impl FnOnce()) {
 }
 
 fn work() {
-    // The command may have the terminal.
+    // The command may own the terminal, which puts this process in the background.
     leasehold_system::stdio::allow_writes_in_background();
     loop {
         let mut texts = TEXTS.lock();
@@ -70,7 +70,7 @@ fn work() {
     }
 }
 
-/// The same as a writer, for the log.
+/// Adapts the queue to [`Write`], for the log.
 pub(crate) struct LogWriter;
 
 impl Write for LogWriter {

@@ -1,4 +1,4 @@
-//! Requests over HTTP to services of the user: a monitor, a collector of traces.
+//! The HTTP client for the user's monitor and trace collector.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use rustls::crypto::aws_lc_rs;
 use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-/// A client that trusts the certificates of the system. A request takes `patience` at most.
+/// Builds a client that trusts the system certificates and times out after `patience`.
 pub(crate) fn agent(patience: Duration) -> Agent {
     let trusted = rustls_native_certs::load_native_certs().certs;
     let trusted = trusted.iter().map(|found| Certificate::from_der(found).to_owned());

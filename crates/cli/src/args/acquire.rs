@@ -1,4 +1,4 @@
-//! The verbs for a script that keeps a lock by itself.
+//! The arguments of `acquire`, `renew`, `release` and `check`.
 
 use clap::Args as Group;
 use leasehold::Key;
@@ -6,8 +6,8 @@ use leasehold::Key;
 use super::{ChoiceArgs, LockArgs, Sharing, WaitArgs};
 use crate::exit;
 
-/// The help of the flags that mean something else here than in [`LockArgs`], because `acquire` ends
-/// before the lock does.
+/// Replaces the help of [`LockArgs`] flags that behave differently because `acquire` exits while
+/// the lock is still held.
 const TTL: &str = "How long the lock lasts after it is acquired or renewed. Each step of your \
                    script must finish within this time. At most 24h [env: LEASEHOLD_TTL] \
                    [default: 30s]";

@@ -1,4 +1,4 @@
-//! The exit codes that a user can choose.
+//! The flags that override exit codes.
 
 use clap::Args as Group;
 
@@ -23,7 +23,7 @@ pub(crate) struct ExitCodeArgs {
 }
 
 impl ExitCodeArgs {
-    /// Whether a lock that was not granted can look like a success.
+    /// Whether a failure to get the lock could exit with 0.
     pub(crate) fn have_zero(self) -> bool {
         [
             self.exit_code_busy,
@@ -34,8 +34,8 @@ impl ExitCodeArgs {
         .contains(&0)
     }
 
-    /// Gives the failure the code that the user wanted. Call it once, and last: a chosen code may
-    /// be the default of another outcome, and a second call would replace it again.
+    /// Applies the user's exit codes. Call this once, and last: a chosen code may be another
+    /// outcome's default, which a second call would replace again.
     pub(crate) fn apply(self, mut failure: exit::Failure) -> exit::Failure {
         failure.code = match failure.code {
             exit::BUSY => self.exit_code_busy,

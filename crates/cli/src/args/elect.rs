@@ -1,4 +1,4 @@
-//! The verbs about elections.
+//! The arguments of `elect` and `leader`.
 
 use clap::Args as Group;
 use leasehold::Key;

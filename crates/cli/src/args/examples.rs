@@ -1,6 +1,6 @@
-//! Three examples for each verb, below its help.
+//! The three examples shown below each subcommand's help.
 
-/// The examples of a verb, one a line.
+/// Returns a subcommand's examples, one per line.
 pub(super) fn of(verb: &str) -> Option<&'static str> {
     let all = EXAMPLES.trim_end().split("\n\n");
     all.filter_map(|some| some.split_once(":\n")).find(|(name, _)| *name == verb).map(|(_, of)| of)
@@ -16,15 +16,15 @@ mod tests {
 
     use super::*;
 
-    /// Stands for `leasehold`: notes its arguments, and runs the command behind `--`.
+    /// A fake `leasehold` that records its arguments and runs the command after `--`.
     const PROGRAM: &str = r#"#!/bin/sh
 line=$(printf '%s\t' "$@"); printf '%s\n' "$line" >> "$HOME/notes"
 while [ $# -gt 0 ]; do [ "$1" = -- ] && { shift; exec "$@"; }; shift; done
 "#;
 
-    /// Makes the files that the examples read, and the folders in which they write. A shell does
-    /// it: if the test had a file open, a program that another test starts at that moment could
-    /// keep it open, and it could not be run.
+    /// Creates the files and directories that the examples need. A shell does this, because a file
+    /// that the test had open could leak into another test's child process and then fail to
+    /// execute.
     const FILES: &str = r#"
 printf %s "$PROGRAM" > leasehold; echo '#!/bin/sh' > a.sh; chmod +x leasehold a.sh
 ln -s /bin/sh sh; touch token new-state.json
@@ -39,11 +39,11 @@ mkdir -p .zfunc .config/fish/completions .local/share/bash-completion/completion
         home
     }
 
-    /// Runs an example, and reads the arguments of each `leasehold` in it as the program does.
+    /// Runs an example, and parses the arguments of each `leasehold` call in it.
     fn expect_understood(home: &Path, example: &str) {
         let notes = home.join("notes");
         fs::write(&notes, "").unwrap();
-        // No other program is found, and the examples need none to get to `leasehold`.
+        // Restrict `PATH`, because the examples need no other programs to reach `leasehold`.
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", example]).current_dir(home).stdin(Stdio::null());
         shell.env_clear().envs([("HOME", home), ("PATH", home)]);
@@ -59,7 +59,6 @@ mkdir -p .zfunc .config/fish/completions .local/share/bash-completion/completion
         }
     }
 
-    /// Three examples failed with a usage error.
     #[test]
     fn the_program_understands_every_example() {
         let home = home();
@@ -74,7 +73,8 @@ mkdir -p .zfunc .config/fish/completions .local/share/bash-completion/completion
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |page| fs::read_to_string(root.join(page)).unwrap();
         let page = ["README.md", "docs/commands.md"].map(read).concat();
-        // Every second part stands in backquotes. Two words, as in `leasehold run`, name a verb.
+        // Every second part is in backticks. Two words, as in `leasehold run`, only name a
+        // subcommand.
         let quoted = page.split('`').skip(1).step_by(2);
         let commands = quoted.filter(|text| {
             let words = text.split(' ').count();

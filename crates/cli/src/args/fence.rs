@@ -1,4 +1,4 @@
-//! The verbs of `leasehold fence`.
+//! The arguments of `fence` and its subcommands.
 
 use std::path::PathBuf;
 

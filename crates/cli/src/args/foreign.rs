@@ -1,7 +1,7 @@
-//! The verbs and flags of other programs, and the ways to do the same here.
+//! Suggests the leasehold equivalents of other tools' subcommands and flags.
 
-/// Verbs that people try, and the verbs that do the same here. clap compares letters, and would
-/// suggest `slots` for `status`.
+/// Advice for subcommands that users often guess. clap only compares spelling, so it would suggest
+/// `slots` for `status`.
 pub(super) const VERBS: [(&str, &str); 6] = [
     ("lock", "use `run` to run a command under a lock, or `acquire` to take a lock for a script"),
     ("unlock", "use `release` for a lock taken with `acquire`, or `break` to force any lock free"),
@@ -11,19 +11,19 @@ pub(super) const VERBS: [(&str, &str); 6] = [
     ("job", "`once` runs a job, and `jobs` lists the jobs"),
 ];
 
-/// Returns advice for an argument with flags of flock, of `consul lock`, or of another verb. Short
-/// flags may stand together, as in `-xn`.
+/// Returns advice for flags of `flock`, `consul lock` or another subcommand. Short flags may be
+/// combined, as in `-xn`.
 pub(super) fn flags(argument: &str, verb: &str) -> Option<String> {
     if argument.starts_with("--") {
         return flag(argument.split('=').next()?, verb);
     }
-    // `-v` and `-q` are flags here too. The value of a flag may follow its letter: `-w10`.
+    // `-v` and `-q` are valid here too. A value may directly follow its flag, as in `-w10`.
     let letters = argument.strip_prefix('-')?.chars().filter(|letter| !"vq".contains(*letter));
     let letters = letters.take_while(char::is_ascii_alphabetic);
     let mut lines: Vec<_> =
         letters.map(|it| flag(&format!("-{it}"), verb)).collect::<Option<_>>()?;
     lines.dedup();
-    // No line of flock has more, and a key of these letters may be long.
+    // Real `flock` calls combine at most six flags, so a longer argument may be a key.
     (1..=6).contains(&lines.len()).then(|| lines.join("\n"))
 }
 

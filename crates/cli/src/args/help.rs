@@ -1,4 +1,4 @@
-//! The layout of the help: the groups of subcommands and of options, and the topics.
+//! The help layout: groups of subcommands and options, and the help topics.
 
 use std::fmt::Write as _;
 
@@ -6,7 +6,7 @@ use clap::Command;
 
 use crate::exit;
 
-/// The subcommands by task. clap has only one heading for all of them.
+/// The subcommands grouped by task, since clap only supports one heading for them.
 const GROUPS: [(&str, &[&str]); 6] = [
     ("to run your application", &["run", "once", "idempotent", "elect", "partitions", "limit"]),
     (
@@ -22,7 +22,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("to get started", &["demo", "completions", "man"]),
 ];
 
-/// The less common options of the subcommands that take a lock. The others come first.
+/// Headings for the less common lock options, which are listed after the others.
 const HEADINGS: [(&str, &[&str]); 6] = [
     ("Options for shared locks and semaphores", &["shared", "slots", "units"]),
     ("Options for multiple keys", &["any", "and", "and_key"]),
@@ -58,7 +58,7 @@ const TOPICS: [Topic; 3] = [
     Topic { name: "exit-codes", about: "What each exit code means", text: exit::help },
 ];
 
-/// Gives the program a help that fits on one screen.
+/// Replaces the top-level help with an overview that fits on one screen.
 pub(super) fn with_overview(program: Command) -> Command {
     let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
     let about = |command: &Command| command.get_about().cloned().unwrap_or_default();
@@ -82,7 +82,7 @@ const OPTIONS: &str = concat!(
     "  -V, --version  Print the version",
 );
 
-/// All that `leasehold help` can show, a line for each.
+/// Lists what `leasehold help` can show.
 pub(super) fn index() -> String {
     let row = |name: &str, about: &str| format!("  leasehold help {name:<12}{about}");
     let topics = TOPICS.map(|topic| row(topic.name, topic.about)).join("\n");
@@ -110,7 +110,7 @@ pub(super) fn is_topic(name: &str) -> bool {
     TOPICS.iter().any(|topic| topic.name == name)
 }
 
-/// The topics as subcommands, which is the form in which the `help` of clap finds them.
+/// Builds the topics as subcommands, so that clap's `help` finds them.
 pub(super) fn topics() -> impl Iterator<Item = Command> {
     TOPICS.into_iter().map(|Topic { name, text, .. }| {
         let template = if name == "settings" { "{about}\n\n{all-args}" } else { "{about}" };
@@ -163,7 +163,7 @@ use a server.
 Options follow a question mark, as in redis://HOST?prefix=lock: (every store
 supports prefix). Each store's page in the manual lists its options.";
 
-/// The stores of this build.
+/// Lists the stores in this build.
 fn stores() -> String {
     const SHARDS: (&str, &str) =
         ("shard:URL,URL,…", "spread keys across several Redis or PostgreSQL servers");

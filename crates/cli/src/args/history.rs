@@ -1,4 +1,4 @@
-//! The verb `history`.
+//! The arguments of `history`.
 
 use clap::Args as Group;
 use leasehold::Key;
@@ -64,7 +64,7 @@ pub(crate) struct HistoryArgs {
     pub(crate) set_budget: Option<u64>,
 }
 
-/// Reads a number of bytes.
+/// Parses a size in bytes.
 fn size(text: &str) -> Result<u64, &'static str> {
     let text = text.trim();
     let (number, unit) =

@@ -1,4 +1,4 @@
-//! The verb about limiters.
+//! The arguments of `limit`.
 
 use std::ffi::OsString;
 

@@ -1,4 +1,4 @@
-//! The verbs for people who look at keys, or put them right, and at the store.
+//! The arguments of the subcommands that inspect or repair keys and stores.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The verbs about jobs.
+//! The arguments of the job subcommands.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The verbs that pause and resume a job.
+//! The arguments of `pause` and `resume`.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub(crate) struct ResumeArgs {
     pub(crate) key: Key,
 }
 
-/// Reads a time with its date, as a duration since 1970.
+/// Parses a date and time into a duration since the Unix epoch.
 fn date_and_time(text: &str) -> Result<Duration, &'static str> {
     let local = || text.parse::<DateTime>().ok()?.to_zoned(TimeZone::system()).ok();
     let stamp = if text.contains('[') {

@@ -1,4 +1,4 @@
-//! The verbs for idempotency keys, partitions, freezes, and the move to another store.
+//! The arguments for idempotency keys, partitions, freezes and moving to another store.
 
 use std::path::PathBuf;
 use std::time::Duration;

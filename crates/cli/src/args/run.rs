@@ -1,4 +1,4 @@
-//! A command under a lock, and the flags that other verbs share with `run`.
+//! The arguments of `run`, including those that other subcommands share.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -25,7 +25,7 @@ pub(crate) struct WaitArgs {
 }
 
 impl WaitArgs {
-    /// How long to wait, if a flag says it.
+    /// How long to wait, if a flag specifies it.
     pub(crate) fn patience(&self) -> Option<Patience> {
         if self.no_wait { Some(Patience::None) } else { self.wait }
     }
@@ -104,7 +104,7 @@ pub(crate) struct CommandArgs {
     pub(crate) command: Vec<OsString>,
 }
 
-/// The part of the help of `run` that follows its options.
+/// The text that follows the options in `run`'s help.
 const DETAILS: &str = r#"Environment variables set for CMD:
   LEASEHOLD_KEY       the key
   LEASEHOLD_FENCE     the fencing token; pass it to the protected resource

@@ -1,4 +1,4 @@
-//! How much of a key is asked for.
+//! The flags for shared locks and semaphore slots.
 
 use clap::Args as Group;
 use leasehold::Key;
@@ -42,20 +42,20 @@ fn slots(text: &str) -> Result<SlotCount, &'static str> {
     }
 }
 
-/// Another key to hold, and how much of it.
+/// A key to lock, with its sharing mode.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Another {
     pub(crate) key: Key,
     pub(crate) sharing: Sharing,
 }
 
-/// Reads `KEY`, `KEY:shared`, `KEY:slots=N` or `KEY:slots=N,units=M`. Any other text behind a colon
-/// belongs to the key.
+/// Parses `KEY`, `KEY:shared`, `KEY:slots=N` or `KEY:slots=N,units=M`. Any other text after a colon
+/// is part of the key.
 pub(super) fn another(text: &str) -> Result<Another, String> {
     let (name, sharing) = match text.rsplit_once(':') {
         Some((name, "shared")) => (name, Sharing { shared: true, ..Sharing::ALONE }),
         Some((name, counted)) if counted.starts_with("slots=") => (name, counting(counted)?),
-        // If a typing error became a part of the key, the lock would have no limit.
+        // A typo that became part of the key would bypass the intended limit.
         Some((_, end)) if ["slot=", "unit=", "units="].iter().any(|typo| end.starts_with(typo)) => {
             return Err(
                 "expected slots=N or slots=N,units=M after the colon. If it is part of the key, \

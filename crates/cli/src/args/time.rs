@@ -1,5 +1,5 @@
-//! The past times that a person names. A time means the span of its precision: `03:00` is a whole
-//! minute, and `2026-03-01` is a whole day.
+//! Parses past times for `history`. A time covers the span of its precision, so `03:00` is a whole
+//! minute and `2026-03-01` is a whole day.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ const FORMS: &str = "expected a time such as 03:00, \"yesterday 03:00\", \"2026-
 const ZONES: &str = "unknown or ambiguous time zone. Use a form such as UTC, Europe/Berlin or \
                      +01:00";
 
-/// The usual abbreviations with one meaning, and their offsets in hours.
+/// Common unambiguous time zone abbreviations, with their offsets in hours.
 const ABBREVIATIONS: [(&[&str], i8); 12] = [
     (&["PST"], -8),
     (&["PDT", "MST"], -7),
@@ -34,7 +34,7 @@ const MILLISECOND: SignedDuration = SignedDuration::from_millis(1);
 const SECOND: SignedDuration = SignedDuration::from_secs(1);
 const DAY: SignedDuration = SignedDuration::from_hours(24);
 
-/// A time that a person has named.
+/// A past time given by the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PastTime {
     /// The first and the last millisecond, since 1970.
@@ -43,7 +43,7 @@ pub(crate) enum PastTime {
 }
 
 impl PastTime {
-    /// The first and the last millisecond since 1970, if the store's time is `now`.
+    /// The span's first and last millisecond since the Unix epoch, given the store's time `now`.
     pub(crate) const fn span(self, now: Duration) -> (Duration, Duration) {
         match self {
             Self::Span(first, last) => (first, last),
@@ -70,7 +70,8 @@ fn read(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     } else if digits.bytes().all(|byte| byte.is_ascii_digit()) {
         let compact = || written(text, now).ok();
         let unix = unix_time(digits);
-        // Ten digits are also an hour such as 2026030103. As Unix time this is years ahead.
+        // Ten digits can also be a date and hour such as 2026030103, which is in the future as Unix
+        // time.
         let past = unix.filter(|(time, _)| *time <= now.timestamp() + DAY);
         let span =
             |(time, unit): (Timestamp, _)| Some(PastTime::of(time, time.checked_add(unit).ok()?));
@@ -81,8 +82,8 @@ fn read(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     written(text, now)
 }
 
-/// A Unix time and its unit, which follows from the number of digits. Twelve and fourteen digits
-/// are no such time, because they are a date with its minute or its second.
+/// Parses a Unix time, whose unit follows from its length. Twelve and fourteen digits are excluded,
+/// because they are a date with minutes or seconds.
 fn unix_time(digits: &str) -> Option<(Timestamp, SignedDuration)> {
     let nanos = match digits.len() {
         9 | 10 => 1_000_000_000,
@@ -95,7 +96,7 @@ fn unix_time(digits: &str) -> Option<(Timestamp, SignedDuration)> {
     Some((Timestamp::from_millisecond(millis).ok()?, SignedDuration::from_nanos(nanos)))
 }
 
-/// Reads a day, a time of day, or both, with or without a zone.
+/// Parses a date, a time of day or both, with an optional time zone.
 fn written(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     let (text, name) = split_zone(text);
     let (day, rest) = split_day(text).ok_or(FORMS)?;
@@ -124,14 +125,14 @@ fn written(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     span_of(in_zone(&zone)?, unit, &zone).ok_or(FORMS)
 }
 
-/// A time that occurs twice, at the end of summer time, reaches from the first to the second.
+/// A time that occurs twice when daylight saving ends spans both occurrences.
 fn span_of(time: DateTime, unit: SignedDuration, zone: &TimeZone) -> Option<PastTime> {
     let stamp = |time| zone.to_ambiguous_timestamp(time);
     let last = stamp(time.checked_add(unit.max(MILLISECOND) - MILLISECOND).ok()?).later().ok()?;
     Some(PastTime::of(stamp(time).compatible().ok()?, last.checked_add(MILLISECOND).ok()?))
 }
 
-/// Takes `[Asia/Tokyo]` or a last word such as `UTC` off the text.
+/// Splits off a trailing time zone, such as `[Asia/Tokyo]` or `UTC`.
 fn split_zone(text: &str) -> (&str, Option<&str>) {
     let bracket = text.strip_suffix(']').and_then(|text| text.rsplit_once('['));
     let word = text.rsplit_once(' ').filter(|(_, word)| word.starts_with(char::is_alphabetic));
@@ -147,7 +148,7 @@ enum Day {
     Last,
 }
 
-/// The day at the beginning of a text, and the rest.
+/// Splits off the leading date.
 fn split_day(text: &str) -> Option<(Day, &str)> {
     let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
     match &*word.to_ascii_lowercase() {
@@ -165,7 +166,7 @@ fn split_day(text: &str) -> Option<(Day, &str)> {
     Some((Day::Date(date), rest.strip_prefix(['T', 't', ' ']).unwrap_or(rest)))
 }
 
-/// Reads `3:00`, `0300`, `03:00:15` and `03:00:15.25`, and returns the unit of the last digit.
+/// Parses `3:00`, `0300`, `03:00:15` or `03:00:15.25`, and also returns its precision.
 fn time_of_day(text: &str) -> Option<(Time, SignedDuration)> {
     let text = if text.find(':') == Some(1) { format!("0{text}") } else { text.to_owned() };
     let unit = match text.bytes().filter(u8::is_ascii_digit).count() {
@@ -180,13 +181,13 @@ fn time_of_day(text: &str) -> Option<(Time, SignedDuration)> {
     Some((text.parse().ok()?, unit))
 }
 
-/// Reads `Z`, `+01`, `+0100` and `+01:00`.
+/// Parses `Z`, `+01`, `+0100` or `+01:00`.
 fn read_offset(text: &str) -> Option<Offset> {
     let noon: Timestamp = format!("1970-01-02T12:00{text}").parse().ok()?;
     Offset::from_seconds((36 * 3600 - noon.as_second()).try_into().ok()?).ok()
 }
 
-/// The zone of a name. An abbreviation such as `IST` first means what the local zone calls so.
+/// Resolves a time zone name. For an abbreviation such as `IST`, the local zone's meaning wins.
 fn zone_of(name: &str, local: &TimeZone, time: DateTime) -> Option<TimeZone> {
     let offsets = match local.to_ambiguous_timestamp(time).offset() {
         AmbiguousOffset::Unambiguous { offset } => [offset, offset],

@@ -1,4 +1,4 @@
-//! The verb that tests a store.
+//! The arguments of `torture`.
 
 use std::path::PathBuf;
 use std::time::Duration;

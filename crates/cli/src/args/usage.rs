@@ -1,4 +1,4 @@
-//! Reads the command line, and explains a mistake in it.
+//! Parses the command line and explains usage errors.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -11,10 +11,10 @@ use leasehold::input::shown;
 use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, foreign, help};
 use crate::exit;
 
-/// Adds the flags of a verb.
+/// Adds a subcommand's flags.
 type WithFlags = fn(Command) -> Command;
 
-/// The verbs that scripts call again and again, and their flags.
+/// The subcommands that scripts call frequently, which get a fast path.
 const OFTEN: [(&str, WithFlags); 6] = [
     ("run", RunArgs::augment_args),
     ("limit", LimitArgs::augment_args),
@@ -24,17 +24,16 @@ const OFTEN: [(&str, WithFlags); 6] = [
     ("check", GrantArgs::augment_args),
 ];
 
-/// The verbs that take a command.
+/// The subcommands that get advice on how to pass a command.
 const VERBS_WITH_A_COMMAND: [&str; 4] = ["run", "once", "elect", "limit"];
 
-/// Reads the command line. The colour flag is read first, so that an error in the rest of the line
-/// has the right colours.
+/// Parses the command line. `--color` is read separately, so that it also applies to usage errors.
 pub(crate) fn parse() -> Result<Args, clap::Error> {
     let line: Vec<_> = std::env::args_os().collect();
     if let Some(args) = parse_often(&line) {
         return Ok(args);
     }
-    // Only the help and a mistake need the layout of the help.
+    // Try without the help layout first, because only help and errors need it.
     if let Ok(matches) = Args::command().try_get_matches_from(&line) {
         return Args::from_arg_matches(&matches);
     }
@@ -53,7 +52,7 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
     let matches = read(&line).or_else(|error| {
         if help::is_topic(&text_of(&error, ContextKind::InvalidSubcommand)) {
             let with_topics = command().color(colour).subcommands(help::topics());
-            // clap returns a page of help as an error. A topic without `help` is a mistake.
+            // clap returns a help page as an error. A topic without `help` is a usage error.
             let page = with_topics.try_get_matches_from(&line).err();
             let page = page.filter(|page| page.kind() != ErrorKind::UnknownArgument);
             return Err(page.unwrap_or(error));
@@ -70,8 +69,9 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
     Args::from_arg_matches(&matches)
 }
 
-/// The line in which `--wait` takes no value, for the verbs that allow this. In `once --wait KEY`,
-/// clap takes the key for a duration. These verbs have one key, so at most one reading is valid.
+/// Rewrites `--wait` as `--wait=forever` where its value is optional, because clap reads the key in
+/// `once --wait KEY` as a duration. These subcommands take one key, so at most one reading is
+/// valid.
 fn with_endless_wait(line: &[OsString]) -> Option<Vec<OsString>> {
     verb_of(line).filter(|verb| ["once", "limit"].contains(&verb.as_str()))?;
     let at = line.iter().take_while(|given| *given != "--").position(|given| given == "--wait")?;
@@ -80,7 +80,7 @@ fn with_endless_wait(line: &[OsString]) -> Option<Vec<OsString>> {
     Some(line)
 }
 
-/// The verb of a line that has a mistake. Options of every verb may stand before it.
+/// Finds the subcommand in an invalid command line. Global options may precede it.
 fn verb_of(line: &[OsString]) -> Option<String> {
     let matches = command().ignore_errors(true).try_get_matches_from(line).ok()?;
     matches.subcommand_name().map(str::to_owned)
@@ -93,14 +93,14 @@ fn text_of(error: &clap::Error, what: ContextKind) -> String {
     }
 }
 
-/// An argument for a message. A URL in the wrong place may have a password.
+/// Formats an argument for a message, hiding a misplaced URL that contains a password.
 fn harmless(argument: &str) -> String {
     if leasehold::stores::has_password(argument) { "URL".to_owned() } else { shown(argument) }
 }
 
-/// Reads the line of a verb in [`OFTEN`]. clap gets the flags of this verb only, because the flags
-/// of all verbs take a millisecond, which is longer than a lock takes. Returns `None` for any other
-/// line, and for a mistake: its explanation may need the other verbs.
+/// The fast path for [`OFTEN`], which only builds one subcommand's flags. Building all of them
+/// takes a millisecond, longer than acquiring a lock. Returns `None` for other subcommands and for
+/// errors, whose explanation may need the full definition.
 fn parse_often(line: &[OsString]) -> Option<Args> {
     let given = line.get(1)?;
     let (name, with_flags) = OFTEN.into_iter().find(|(name, _)| given == name)?;
@@ -109,8 +109,8 @@ fn parse_often(line: &[OsString]) -> Option<Args> {
     Args::from_arg_matches(&program.try_get_matches_from(line).ok()?).ok()
 }
 
-/// Prints the error. Help and version are not errors. Everything else is bad usage, and this
-/// program then exits with the code of sysexits.h. clap would exit with another code.
+/// Prints a clap error and returns the exit code. Help and version succeed, and usage errors get
+/// the sysexits.h code instead of clap's.
 pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
     let advice = advice(&mut error);
     for what in [ContextKind::InvalidArg, ContextKind::InvalidValue, ContextKind::InvalidSubcommand]
@@ -118,13 +118,13 @@ pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
         let given = text_of(&error, what);
         if harmless(&given) != given {
             error.insert(what, ContextValue::String(harmless(&given)));
-            // The tips repeat the argument.
+            // clap's tips would repeat the argument.
             error.remove(ContextKind::Suggested);
         }
     }
-    // A failed write means that nobody reads the message.
+    // Ignore write errors, which mean that nobody is reading.
     if error.use_stderr() && error.kind() != ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        // A log has messages of several programs.
+        // Identify the program, because a log may mix output from several.
         let _ = write!(std::io::stderr(), "leasehold: ");
     }
     let _ = error.print();
@@ -136,7 +136,7 @@ pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
     }
     let is_given = |argument: &str| std::env::args_os().any(|given| given == argument);
     if is_given("acquire") && is_given("--shell") {
-        // As in the verb: an `eval` of no text would succeed.
+        // As in `main`, print a failing command, because `eval` succeeds on empty output.
         let _ = writeln!(std::io::stdout(), "(exit {})", exit::USAGE);
     }
     if is_given("jobs") && is_given("--nagios") {
@@ -146,8 +146,8 @@ pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
     ExitCode::from(exit::USAGE)
 }
 
-/// Explains mistakes for which the tips of clap do not help: a verb or a flag of another program,
-/// and mistakes with the verbs that run a command.
+/// Explains mistakes that clap's tips do not cover: another tool's subcommand or flag, and a
+/// misplaced command or key.
 fn advice(error: &mut clap::Error) -> Option<String> {
     if let Some(ContextValue::String(verb)) = error.get(ContextKind::InvalidSubcommand)
         && let Some((_, advice)) = foreign::VERBS.iter().find(|(other, _)| other == verb)
@@ -167,7 +167,7 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         return None;
     }
     let (verb, stray) = (verb_of(&line), text_of(error, ContextKind::InvalidArg));
-    // Of `-xn` and `--timeout=5`, clap names only the beginning. An argument need not be UTF-8.
+    // clap only reports the start of `-xn` or `--timeout=5`. Arguments may not be valid UTF-8.
     let mut arguments = line.iter().skip(1).filter_map(|argument| argument.to_str());
     let is_in = |whole: &&str| match stray.strip_prefix('-') {
         Some(letter) if !letter.starts_with('-') => whole
@@ -185,16 +185,16 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         return Some(format!("{}{advice}", if verb.is_none() { first } else { "" }));
     }
     let verb = verb.filter(|verb| VERBS_WITH_A_COMMAND.contains(&verb.as_str()))?;
-    // In `run -x -- CMD`, the key is read as a flag.
+    // In `run -x -- CMD`, the key is parsed as a flag.
     if stray.starts_with('-') {
         let is_flag = error.get(ContextKind::SuggestedArg).is_some() || !may_be_the_key(whole);
-        // The tip of clap is to put the key behind `--`.
+        // clap would suggest putting the key after `--`, where the command belongs.
         error.remove(ContextKind::Suggested);
         let whole = harmless(whole);
         let advice = format!("if {whole} is a key, add a prefix to it, such as job/{whole}");
         return (!is_flag).then_some(advice);
     }
-    // In `run KEY CMD`, the arguments of CMD would be read as flags of leasehold.
+    // In `run KEY CMD`, CMD's arguments would be parsed as leasehold's flags.
     let stray = harmless(&stray);
     let advice = format!("put the command after --: leasehold {verb} KEY -- {stray} …");
     (!line.iter().any(|argument| argument == "--")).then_some(advice)

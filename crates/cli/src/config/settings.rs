@@ -1,6 +1,5 @@
-//! Settings. A flag goes before an environment variable, and a variable goes before the
-//! configuration file. Every value knows its origin, and an error about a bad value names the
-//! origin.
+//! Resolves settings from flags, environment variables and the configuration file, in that order of
+//! precedence. Each value records its origin, so that errors can name it.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,7 +16,7 @@ use crate::duration::{self, Patience};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-/// The settings that flags can change.
+/// The settings given as flags.
 #[derive(Debug, Default)]
 pub(crate) struct Flags {
     pub(crate) ttl: Option<Duration>,
@@ -30,24 +29,24 @@ pub(crate) struct Flags {
     pub(crate) tls: TlsPaths<PathBuf>,
 }
 
-/// The certificate of a gateway, its key, and the authorities of its callers.
+/// A gateway's certificate, private key and client CA.
 pub(crate) type TlsPaths<T> = [Option<T>; 3];
 
 impl Flags {
-    /// The flags of a verb that takes a lock and waits for it with this patience.
+    /// The flags of a subcommand that takes a lock.
     pub(crate) fn of_a_lock(args: &LockArgs, wait: Option<Patience>) -> Self {
         let (ttl, note, demand) = (args.ttl, args.note.clone(), args.demand);
         Self { ttl, wait, note, demand, no_history: args.no_history, ..Self::default() }
     }
 }
 
-/// The settings that apply.
+/// The resolved settings.
 #[derive(Debug)]
 pub(crate) struct Settings {
-    /// A URL.
+    /// The store URL.
     pub(crate) store: Sourced<String>,
     pub(crate) credentials_command: Option<Sourced<String>>,
-    /// It runs this command for all clients of the process.
+    /// Runs the credentials command for all clients in this process.
     provider: Option<CredentialsProvider>,
     pub(crate) ttl: Sourced<Duration>,
     pub(crate) grace: Sourced<Duration>,
@@ -55,17 +54,17 @@ pub(crate) struct Settings {
     pub(crate) wait: Patience,
     pub(crate) note: String,
     pub(crate) demand: Option<Sourced<Properties>>,
-    /// Whether holds and runs go into the history.
+    /// Whether holds and runs are recorded in the history.
     history: Sourced<bool>,
     #[cfg_attr(not(feature = "serve"), expect(dead_code, reason = "only a gateway has TLS"))]
     pub(crate) tls: TlsPaths<Sourced<PathBuf>>,
-    /// The warnings about settings that went missing.
+    /// Warnings about settings that the user probably intended but that have no effect.
     warnings: Vec<String>,
 }
 
 impl Settings {
-    /// Loads the settings of this process, and warns of settings that went missing. `--quiet` does
-    /// not hide this, because the lock would exclude nobody and nothing else would tell.
+    /// Loads the settings and prints their warnings. `--quiet` does not hide these, because they
+    /// are the only sign that the lock may not exclude other clients.
     pub(crate) fn of_process(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::load(common, flags, &process_environment)?;
         for warning in &settings.warnings {
@@ -74,7 +73,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// The same for a verb that takes a lock.
+    /// Loads and checks the settings for a subcommand that takes a lock.
     pub(crate) fn checked(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::of_process(common, flags)?;
         settings.check_reach()?;
@@ -82,8 +81,9 @@ impl Settings {
         Ok(settings)
     }
 
-    /// The same for a verb that takes no lock. It may use a default store beside a second one. The
-    /// second one may have come after a lock was taken, and its holder must not lose it.
+    /// Like [`Self::checked`], but only warns if the user has a second default store. That store
+    /// may have appeared after a lock was acquired, and the holder must not lose the lock because
+    /// of it.
     pub(crate) fn without_a_lock(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::of_process(common, flags)?;
         settings.check_reach()?;
@@ -93,7 +93,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// A client for the store and the TTL, with the other settings that `set` adds.
+    /// Builds a client for the configured store and TTL. `set` applies additional options.
     pub(crate) fn client(
         &self,
         set: impl FnOnce(ClientBuilder) -> ClientBuilder,
@@ -151,7 +151,8 @@ impl Settings {
         }
     }
 
-    /// Refuses a credentials command for a verb whose many short processes would each run it.
+    /// Rejects a credentials command for a subcommand whose many short-lived processes would each
+    /// run it.
     pub(crate) fn refuse_credentials_command(&self, verb: &str) -> Result<(), Failure> {
         let Some(Sourced { origin, .. }) = &self.credentials_command else { return Ok(()) };
         let message = format!(
@@ -162,20 +163,20 @@ impl Settings {
         Err(Failure::new(origin.exit_code(), message))
     }
 
-    /// Adds the settings of holds that this process renews itself.
+    /// Applies the settings for holds that this process renews itself.
     pub(crate) fn holding(&self, client: ClientBuilder) -> ClientBuilder {
         let client = client.grace(self.grace.value).demand(self.demanded());
         self.max_hold.iter().fold(client, |client, longest| client.max_hold(longest.value))
     }
 
-    /// Brings the settings together, and checks each value by itself.
+    /// Merges the sources, and validates each value individually.
     pub(crate) fn load(
         common: &Common,
         flags: Flags,
         environment: Environment<'_>,
     ) -> Result<Self, Failure> {
         if common.system && common.store.is_some() {
-            // clap does not notice it if only one of the two flags stands before the verb.
+            // clap misses the conflict if only one of the two flags comes before the subcommand.
             let message = "--system and --store select different stores. Pass only one of them";
             return Err(Failure::new(exit::USAGE, message));
         }
@@ -235,15 +236,16 @@ impl Settings {
         })
     }
 
-    /// The properties that the store must have.
+    /// The properties that `--demand` requires of the store.
     pub(crate) fn demanded(&self) -> Properties {
         self.demand.as_ref().map_or(Properties::NONE, |demand| demand.value)
     }
 
-    /// Refuses a store on which a lock would exclude fewer processes than the user believes.
+    /// Rejects a store whose locks would exclude fewer processes than the user expects.
     pub(crate) fn check_reach(&self) -> Result<(), Failure> {
         if self.store.origin == Origin::Flag("--system") && !system_state().is_dir() {
-            // The store would advise a plain `mkdir`, and no other user could write there.
+            // The store would suggest a plain `mkdir`, but other users could not write to that
+            // directory.
             let directory = system_state().display().to_string();
             let (who, how) = if BACKEND == Backend::Windows {
                 let rights = format!("icacls {directory} /grant \"GROUP:(OI)(CI)M\"");
@@ -260,15 +262,14 @@ impl Settings {
         Ok(check_shared(&self.store)?)
     }
 
-    /// Makes a failure from an error about a lock, a job or a limiter. If the store does not
-    /// support it, the message names the origins of the settings.
+    /// Converts an error from creating a lock, a job or a limiter. If the store does not support
+    /// it, the message names where the settings came from.
     pub(crate) fn blame_if_unsupported(&self, error: leasehold::Error) -> Failure {
         if error.kind() == ErrorKind::Unsupported { self.blame(error) } else { error.into() }
     }
 
-    /// Makes a failure from values that are good by themselves and do not fit together. The message
-    /// names their origins: those of the TTL and its related values, or that of the store. The exit
-    /// code belongs to the nearest origin.
+    /// Converts an error about settings that may each be valid but do not work together. The
+    /// message names where they came from, and the most direct origin determines the exit code.
     pub(crate) fn blame(&self, error: leasehold::Error) -> Failure {
         let of_the_url = leasehold::stores::connect(&self.store.value).err();
         let is_the_store = of_the_url.is_some_and(|it| it.to_string() == error.to_string());
@@ -282,7 +283,7 @@ impl Settings {
             return failure;
         }
         if is_the_store && self.store.origin == Origin::Default {
-            // Without a home directory, there is no place for the default store.
+            // The default store needs a home directory.
             failure.code = exit::CONFIG;
             return failure;
         }
@@ -296,7 +297,7 @@ impl Settings {
             origins.truncate(1);
         }
         origins.retain(|(_, origin)| **origin != Origin::Default);
-        // A flag is the nearest origin, because the person who typed it can change it.
+        // Any flag makes this a usage error, because the user can change what they typed.
         if !origins.is_empty()
             && origins.iter().all(|(_, origin)| origin.exit_code() == exit::CONFIG)
         {
@@ -311,7 +312,7 @@ impl Settings {
     }
 }
 
-/// Reads the value of a setting that is on or off.
+/// Parses an on/off setting.
 fn switch(text: &str) -> Result<bool, &'static str> {
     match text.trim() {
         "on" | "true" | "1" => Ok(true),

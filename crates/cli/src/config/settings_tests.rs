@@ -58,7 +58,7 @@ fn flags_go_over_the_environment_and_that_over_the_file() {
     assert_eq!(settings.grace.value, second);
 }
 
-/// A shell may set `XDG_STATE_HOME`, and cron does not. Once, both had the same lock.
+/// A shell may set `XDG_STATE_HOME` while cron does not, which would let both hold the same lock.
 #[test]
 fn a_second_default_store_of_a_user_is_refused() {
     let home = tempfile::tempdir().unwrap();
@@ -137,7 +137,7 @@ fn a_file_that_was_named_must_exist_and_the_default_need_not() {
     assert!(failure.message.contains("/nonexistent/c.toml"), "{failure}");
 }
 
-/// The lock went to a private file, or to a file of another name.
+/// Otherwise, the lock would silently go to a private or differently named file.
 #[test]
 fn a_store_that_is_empty_or_not_utf_8_is_refused() {
     for (bytes, says) in
@@ -163,12 +163,12 @@ fn a_store_without_its_password_is_not_guessed() {
     let failure = nested("", shown, None).unwrap_err();
     assert_eq!(failure.code, exit::CONFIG);
     assert!(failure.message.contains("password"), "{failure}");
-    // The file has another store than the variable means.
+    // The file names a different store from the variable.
     assert!(nested("store = \"memory:\"", shown, None).is_err());
-    // A store that was given anew is used: by a flag, or by another value of the variable.
+    // An explicitly chosen store is used, whether it comes from a flag or a changed variable.
     assert_eq!(nested("", shown, Some("memory:")).unwrap().store.value, "memory:");
     assert_eq!(nested("", "sqlite:/a", None).unwrap().store.value, "sqlite:/a");
-    // The file has the same store with its password.
+    // The file names the same store, with its password.
     let file = "store = \"memory:\"";
     let variables = [(STORE_VARIABLE, "memory:"), (REDACTED_VARIABLE, "memory:")];
     assert_eq!(load(file, &variables, None, Flags::default()).unwrap().store.value, "memory:");
@@ -183,8 +183,7 @@ fn the_command_is_told_when_a_password_was_taken_out() {
     assert_eq!(redacted("sqlite:/a@b:c.db"), "");
 }
 
-/// The default store belongs to one user. So root's cron and a deploy user did not exclude each
-/// other.
+/// The default store is per user, so root's cron job and a deploy user do not exclude each other.
 #[test]
 fn the_store_of_the_machine_is_one_for_all_users() {
     let line = ["leasehold", "--config=/dev/null", "ls", "--system"];
@@ -197,7 +196,8 @@ fn the_store_of_the_machine_is_one_for_all_users() {
     assert!(crate::args::Args::try_parse_from(both).is_err());
 }
 
-/// Each working directory had a store of its own. So a cron job and a shell both held the lock.
+/// Each working directory would get its own store, so a cron job and a shell could both hold the
+/// lock.
 #[test]
 fn a_relative_store_is_only_for_the_command_line() {
     let load = |file: &str, variables: &[_], store| load(file, variables, store, Flags::default());
@@ -217,7 +217,7 @@ fn a_relative_store_is_only_for_the_command_line() {
     }
 }
 
-/// An entry of a configuration file, or a piece of one.
+/// A configuration file entry, or a fragment of one.
 fn entry_or_piece() -> impl Strategy<Value = String> {
     let names = ["store", "ttl", "grace", "wait", "max_hold", "note", "demand", "other"];
     let values = [
@@ -250,7 +250,7 @@ const VARIABLES: &[&str] = &[
     "LEASEHOLD_DEMAND",
 ];
 
-/// Pieces of their values.
+/// Fragments of values for [`VARIABLES`].
 const VALUES: &[&[u8]] = &[
     b"30s",
     b"99999999999999999999",
@@ -268,7 +268,7 @@ const VALUES: &[&[u8]] = &[
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Somebody may have written half of the file. An error then names the file and the line.
+    /// Even for a half-written file, an error names the file and the line.
     #[test]
     fn any_configuration_file_can_be_read(
         parts in proptest::collection::vec(entry_or_piece(), 0..4),

@@ -1,9 +1,10 @@
-//! A slip that no parser can refuse: a key with the rest of its line. Its lock excludes nobody.
+//! Warns about keys that accidentally include whitespace or a comment. Such a key is valid, but its
+//! lock does not exclude holders of the intended key.
 
 use leasehold::input::{self, quoted};
 
-/// The warning about the name of a lock or a version with blanks or a comment. Such a name is valid
-/// and may be in use, so it stays as it is.
+/// Returns a warning if a key or version has surrounding whitespace or a comment. The name is not
+/// corrected, because it is valid and may be in use.
 pub(crate) fn of_a_name(name: &str) -> Option<String> {
     let what = match input::value(name) {
         Ok(value) if value == name => return None,

@@ -1,15 +1,14 @@
-//! The variables of OpenTelemetry that its SDK for Rust leaves to the program. The rules are those
-//! of the "Environment Variable Specification".
+//! Handles the OpenTelemetry variables that the Rust SDK leaves to the application, following the
+//! "Environment Variable Specification".
 
 #![cfg_attr(not(feature = "otel"), allow(dead_code, reason = "this build only warns"))]
 
 use leasehold::input::quoted;
 
-/// Returns the value of a variable.
+/// Looks up an environment variable.
 type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-/// The options of the exporter that have no effect: the name, the value that is true anyway, and
-/// the cure.
+/// Exporter options that cannot be changed: the name, the effective value and advice for the user.
 const FIXED: [(&str, &str, &str); 4] = [
     (
         "PROTOCOL",
@@ -21,13 +20,13 @@ const FIXED: [(&str, &str, &str); 4] = [
     ("CLIENT_CERTIFICATE", "", "send the traces through a collector on this machine"),
 ];
 
-/// The variables of this process. An empty variable counts as not set.
+/// Reads a variable from this process's environment. An empty value counts as unset.
 pub(super) fn process(name: &str) -> Option<String> {
     let value = std::env::var_os(name)?.to_string_lossy().trim().to_owned();
     Some(value).filter(|value| !value.is_empty())
 }
 
-/// The variable that sets an option of the exporter, and its value.
+/// Returns the name and value of the variable that sets an exporter option.
 fn option(variables: Variables<'_>, option: &str) -> Option<(String, String)> {
     let names = ["TRACES_", ""].map(|signal| format!("OTEL_EXPORTER_OTLP_{signal}{option}"));
     names.into_iter().find_map(|name| variables(&name).map(|value| (name, value)))
@@ -37,8 +36,9 @@ fn lists(list: &str, word: &str) -> bool {
     list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word))
 }
 
-/// The variable that names the collector. `None` if no traces are sent. `can_send` says whether
-/// this build has the feature. Adds a warning for each variable that has no effect.
+/// Returns the name of the variable that configures the collector, or `None` if tracing is off.
+/// `can_send` is whether this build has the `otel` feature. Adds a warning for each variable that
+/// has no effect.
 pub(super) fn endpoint(
     variables: Variables<'_>,
     can_send: bool,
@@ -73,7 +73,7 @@ pub(super) fn endpoint(
     Some(endpoint)
 }
 
-/// How long the collector may take for an answer.
+/// The timeout for requests to the collector.
 pub(super) fn timeout(variables: Variables<'_>) -> std::time::Duration {
     let millis = option(variables, "TIMEOUT").and_then(|(_, millis)| millis.parse::<u32>().ok());
     std::time::Duration::from_millis(millis.filter(|millis| *millis > 0).unwrap_or(10_000).into())
