@@ -1,4 +1,4 @@
-//! Holds that change in place: another note, fewer units.
+//! Amending a hold in place, by changing its note or reducing its units.
 
 use std::num::NonZeroU32;
 
@@ -15,7 +15,7 @@ pub(crate) async fn a_hold_takes_another_note_and_keeps_its_fence(bench: &dyn Be
     bob.waits(&waiting).await;
     for text in ["10.0.0.7:8080", "", "a\nb \"c\" \u{1F512}=&%"] {
         let amended = hold.amended(note(text), NonZeroU32::MIN);
-        // Twice, as after a lost answer.
+        // Send it twice, like a retry after a lost response.
         assert!(alice.amend(&amended).await);
         assert!(alice.amend(&amended).await);
         let line = bob.inspect("k").await;

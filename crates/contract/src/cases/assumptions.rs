@@ -1,4 +1,4 @@
-//! Behavior that the client and the simulation's model rely on, and that no other case shows directly.
+//! Behavior that the client and the simulation rely on, but that no other case tests directly.
 
 use leasehold::store::LeaseScope;
 use leasehold::{Property, clock};
@@ -8,8 +8,8 @@ use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, key, lease, sleep_until};
 use crate::needs::{Need, lacks};
 
-/// With a lease per claim, a repeated `enter` extends it. With a lease per session, a renewal extends
-/// even the claims that it does not list, which is why a late `enter` must be released.
+/// With a lease per claim, a repeated `enter` extends it. With a lease per session, a renewal
+/// extends even the claims that it does not list, which is why a late `enter` must be released.
 pub(crate) async fn a_lease_is_extended_as_its_scope_says(bench: &dyn Bench) {
     let bob = Actor::patient(bench).await;
     for seconds in [3, 6, 12, 24] {

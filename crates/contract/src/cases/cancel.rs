@@ -1,4 +1,4 @@
-//! Every future may be dropped at any await.
+//! Cancel safety: any future may be dropped at any await point.
 
 use std::future::pending;
 use std::task::Poll;
@@ -16,8 +16,8 @@ use crate::actor::{Actor, PATIENT, claim, is_lost, key, soon, spawn, terms};
 /// More polls than any call here needs.
 const POLLS: usize = 12;
 
-/// Polls `future` at most `polls` times and then drops it. If nothing wakes the future for a while,
-/// it is dropped at that point.
+/// Polls `future` at most `polls` times and then drops it, or drops it earlier if it stays pending
+/// for too long.
 pub(super) async fn dropped_after<F: Future>(polls: usize, future: F) -> Option<F::Output> {
     let mut left = polls;
     let polled = async {
@@ -29,7 +29,7 @@ pub(super) async fn dropped_after<F: Future>(polls: usize, future: F) -> Option<
             left -= 1;
             match future.as_mut().poll(context) {
                 Poll::Ready(output) => Poll::Ready(Some(output)),
-                // The case wants to drop the future at exactly this await.
+                // Drop the future at exactly this await point.
                 Poll::Pending if left == 0 => Poll::Ready(None),
                 Poll::Pending => Poll::Pending,
             }
@@ -47,8 +47,7 @@ pub(crate) async fn rule_6_a_dropped_enter_is_undone_by_a_leave(bench: &dyn Benc
             let attempt = claim(&k);
             dropped_after(polls, alice.store.enter(&alice.session, &attempt, enter)).await;
             alice.leave(&attempt).await;
-            // The key is free at once. If the leave overtook the enter, the key is free within one
-            // TTL.
+            // The key is free immediately, or within one TTL if the `leave` overtook the `enter`.
             bob.until_free(&k).await;
         }
     }
@@ -56,13 +55,14 @@ pub(crate) async fn rule_6_a_dropped_enter_is_undone_by_a_leave(bench: &dyn Benc
 
 pub(crate) async fn rule_6_a_dropped_enter_alone_lasts_one_ttl_at_most(bench: &dyn Bench) {
     let bob = &Actor::patient(bench).await;
-    // Each of them takes a lease. This set polls a future only if it was woken.
+    // Each waits out a lease, so run them concurrently. `FuturesUnordered` only polls woken
+    // futures.
     let dropped = (0..4).map(|polls| async move {
         let alice = Actor::brief(bench).await;
         let k = format!("{polls}");
         let attempt = claim(&k);
         dropped_after(polls, alice.store.enter(&alice.session, &attempt, Enter::Wait)).await;
-        // There is no leave and no renewal, as if the process had died.
+        // No release and no renewal, as if the process had crashed.
         bob.until_free(&k).await;
     });
     let mut dropped: FuturesUnordered<_> = dropped.collect();
@@ -140,8 +140,8 @@ pub(crate) async fn other_dropped_calls_leave_the_store_usable(bench: &dyn Bench
     assert_eq!(alice.store.keys("k").await.expect("lists"), vec![key("k")]);
 }
 
-/// Once, a request began the search for a server again and again, because a runtime that ends runs
-/// no new task. The program then hung at its end.
+/// A runtime that is shutting down runs no new tasks. A request must not keep restarting server
+/// discovery then, or the program hangs on exit.
 pub(crate) async fn a_request_does_not_keep_its_runtime_from_ending(bench: &dyn Bench) {
     let store = bench.handle();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -150,11 +150,11 @@ pub(crate) async fn a_request_does_not_keep_its_runtime_from_ending(bench: &dyn 
     runtime.spawn(async move {
         let _task = task;
         begins.send(()).expect("the test waits");
-        // The other thread of the runtime ends all tasks meanwhile.
+        // Meanwhile, the runtime's other thread cancels all tasks.
         while !spawn(pending::<()>()).is_finished() {
             thread::yield_now();
         }
-        // The task of a session asks like this, too.
+        // A session's background task sends requests the same way.
         let _ = unconstrained(store.inspect(&key("k"))).await;
     });
     soon("the task", begun).await.expect("it runs");

@@ -1,4 +1,4 @@
-//! The client on the store: mutexes and guards as a program uses them.
+//! Mutexes and guards, used through the client API.
 
 use std::time::Duration;
 
@@ -75,7 +75,7 @@ pub(crate) async fn dropping_a_guard_releases_it(bench: &dyn Bench) {
     }
 }
 
-/// Once, the store still had the client's own old hold, and refused the try.
+/// The attempt must not be rejected because the store still has the client's own previous hold.
 pub(crate) async fn a_try_right_after_a_dropped_guard_gets_the_lock(bench: &dyn Bench) {
     let mutex = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
     for _ in 0..5 {
@@ -110,7 +110,7 @@ pub(crate) async fn a_timed_out_lock_leaves_nothing(bench: &dyn Bench) {
         let begun = clock::now();
         let error = mutex.lock_within(wait).await.expect_err("held by another");
         let waited = clock::now().since(begun);
-        // Nothing is known of the lock where the store had no time to answer.
+        // If the store had no time to respond, the lock's state is unknown.
         let unheard = error.kind() == ErrorKind::Unavailable;
         assert!(unheard || error.kind() == ErrorKind::TimedOut, "{error}");
         assert_eq!(error.key(), Some(&key("k")), "{error}");
@@ -148,7 +148,7 @@ pub(crate) async fn a_revoked_holder_learns_it_at_once(bench: &dyn Bench) {
     assert_eq!(guard.release().await.expect("answers"), Released::Lost);
 }
 
-/// The message about the loss may be read before the answer to the request.
+/// The loss notification may arrive before the response that grants the lock.
 pub(crate) async fn a_hold_revoked_before_its_answer_was_read_is_noticed(bench: &dyn Bench) {
     let ((chaos, alice), bob) = (troubled(bench, PATIENT), Actor::patient(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
@@ -158,12 +158,12 @@ pub(crate) async fn a_hold_revoked_before_its_answer_was_read_is_noticed(bench: 
     soon("a listener", chaos.arrived(Call::Disturbed, 1)).await;
     let listened = chaos.count(Call::Disturbed);
     revoke_holder(&*bob.store, "k").await;
-    // The client has renewed its holds, and listens again.
+    // The client has renewed its holds and is listening again.
     soon("the message", chaos.arrived(Call::Disturbed, listened + 1)).await;
     chaos.let_go();
     let guard = soon("the lock", locking).await.expect("no panic").expect("locks");
     if bob.line("k").await.0.is_empty() {
-        // This is the hold that was revoked. The next scheduled renewal is minutes away.
+        // The guard has the revoked hold. The next scheduled renewal is minutes away.
         soon("the loss", guard.lost()).await;
     }
 }
@@ -178,16 +178,16 @@ pub(crate) async fn a_guard_outlives_its_ttl_and_renewals_are_shared(bench: &dyn
     for n in 0..GUARDS {
         guards.push(alice.mutex(&*format!("k{n}")).expect("a mutex").lock().await.expect("free"));
     }
-    // Without renewals, no guard would hold for a whole TTL.
+    // Without renewals, no guard would last a whole TTL.
     sleep_until(clock::now() + ttl).await;
     let stalled = guards.iter().filter(|guard| guard.check().is_err()).count();
     assert_eq!(stalled, 0, "of {GUARDS} guards were lost while the store was well");
     let elapsed = clock::now().since(begun);
     let batch = chaos.guarantees().renew_batch.min(GUARDS);
-    // Regular renewals come at most once in four fifths of the interval. Each guard can add one
-    // early renewal, when a hand-over leaves it a short lease.
+    // Regular renewals are at least four fifths of the interval apart. Each guard can add one early
+    // renewal if a hand-over leaves it a short lease.
     let rounds = elapsed.as_millis() / (every.as_millis() * 4 / 5) + 2;
-    // A renewal that a busy server does not answer in time is repeated.
+    // Renewals that time out on a busy server are retried.
     let calls = u128::try_from(GUARDS.div_ceil(batch)).expect("small") * rounds * 2;
     let made = chaos.count(Call::Renew);
     assert!(u128::try_from(made).expect("small") <= calls, "{made} renewals, {calls} at most");
@@ -204,7 +204,7 @@ pub(crate) async fn a_detached_hold_is_in_the_hands_of_who_has_its_token(bench: 
     assert!(bob.mutex("k").expect("a mutex").try_lock().await.expect("answers").is_none());
     let standing = bob.check(&grant).await.expect("answers").expect("it outlives its client");
     assert!(standing.fence.is_none_or(|seen| seen == fence), "{standing:?}");
-    // The margin for the clocks is subtracted.
+    // The drift margin is subtracted.
     assert_left(&**bob.store(), standing.left, Duration::ZERO..=grant.acts_for());
     let sent = clock::now();
     let deadline = bob.renew(&grant).await.expect("answers").expect("still ours");
@@ -221,18 +221,18 @@ pub(crate) async fn a_detached_hold_is_in_the_hands_of_who_has_its_token(bench: 
     assert_eq!(bob.release(&grant).await.expect("answers"), Released::Lost);
 }
 
-/// A script that checks a hold need not know the TTL of its acquisition.
+/// A script can check a hold without knowing the TTL it was acquired with.
 pub(crate) async fn a_grant_is_judged_by_its_own_timing(bench: &dyn Bench) {
     let short = lease(&*bench.handle(), 10);
     for (granted, other) in [(short, PATIENT), (PATIENT, short)] {
         let [alice, bob] = [granted, other].map(|ttl| detached_client(bench.handle(), ttl));
         let begun = clock::now();
         let guard = soon("free", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
-        // The store counts from a later moment than the holder, by this time at most.
+        // The store starts the lease at most this much later than the holder does.
         let took = clock::now().since(begun);
         let (deadline, token) = (guard.deadline(), guard.detach().token());
         let grant = leasehold::Grant::from_token(key("k"), &token).expect("a token");
-        // The process that acquired it has ended, as in a script.
+        // The acquiring process has exited, as in a script.
         alice.close().await.expect("closes");
         let asked = clock::now();
         let standing = bob.check(&grant).await.expect("answers").expect("it is held");

@@ -1,4 +1,4 @@
-//! Limits above 1: semaphores, and readers beside readers.
+//! Limits above 1: semaphores and shared read locks.
 
 use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Enter, Left};
@@ -15,7 +15,7 @@ pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &d
     let [large, small] = [share("k", 2, 3), share("k", 1, 3)];
     alice.waits(&large).await;
     bob.waits(&small).await;
-    // One unit is free now, and the small claim would fit. But the large claim came first.
+    // The small claim would fit in the freed unit, but the large claim came first.
     assert_eq!(alice.leave(&one).await, Left::Released);
     assert_eq!(bob.line("k").await, (vec![two.id], vec![large.id, small.id]));
     bob.refused(&share("k", 1, 3)).await;
@@ -130,7 +130,7 @@ pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn
         tasks.push(spawn(async move {
             let units = 1 + n % 3;
             let hold = share("k", units, LIMIT);
-            // The time limit of the case bounds this wait: a hundred contenders need a while.
+            // No extra timeout, because a hundred contenders take a while.
             actor.held_at_last(&hold).await;
             let now = inside.fetch_add(units, Ordering::SeqCst) + units;
             assert!(now <= LIMIT, "{now} of {LIMIT} units held");

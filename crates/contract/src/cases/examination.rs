@@ -1,4 +1,4 @@
-//! A store says which promises hold on its servers, and the examination does no harm.
+//! Examining a store reports which guarantees hold on its servers, and has no harmful effects.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::{Bench, Reach};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
     let client = client(store, PATIENT);
-    // Only the limit of the case bounds it: a bucket may stall each racing write for seconds.
+    // No extra timeout, because a bucket may stall each racing write for seconds.
     let found = client.examine("try/").await;
     client.close().await.expect("nothing is held");
     found
@@ -51,7 +51,7 @@ pub(crate) async fn an_examination_leaves_nothing_and_disturbs_nobody(bench: &dy
     bob.waits(&waits).await;
     examine(bench.handle()).await.expect("examines");
     let chaos = Chaos::new(bench.handle());
-    // The caller gives up during the probe's enter. The probe must release its claim all the same.
+    // The caller cancels during the probe's `enter`. The probe must still release its claim.
     chaos.once(Call::Enter, Fault::HoldReply);
     let watched: Arc<dyn Store> = Arc::new(chaos.clone());
     let impatient = client(watched, PATIENT);
@@ -61,7 +61,7 @@ pub(crate) async fn an_examination_leaves_nothing_and_disturbs_nobody(bench: &dy
     }
     chaos.let_go();
     soon("the end of the probe's session", chaos.arrived(Call::Close, 1)).await;
-    // The last request of the probe may still be under way.
+    // The probe's last request may still be in flight.
     until("no trace of the probe", || async {
         alice.store.keys("try/").await.expect("lists").is_empty()
     })
@@ -105,7 +105,7 @@ pub(crate) async fn rule_9_an_examination_shows_no_secret(bench: &dyn Bench) {
 
 pub(crate) async fn an_examination_of_a_dead_server_is_an_error(bench: &dyn Bench) {
     let Some(server) = bench.server() else {
-        // There is no server that could be dead.
+        // There is no server to kill.
         examine(bench.handle()).await.expect("examines");
         return lacks(Need::Server);
     };

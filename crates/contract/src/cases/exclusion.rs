@@ -1,4 +1,4 @@
-//! One holder at a time, and nothing left behind.
+//! Mutual exclusion, and rejected attempts that leave no state behind.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,8 +51,7 @@ pub(crate) async fn a_refused_try_leaves_nothing(bench: &dyn Bench) {
 pub(crate) async fn a_hundred_contenders_hold_one_at_a_time(bench: &dyn Bench) {
     const TURNS: usize = 3;
     let handles = [(); 4].map(|()| bench.handle());
-    // Without a queue, all contenders ask again and again. A hundred of them would keep a small
-    // machine busy for minutes.
+    // Without a queue every contender polls, and a hundred would load a small machine for minutes.
     let count = if handles[0].guarantees().has(Property::Line) { 100 } else { 20 };
     let contenders: JoinSet<_> =
         (0..count).map(|n| contend(Arc::clone(&handles[n % handles.len()]), TURNS)).collect();
@@ -61,13 +60,13 @@ pub(crate) async fn a_hundred_contenders_hold_one_at_a_time(bench: &dyn Bench) {
     history::check(holds).unwrap_or_else(|violation| panic!("{violation}"));
 }
 
-/// Holds the key `turns` times, and tells when.
+/// Acquires the key `turns` times and returns the holds.
 async fn contend(store: Arc<dyn Store>, turns: usize) -> Vec<Held> {
     let actor = Actor::open(store, PATIENT).await;
     let mut holds = Vec::new();
     for _ in 0..turns {
         let hold = claim("k");
-        // The time limit of the case bounds this wait: a hundred contenders need a while.
+        // No extra timeout, because a hundred contenders take a while.
         let fence = actor.held_at_last(&hold).await;
         let from = clock::now();
         tokio::task::yield_now().await;
@@ -85,7 +84,7 @@ pub(crate) async fn two_claims_of_one_session_are_two(bench: &dyn Bench) {
     alice.waits(&second).await;
     alice.refused(&claim("k")).await;
 
-    // Without a line, the store has nothing of a waiter.
+    // A store without a queue does not track waiters.
     let stood =
         if alice.store.guarantees().has(Property::Line) { Left::Withdrawn } else { Left::Gone };
     assert_eq!(alice.leave(&second).await, stood, "the second never held");
@@ -111,7 +110,7 @@ pub(crate) async fn rule_8_a_ttl_below_the_minimum_is_refused_by_name(bench: &dy
         assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");
         assert!(error.to_string().contains(&format!("{min:?}")), "says the least TTL: {error}");
     }
-    // A store waits for its server no longer than the TTL, which is too short for a busy machine.
+    // Requests time out within the TTL, which may be too short on a busy machine.
     let opens = || async {
         let opened = store.open(&terms(min, "at the limit")).await;
         opened.inspect_err(|error| assert!(error.is_transient(), "{error}")).is_ok()

@@ -1,4 +1,4 @@
-//! Fences only grow.
+//! Fencing tokens always increase.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,7 @@ pub(crate) async fn rule_5_fences_grow_through_hand_overs(bench: &dyn Bench) {
 pub(crate) async fn rule_5_fences_grow_through_reopening(bench: &dyn Bench) {
     let mut last = Fence::new(0);
     for _ in 0..5 {
-        // All older handles are gone. Only the data of the service count.
+        // All earlier handles are gone, so only the service's own data matters.
         let actor = Actor::patient(bench).await;
         let hold = claim("k");
         let fence = actor.until_held(&hold).await;
@@ -75,8 +75,8 @@ pub(crate) async fn rule_5_fences_grow_through_a_restart_of_the_server(bench: &d
             server.kill();
             server.start();
         }
-        // The session is long, because a store may begin leases anew when it restarts. The hold of
-        // the last round would then outlast a short session that is opened now.
+        // Use a long session, because a store may reset leases when it restarts. The previous
+        // round's hold would then outlast a short session opened now.
         let patient = Actor::patient(bench).await;
         let (free, fence) = patient.until_free("k").await;
         assert!(fence > last, "{fence:?} after {last:?}");
@@ -91,7 +91,7 @@ pub(crate) async fn rule_5_fences_grow_through_a_restart_of_the_server(bench: &d
 pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Bench) {
     let alice = Actor::patient(bench).await;
     if !alice.store.guarantees().has(Property::Counting) {
-        // Two grants at the same time need different keys. The order of each key counts.
+        // Concurrent grants need different keys here, and tokens are only ordered per key.
         let [a, b] = [claim("a"), claim("b")];
         alice.holds(&a).await;
         alice.holds(&b).await;

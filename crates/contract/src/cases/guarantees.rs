@@ -1,5 +1,5 @@
-//! The properties of a store: a missing property can be demanded, and is refused by name. The cases
-//! and tests that `tests/guarantees.rs` names show the properties that the store has.
+//! Demanding a property that the store lacks fails with an error that names it.
+//! `tests/guarantees.rs` lists the tests that verify the properties a store does have.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::actor::{Actor, PATIENT, claim, poll_pause, soon};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(bench: &dyn Bench) {
-    // Some properties are known only after a connection was made.
+    // Some properties are only known after connecting.
     let store = Actor::patient(bench).await.store;
     let has = store.guarantees().properties;
     let demand = |properties: Properties| {
@@ -40,7 +40,7 @@ pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised
     let fence = alice.holds(&hold).await;
     if let Some(server) = bench.server() {
         if !alice.store.guarantees().has(Property::SurvivesCrash) {
-            // This depends on the server's configuration, so nobody may rely on it.
+            // Survival depends on the server's configuration, so it is not guaranteed.
             alice.leave(&hold).await;
             return lacks(Need::Durability);
         }

@@ -1,4 +1,4 @@
-//! Every text is a key of its own.
+//! Distinct strings are distinct keys, whatever characters they contain.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ const HOSTILE: &[&str] = &[
     "\u{fffd}", "\u{10ffff}", "\u{e000}", "\u{d7ff}", "\u{80}", "\u{ff}",
 ];
 
-/// The keys above and the longest ones.
+/// [`HOSTILE`] plus keys at or near the maximum length.
 fn hostile() -> Vec<String> {
     let mut keys: Vec<String> = HOSTILE.iter().copied().map(str::to_owned).collect();
     keys.push("k".repeat(512));
@@ -43,8 +43,7 @@ pub(crate) async fn hostile_keys_are_keys_like_any_other(bench: &dyn Bench) {
     let keys = hostile();
     let holds: Vec<_> = keys.iter().map(|text| claim(text)).collect();
     let mut fences: Vec<Fence> = Vec::new();
-    // All holds exist at the same time. If two keys were the same, the second claim would be
-    // refused.
+    // All keys are held at once, so a collision would get the second claim rejected.
     for hold in &holds {
         fences.push(alice.holds(hold).await);
     }

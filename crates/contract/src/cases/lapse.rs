@@ -1,4 +1,4 @@
-//! A lease ends by itself, and not too early.
+//! Leases expire on their own, but never early.
 
 use std::time::Duration;
 
@@ -31,7 +31,8 @@ pub(crate) async fn a_renewed_hold_goes_on(bench: &dyn Bench) {
     panic!("this machine stalls too much to renew in time");
 }
 
-/// Holds a key over three TTLs while another client tries to get it. `false` if a renewal was late.
+/// Holds a key for three TTLs while another client tries to acquire it. Returns `false` if a
+/// renewal was late.
 async fn goes_on_while_renewed(bench: &dyn Bench, k: &str, ttl: Duration) -> bool {
     let bob = Actor::patient(bench).await;
     let (alice, hold, _) = Actor::lapsing(bench, ttl, || claim(k)).await;
@@ -41,13 +42,13 @@ async fn goes_on_while_renewed(bench: &dyn Bench, k: &str, ttl: Duration) -> boo
             if matches!(bob.tries(&claim(k)).await, Place::Held(_)) {
                 return false;
             }
-            // sleep: the lapse is looked for.
+            // sleep: polls for an expiry.
             tokio::time::sleep(ttl / 10).await;
         }
         true
     };
     tokio::select! {
-        // The renewals come first, because a late renewal explains a lapse.
+        // Poll the renewals first, because a late renewal explains an expiry.
         biased;
         () = keep_renewed(&alice, std::slice::from_ref(&hold), ttl) => false,
         refused = watching => {
@@ -76,7 +77,7 @@ pub(crate) async fn rule_1_nothing_revives_a_lapsed_hold(bench: &dyn Bench) {
 pub(crate) async fn a_lapsed_hold_is_lost_even_if_nobody_came(bench: &dyn Bench) {
     let bob = Actor::patient(bench).await;
     let (alice, stale, _) = Actor::lapsing(bench, brief(&*bob.store), || claim("k")).await;
-    // The other client only looks and never claims, so that nobody is granted.
+    // Only inspect the key, so that nobody else is granted it.
     until("the hold lapses", || async { bob.line("k").await == (vec![], vec![]) }).await;
     let renewed = alice.renew(std::slice::from_ref(&stale)).await;
     assert!(is_lost(&renewed, &stale), "revived: {renewed:?}");
@@ -84,13 +85,13 @@ pub(crate) async fn a_lapsed_hold_is_lost_even_if_nobody_came(bench: &dyn Bench)
     bob.holds(&claim("k")).await;
 }
 
-/// Puts so many claims into the line of `k`, a few at once. With all of them at once, a slow server
-/// is silent for longer than its clients wait.
+/// Queues `count` claims on `k`, a few at a time, because sending all at once would cause timeouts
+/// on a slow server.
 async fn stand_in_line(actor: &Actor, count: usize) {
     let crowd: Vec<_> = (0..count).map(|_| claim("k")).collect();
     for some in crowd.chunks(8) {
         for place in join_all(some.iter().map(|waiter| actor.enter(waiter, Enter::Wait))).await {
-            // On a slow machine, the session ends before all of them are in line.
+            // On a slow machine, the session may expire before all are queued.
             if let Err(error) = place {
                 assert!(error.is_transient(), "{error}");
             }
@@ -101,10 +102,9 @@ async fn stand_in_line(actor: &Actor, count: usize) {
 pub(crate) async fn a_crowd_of_dead_waiters_costs_one_ttl(bench: &dyn Bench) {
     const DEAD: usize = 40;
     let bob = Actor::patient(bench).await;
-    // Long enough for all of the crowd to enter.
+    // Long enough to queue all the waiters.
     let ttl = brief(&*bob.store) * 2;
-    // More dead claims than seconds of the wait below. If each dead claim cost a TTL, the wait
-    // would fail.
+    // The wait below would time out if each dead claim cost a TTL.
     assert!(ttl * u32::try_from(DEAD).expect("small") > crate::actor::SOON);
     let (alice, ..) = Actor::lapsing(bench, ttl, || claim("k")).await;
     stand_in_line(&alice, DEAD).await;
@@ -115,7 +115,7 @@ pub(crate) async fn a_crowd_of_dead_waiters_costs_one_ttl(bench: &dyn Bench) {
 
 pub(crate) async fn a_release_passes_over_the_dead_in_one_step(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
-    // Long enough for all of the crowd to enter.
+    // Long enough to queue all the waiters.
     let (ttl, guarantees) = (lease(&*bob.store, 3), bob.store.guarantees());
     let dead = Actor::open(bench.handle(), ttl).await;
     let hold = claim("k");
@@ -123,9 +123,8 @@ pub(crate) async fn a_release_passes_over_the_dead_in_one_step(bench: &dyn Bench
     stand_in_line(&dead, 100.min(guarantees.longest_line - 2)).await;
     let waiter = claim("k");
     bob.waits(&waiter).await;
-    // The other client does not look, because a look could remove the dead claims. The release must
-    // do it.
-    // sleep: longer than the TTL, so that they lapse. A busy server ends their session late.
+    // Do not inspect the key, because that could remove the dead claims before the release does.
+    // sleep: lets them expire, which happens late on a busy server.
     tokio::time::sleep(ttl * 2 + guarantees.lapse_delay).await;
     assert_eq!(alice.leave(&hold).await, Left::Released);
     if bob.store.guarantees().has(Property::Line) {
@@ -176,12 +175,12 @@ pub(crate) async fn rule_6_a_late_enter_leaves_no_lasting_ghost(bench: &dyn Benc
     let by_claim = bob.store.guarantees().lease == LeaseScope::Claim;
     let ttl = if by_claim { lease(&*bob.store, 4) } else { PATIENT };
     let alice = Actor::open(bench.handle(), ttl).await;
-    // The caller gave up and left. Its enter arrives afterwards.
+    // The caller gave up and sent `leave`, but its `enter` arrives afterwards.
     let ghost = claim("k");
     assert_eq!(alice.leave(&ghost).await, Left::Gone);
     let _unheard = alice.enter(&ghost, Enter::Wait).await.expect("carried out");
     if by_claim {
-        // The session is renewed, but no renewal names the claim, so the claim lapses.
+        // The renewals do not list the claim, so it expires.
         tokio::select! {
             _ = bob.until_free("k") => {}
             () = keep_renewed(&alice, &[], ttl) => {
@@ -189,7 +188,7 @@ pub(crate) async fn rule_6_a_late_enter_leaves_no_lasting_ghost(bench: &dyn Benc
             }
         }
     } else {
-        // The session keeps the claim alive. The caller leaves again when the enter is answered.
+        // The session keeps the claim alive, so the caller leaves again once `enter` returns.
         assert_eq!(alice.leave(&ghost).await, Left::Released);
         bob.holds(&claim("k")).await;
     }

@@ -1,4 +1,4 @@
-//! First come, first served, and waiters are woken.
+//! Waiters are served in FIFO order and are woken when it is their turn.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
         assert_eq!(ahead.rank, rank, "the place of number {n}");
     }
     if !keeps_line {
-        // Without a line the order is chance, and the store claimed no place above.
+        // Without a queue, the order is arbitrary.
         return lacks(Need::Line);
     }
     let ids: Vec<_> = waiters.iter().map(|waiter| waiter.id).collect();
@@ -90,7 +90,7 @@ pub(crate) async fn a_hand_over_wakes_the_waiter(bench: &dyn Bench) {
         bob.waits(&waiter).await;
         let woken = bob.woken(&waiter);
         tokio::pin!(woken);
-        // The waiter may be woken without a change. It must be woken once the hold ended.
+        // Spurious wake-ups are allowed, but the release must cause one.
         let early = tokio::time::timeout(Duration::from_millis(20), &mut woken).await;
         assert_eq!(alice.leave(&hold).await, Left::Released);
         let told = match early {
@@ -111,7 +111,7 @@ pub(crate) async fn a_change_before_the_wait_began_is_not_slept_through(bench: &
     alice.holds(&hold).await;
     bob.waits(&waiter).await;
     assert_eq!(alice.leave(&hold).await, Left::Released);
-    // The message must not be lost if it comes before the waiter listens.
+    // A notification sent before the waiter listens must not be lost.
     bob.woken(&waiter).await;
     bob.until_held(&waiter).await;
 }
@@ -179,7 +179,7 @@ pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Be
     let (chaos, carol) = troubled(bench, PATIENT);
     let why = carol.why("a", "").await.expect("answers");
     assert_eq!(why.links.len(), 1);
-    // A store may name more keys than those with waiters.
+    // A store may also list keys that have no waiters.
     let mut awaited = bob.store.awaited("").await.expect("answers");
     assert!(awaited.contains(&key("k")) || !bob.store.guarantees().has(Property::Line));
     awaited.retain(|other| *other != key("a"));
@@ -200,8 +200,8 @@ pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn
     if chaos.guarantees().has(Property::Line) || chaos.guarantees().lease == LeaseScope::Session {
         soon("a renewal", chaos.arrived(Call::Renew, 1)).await;
     } else {
-        // The store has nothing of the waiter, so a renewal would call the claim lost.
-        // sleep: longer than the TTL, in which renewals would show.
+        // The store does not track the waiter, so a renewal would report the claim as lost.
+        // sleep: longer than the TTL, to catch any renewal.
         tokio::time::sleep(ttl * 6 / 5).await;
         soon("it asks again instead", chaos.arrived(Call::Enter, 2)).await;
         assert_eq!(chaos.count(Call::Renew), 0, "nothing is there to be renewed");

@@ -1,4 +1,4 @@
-//! Clients whose released holds stay for their next task.
+//! Lock caching (linger): a client keeps a released lock for its next task.
 
 use std::sync::Arc;
 use std::sync::mpsc::channel;
@@ -15,7 +15,7 @@ use crate::chaos::{Call, Chaos};
 use crate::history;
 use crate::needs::{Need, lacks};
 
-/// No linger of this length ends during a case.
+/// A linger that outlasts any case.
 const LONG: Duration = Duration::from_mins(10);
 
 fn lingering(store: Arc<dyn Store>, linger: Duration) -> ClientBuilder {
@@ -23,7 +23,7 @@ fn lingering(store: Arc<dyn Store>, linger: Duration) -> ClientBuilder {
 }
 
 pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Bench) {
-    // More than a store with a fixed block has fences for one hold.
+    // More than the fixed block of fencing tokens that some stores reserve per hold.
     const TURNS: usize = 600;
     let chaos = Chaos::new(bench.handle());
     if !chaos.guarantees().reserves {
@@ -39,7 +39,7 @@ pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Benc
     assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
 }
 
-/// The runtime of the caller has one thread, and never runs again after the release.
+/// The caller's single-threaded runtime stays blocked after the release.
 pub(crate) async fn an_idle_hold_goes_back_while_its_caller_computes(bench: &dyn Bench) {
     let builder = lingering(bench.handle(), Duration::from_millis(50)).quantum(LONG);
     let ((released, release), (_goes_on, end)) = (tokio::sync::oneshot::channel(), channel::<()>());
@@ -56,7 +56,7 @@ pub(crate) async fn an_idle_hold_goes_back_while_its_caller_computes(bench: &dyn
     assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
 }
 
-/// Each client locks without a pause until all of them have had the key in three separate turns.
+/// Each client locks repeatedly until all of them have had three separate turns.
 pub(crate) async fn clients_that_linger_take_turns_and_never_overlap(bench: &dyn Bench) {
     const CLIENTS: usize = 3;
     let turns = Arc::new(tokio::sync::Mutex::new(Vec::new()));
@@ -68,7 +68,7 @@ pub(crate) async fn clients_that_linger_take_turns_and_never_overlap(bench: &dyn
             let (mutex, mut holds) = (client.mutex("k").expect("a mutex"), Vec::new());
             loop {
                 holds.extend(take_turns(mutex.clone(), 1).await);
-                // sleep: only the linger keeps the key in this pause.
+                // sleep: during this pause, only the linger keeps the key.
                 tokio::time::sleep(Duration::from_millis(1)).await;
                 let mut turns = turns.lock().await;
                 turns.push(number);

@@ -1,4 +1,4 @@
-//! A guard learns of its loss without help, and signals it in time.
+//! A guard detects a lost lock on its own and signals it before the deadline.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -14,14 +14,13 @@ use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Server};
 
-/// The TTL of a holder that will be lost. Half of it is longer than a stall of the machine.
+/// The TTL for a lock that will be lost. Half of it outlasts a machine stall.
 fn ttl(store: &dyn Store) -> Duration {
     lease(store, 4)
 }
 
-/// Makes a guard and then disturbs one kind of call to its store, or all calls. The guard must be
-/// told of the loss before its deadline. `false` if the machine stood still, because this proves
-/// nothing.
+/// Acquires a lock, injects `fault` into `call` or all calls, and checks that the loss is signalled
+/// before the deadline. Returns `false` if a stall made the result inconclusive.
 async fn lost_in_time(bench: &dyn Bench, call: Option<Call>, fault: Fault) -> bool {
     let chaos = Chaos::new(bench.handle());
     let alice = careful_client(Arc::new(chaos.clone()), ttl(&chaos));
@@ -34,7 +33,7 @@ async fn lost_in_time(bench: &dyn Bench, call: Option<Call>, fault: Fault) -> bo
     told_in_time(&guard).await
 }
 
-/// Waits for the loss. Returns its moment, and whether the machine stood still for a while before.
+/// Waits for the loss signal. Returns its time, and whether the machine stalled before it.
 async fn told(guard: &Guard) -> (Moment, bool) {
     let mut lost = pin!(guard.lost());
     let (mut before, mut longest) = (clock::now(), Duration::ZERO);
@@ -55,7 +54,7 @@ async fn told(guard: &Guard) -> (Moment, bool) {
     (at, longest > Duration::from_millis(200))
 }
 
-/// Waits for the loss. `false` if it was told after the deadline because the machine stood still.
+/// Waits for the loss signal. Returns `false` if a stall delayed it past the deadline.
 async fn told_in_time(guard: &Guard) -> bool {
     let (at, stalled) = told(guard).await;
     let in_time = at < guard.deadline();
@@ -68,27 +67,26 @@ pub(crate) async fn rule_3_loss_comes_before_the_deadline_on_any_fault(bench: &d
         (Some(Call::Renew), Fault::Freeze),
         (None, Fault::Freeze),
         (None, Fault::Fail),
-        // The store carries out the renewals, but the answers are lost. An extension without an
-        // answer does not count.
+        // The store executes the renewals, but unacknowledged ones must not count.
         (None, Fault::DropReply),
         (None, Fault::HoldReply),
     ];
-    // Each of them takes nearly a lease.
+    // Each takes nearly a TTL, so run them concurrently.
     let losses =
         faults.map(|(call, fault)| async move { while !lost_in_time(bench, call, fault).await {} });
     join_all(losses).await;
 }
 
 pub(crate) async fn rule_3_loss_comes_before_the_deadline_without_the_server(bench: &dyn Bench) {
-    // Without a server, the store cannot go away while the process lives.
+    // A store without a server cannot become unreachable.
     let Some(server) = bench.server() else { return lacks(Need::Server) };
     for stop in [true, false] {
         while !lost_without(server, bench, stop).await {}
     }
 }
 
-/// Stops or kills the server of a hold. `false` if the machine stood still, because this proves
-/// nothing.
+/// Pauses or kills the server during a hold. Returns `false` if a stall made the result
+/// inconclusive.
 async fn lost_without(server: &dyn Server, bench: &dyn Bench, stop: bool) -> bool {
     let store = bench.handle();
     let alice = careful_client(Arc::clone(&store), ttl(&*store));
@@ -119,8 +117,8 @@ pub(crate) async fn rule_3_and_4_the_first_check_after_a_stop_fails(bench: &dyn 
             let ttl = ttl(&*store);
             let guard = client(store, ttl).mutex("k").expect("a mutex").lock().await.expect("free");
             guard.check().expect("held");
-            // The guard has given no token, so no thread of the library watches it.
-            // sleep: the only thread, as after SIGSTOP, so nothing of the client runs meanwhile.
+            // No cancellation token was requested, so no library thread watches the guard.
+            // sleep: blocks the only thread, like SIGSTOP, so no client code runs.
             std::thread::sleep(ttl);
             let first = guard.check();
             assert_eq!(first.expect_err("past the deadline").kind(), ErrorKind::Lost);
@@ -141,7 +139,7 @@ pub(crate) async fn rule_4_check_holds_until_the_loss_and_never_after(bench: &dy
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     let before = chaos.log().len();
     chaos.all(Fault::Freeze);
-    // A renewal that is under way may still move the deadline.
+    // An in-flight renewal may still extend the deadline.
     let latest = clock::now() + alice.timing().ttl() - alice.timing().drift();
     loop {
         let held = guard.check().is_ok();
@@ -152,12 +150,12 @@ pub(crate) async fn rule_4_check_holds_until_the_loss_and_never_after(bench: &dy
         if !held {
             assert!(guard.check().is_err(), "lost once is lost for good");
         }
-        // sleep: the time until the next check.
+        // sleep: the interval between checks.
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
     assert!(guard.deadline() <= latest, "nothing was acknowledged that could move it");
     assert!(chaos.log().len() < before + 100, "a check asks nobody");
-    // The hold ends in the store later than at the client.
+    // The lease expires in the store after the client's deadline.
     let (_, fence) = bob.until_free("k").await;
     assert!(guard.check().is_err() && fence > guard.fence());
 }
@@ -206,7 +204,7 @@ pub(crate) async fn rule_7_max_hold_ends_what_renewals_would_keep(bench: &dyn Be
     while !ends_after_the_longest_hold(bench).await {}
 }
 
-/// `false` if the machine stood still, because this proves nothing.
+/// Returns `false` if a stall made the result inconclusive.
 async fn ends_after_the_longest_hold(bench: &dyn Bench) -> bool {
     let store = bench.handle();
     let ttl = lease(&*store, 8);
@@ -225,7 +223,7 @@ async fn ends_after_the_longest_hold(bench: &dyn Bench) -> bool {
         return false;
     }
     assert!(is_right, "lost after {lasted:?}");
-    // The client and its guard still exist, and nobody releases. The hold must end all the same.
+    // The hold must expire although the client and guard still exist.
     bob.until_free("k").await;
     assert_eq!(guard.release().await.expect("answers"), Released::Lost);
     true
@@ -240,7 +238,7 @@ pub(crate) async fn rule_7_renewal_stops_with_the_last_handle(bench: &dyn Bench)
     let mutex = alice.mutex("k").expect("a mutex");
     let guard = mutex.lock().await.expect("free");
     drop((alice, mutex));
-    // A guard is a handle, so the renewals go on for it alone.
+    // The guard alone keeps the renewals going.
     let renewed = chaos.count(Call::Renew);
     soon("renewals go on", chaos.arrived(Call::Renew, renewed + 3)).await;
     guard.check().expect("held");
@@ -249,7 +247,7 @@ pub(crate) async fn rule_7_renewal_stops_with_the_last_handle(bench: &dyn Bench)
     let (hold, _) = bob.until_free("k").await;
     bob.leave(&hold).await;
     let renewed = chaos.count(Call::Renew);
-    // sleep: several intervals, in which renewals would show.
+    // sleep: several intervals, to catch any renewal.
     tokio::time::sleep(every * 4).await;
     assert_eq!(chaos.count(Call::Renew), renewed, "somebody still renews");
 }
@@ -263,7 +261,7 @@ pub(crate) async fn the_last_handle_frees_everything_at_once(bench: &dyn Bench) 
     }
     drop((alice, guards));
     for n in 0..10 {
-        // The TTL is a quarter of an hour, so a free key was released.
+        // The TTL is 15 minutes, so a free key must have been released.
         bob.until_free(&format!("k{n}")).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The cases, and the one list of them.
+//! The test cases and the single list that registers them.
 
 use self::primitives::{
     contention, detached, election, job, limiter, many, recipes, shares, waiters,
@@ -10,12 +10,12 @@ use futures::future::BoxFuture;
 pub(crate) use self::progress::progress_time;
 use crate::{Bench, needs};
 
-/// One promise of the contract, and its test.
+/// A test of one guarantee in the store contract.
 #[derive(Clone, Copy)]
 pub struct Case {
-    /// The promise, as the name of a test.
+    /// The test's name, which states the guarantee.
     pub name: &'static str,
-    /// Panics when the store breaks the promise.
+    /// Runs the test, and panics if the store violates the guarantee.
     pub run: for<'a> fn(&'a dyn Bench) -> BoxFuture<'a, ()>,
 }
 
@@ -51,8 +51,8 @@ mod stale;
 mod trouble;
 mod wire;
 
-/// Calls the macro `$then` with every case: the one place where a case is listed. After `needs`
-/// stands a function of `needs.rs`. The case runs if the store has what it needs.
+/// Invokes the macro `$then` with the list of all cases. Each `needs` names a function in
+/// `needs.rs` that decides whether the store can run the cases after it.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! each_case {
@@ -349,10 +349,10 @@ macro_rules! each_case {
 
 macro_rules! list {
     ([] $($module:ident needs $need:ident: $($case:ident),+;)+) => {
-        /// The names alone. Code that uses only these does not make the compiler build the cases.
+        /// The case names. Unlike [`CASES`], using them does not make the compiler build the cases.
         pub(crate) const NAMES: &[&str] = &[$($(stringify!($case),)+)+];
 
-        /// Every case of the suite.
+        /// Every case in the suite.
         pub const CASES: &[Case] = &[$($(
             Case {
                 name: stringify!($case),

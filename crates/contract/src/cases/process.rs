@@ -1,4 +1,4 @@
-//! Other processes: they contend, they are killed, and they are stopped.
+//! Multi-process cases, in which workers contend for locks and are killed or paused.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Reach, turmoil};
 
-/// A worker process. Killed when dropped; it also ends when its standard input does.
+/// A worker process. It is killed on drop, and also exits when its standard input closes.
 pub(super) struct Worker {
     child: Child,
     input: ChildStdin,
@@ -35,14 +35,14 @@ impl Worker {
         Self { child, input, lines }
     }
 
-    /// A worker that holds `key`, and the fence of its hold.
+    /// Starts a worker that holds `key`, and returns it with its fencing token.
     async fn holding(bench: &dyn Bench, key: &str, ttl: Duration) -> (Self, Fence) {
         let ttl = ttl.as_millis().to_string();
         for _ in 0..10 {
             let mut worker = Self::spawn(bench.worker(), &["hold", key, &ttl]);
             let line = worker.line().await;
             let fence = line.strip_prefix("held ").expect("a hold").parse().expect("a fence");
-            // If the machine stalled, the hold is lost by now.
+            // A stall may already have cost the worker its lock.
             if worker.ask().await == "good" {
                 return (worker, Fence::new(fence));
             }
@@ -50,7 +50,7 @@ impl Worker {
         panic!("each hold was lost at once");
     }
 
-    /// All its lines, until it ends well.
+    /// Reads the remaining output and checks that the worker exits successfully.
     pub(super) async fn rest(mut self) -> Vec<String> {
         let mut rest = Vec::new();
         while let Some(line) = self.lines.next_line().await.expect("readable") {
@@ -88,7 +88,8 @@ impl Worker {
         self.victim().resume().expect("it can be continued");
     }
 
-    /// Stops it outside of a transaction of an embedded store, in which it would block all others.
+    /// Pauses the worker outside any embedded store transaction, which would block all other
+    /// processes.
     async fn stop(&self, store: &dyn Store) {
         until("a stop outside of a transaction", || async {
             self.victim().stop().expect("it can be stopped");
@@ -107,7 +108,7 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
     const WORKERS: usize = 6;
     const TURNS: usize = 20;
     if bench.reach() == Reach::Process {
-        // This store excludes only within a process, and the case shows it.
+        // Verify that this store's locks do not affect other processes.
         let alice = Actor::patient(bench).await;
         alice.holds(&claim("k")).await;
         let (_worker, _) = Worker::holding(bench, "k", Duration::from_mins(1)).await;
@@ -177,7 +178,7 @@ pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
     let (mut worker, fence) = Worker::holding(bench, "k", ttl).await;
     worker.stop(&*bob.store).await;
     let later = if bench.reach() == Reach::Processes {
-        // The lease ends while the holder is stopped, and the next claim is granted.
+        // The lease expires while the holder is paused, and the next claim is granted.
         let (_, later) = bob.until_free("k").await;
         assert!(later > fence, "{later:?} after {fence:?}: the resource refuses the stale one");
         later
@@ -187,7 +188,7 @@ pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
         fence
     };
     worker.resume();
-    // The holder wakes inside its critical section. The first check must fail.
+    // The holder resumes inside its critical section. Its first check must fail.
     assert_eq!(worker.ask().await, "lost", "fence {fence:?}, by now {later:?}");
 }
 

@@ -1,4 +1,4 @@
-//! A healthy holder keeps its lock, however far it is from the server and however many wait.
+//! A healthy holder keeps its lock, regardless of its latency and the number of waiters.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +14,8 @@ use crate::needs::{Need, lacks};
 
 const ONE_WAY: Duration = Duration::from_millis(150);
 
-/// The clients of a register compete for one value, and the nearest one would always win. Other
-/// stores keep the line at the server, and have no bound for it.
+/// A register's clients race to write one value, and the nearest would always win. Other stores
+/// keep an unbounded queue on the server.
 pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
     let near = bench.handle();
     if near.guarantees().longest_line == usize::MAX {
@@ -25,12 +25,12 @@ pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
     let Some((far, proxies)) = link.as_ref().and_then(|link| link.proxied_handle()) else {
         return lacks(Need::Link);
     };
-    // In the short form, fewer waiters write as often.
+    // The short version uses fewer waiters, with shorter TTLs so that they write more often.
     let (count, seconds) = if progress_time().is_some() { (200, 10) } else { (24, 4) };
     let mut handles = Vec::new();
     for _ in 0..count {
         let handle = bench.handle();
-        // A driver may compute for long when it connects, on the threads of the holder.
+        // Connect first, because a driver's CPU-heavy setup would block the holder's threads.
         let _ = handle.inspect(&key("unused")).await;
         handles.push(handle);
     }
@@ -38,7 +38,7 @@ pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
         proxy.delay(Direction::Requests, ONE_WAY);
         proxy.delay(Direction::Replies, ONE_WAY);
     }
-    // If the machine stalls, the scene begins again with longer leases.
+    // If the machine stalls, start over with longer leases.
     for stretch in [1, 2, 4] {
         let ttl = lease(&*near, 10 * stretch);
         let mut waiters = Vec::new();
@@ -53,7 +53,7 @@ pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
     panic!("the hold was lost in each scene, and the machine stalled each time");
 }
 
-/// Holds a key for `time`. After a loss, returns the longest stall of requests near the server.
+/// Holds a key for `time`. If it is lost, returns the longest stall seen by a nearby client.
 async fn outlasts(
     holder: &Client,
     waiters: &[Client],
@@ -76,10 +76,11 @@ async fn outlasts(
         let end = clock::now() + time;
         while guard.check().is_ok() && clock::now() < end {
             let began = clock::now();
-            // sleep: a stall of the machine makes it longer.
+            // sleep: overruns if the machine stalls.
             tokio::time::sleep(PAUSE).await;
             was_awaited |= near.is_awaited(&key(on)).await.unwrap_or(false);
-            // A register confirms this refusal by a write, and only writes may be slow.
+            // Measure a write, since only writes may be slow. A register confirms this rejection
+            // with one.
             let _ = near.revoke(&key("unused"), &claim("unused").id).await;
             slowest = slowest.max(clock::now().since(began + PAUSE));
         }
@@ -94,7 +95,7 @@ async fn outlasts(
     Ok(())
 }
 
-/// How long the long form of the case about a far holder lasts.
+/// The duration of the long version of the distant holder case, if requested.
 pub(crate) fn progress_time() -> Option<Duration> {
     let seconds = std::env::var("LEASEHOLD_PROGRESS_SECONDS").ok()?;
     Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is a number")))

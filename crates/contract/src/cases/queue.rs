@@ -1,5 +1,5 @@
-//! Tasks of one client that want the same key: they queue within their process, and pass a hold on
-//! to each other where the store can reserve fences for that.
+//! Tasks that share a client and want the same key queue locally. They pass the lock to each other
+//! if the store can reserve fencing tokens.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::chaos::{Call, Chaos};
 use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
 
-/// Locks `turns` times, and tells what was held.
+/// Acquires the lock `turns` times and returns the holds.
 pub(super) async fn take_turns(lock: Lock, turns: usize) -> Vec<Held> {
     let mut holds = Vec::new();
     for _ in 0..turns {
@@ -37,7 +37,7 @@ pub(crate) async fn tasks_of_one_client_hold_one_at_a_time(bench: &dyn Bench) {
     const TASKS: usize = 25;
     const TURNS: usize = 20;
     let chaos = Chaos::new(bench.handle());
-    // Long enough for many turns, also where a slow disk delays each fence.
+    // Long enough for many turns, even if a slow disk delays each fencing token.
     let quantum = Duration::from_secs(1);
     let builder = Client::builder().shared_store(Arc::new(chaos.clone()));
     let alice = builder.ttl(PATIENT).quantum(quantum).build().expect("a client");
@@ -71,10 +71,10 @@ pub(crate) async fn a_thousand_tasks_that_wait_are_one_to_the_store(bench: &dyn 
             let guard = mutex.lock().await.expect("locks");
             told.send((task, guard.fence())).expect("somebody listens");
         });
-        // The tasks come in this order: each is asked once before the next one exists.
+        // Poll each task before spawning the next, to fix their order.
         tokio::task::yield_now().await;
     }
-    // A client without a line asks again and again, and stands nowhere.
+    // If the store has no queue, the client polls and is not listed as a waiter.
     let waiters = usize::from(alice.store().guarantees().has(Property::Line));
     until("one waits for all", || async { bob.line("k").await.1.len() == waiters }).await;
     let free = alice.mutex("free").expect("a mutex");
@@ -148,18 +148,18 @@ pub(crate) async fn a_client_keeps_a_hold_while_no_other_client_waits(bench: &dy
         tasks.spawn(async move {
             while !is_over.load(Ordering::Acquire) {
                 let guard = mutex.lock().await.expect("locks");
-                // sleep: some stores have 256 fences for a hold. They must last for several quanta.
+                // sleep: some stores reserve 256 tokens per hold, which must last several quanta.
                 tokio::time::sleep(quantum / 20).await;
                 drop(guard);
             }
         });
     }
-    // If a hold went back after each quantum, the store would be asked for the next one.
+    // Releasing after each quantum would show up as further `enter` requests.
     let lasts = async {
         let mut asked = 0;
         while asked == 0 || chaos.count(Call::Enter) > asked {
             asked = chaos.count(Call::Enter);
-            // sleep: time itself is the subject.
+            // sleep: the passage of time is under test.
             tokio::time::sleep(quantum * 2).await;
         }
     };
@@ -177,7 +177,7 @@ pub(crate) async fn a_key_is_awaited_while_a_claim_stands_in_line(bench: &dyn Be
         let looking = alice.store.is_awaited(&name);
         soon("a look", looking).await.expect("the store answers")
     };
-    // A store without a line need not know that nobody waits.
+    // A store without a queue may not know that there are no waiters.
     let unknown = !alice.store.guarantees().has(Property::Line);
     assert!(unknown || !is_awaited().await, "nobody holds");
     alice.holds(&hold).await;
@@ -199,7 +199,7 @@ pub(crate) async fn a_key_is_awaited_while_a_claim_stands_in_line(bench: &dyn Be
 
 pub(crate) async fn a_loss_is_told_to_the_task_that_holds_now(bench: &dyn Bench) {
     let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT);
-    // The hold is passed on however slow this machine is.
+    // A long quantum ensures a local hand-over even on a slow machine.
     let alice = builder.quantum(Duration::from_mins(1)).build().expect("a client");
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
@@ -228,7 +228,7 @@ pub(crate) async fn tasks_that_give_up_hold_up_nobody(bench: &dyn Bench) {
         for _ in 0..round {
             tokio::task::yield_now().await;
         }
-        // Some give up before the release, and some while the hold is on its way to them.
+        // Some tasks cancel before the release, and others during the hand-over.
         waiting.iter().step_by(3).for_each(tokio::task::JoinHandle::abort);
         drop(guard);
         waiting.iter().skip(1).step_by(3).for_each(tokio::task::JoinHandle::abort);
@@ -290,7 +290,7 @@ pub(crate) async fn reserved_fences_lie_between_the_grants_around_them(bench: &d
     }
     bob.waits(&next).await;
     assert_eq!(reserve(&bob, &next, 3).await, None, "it does not hold");
-    // A store that has a fixed number of fences for each hold gives all of them at once.
+    // A store with a fixed block of tokens per hold returns all of them at once.
     let (mut last, mut all) = (granted, false);
     for wanted in [1, 7, 8192] {
         let fences = reserve(&alice, &hold, wanted).await;

@@ -1,4 +1,4 @@
-//! Random operations. Each answer is compared with the rule itself.
+//! Runs random operations and compares each response with the reference model, [`Table`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,26 +17,26 @@ use crate::actor::{PATIENT, claim, key, random_bytes, rounds, share, terms};
 const KEYS: [&str; 3] = ["a", "b", "{c}"];
 const STEPS: usize = 400;
 
-/// The store and the table of the core, side by side. All their answers must be equal.
+/// The store under test and the reference model, which must give identical responses.
 struct Twin {
     stores: [Arc<dyn Store>; 2],
     table: Table,
     sessions: Vec<SessionId>,
     /// All claims, live and ended, with their sessions.
     claims: Vec<(usize, Claim)>,
-    /// The greatest fence so far, and the fence of each claim that was seen to hold.
+    /// The highest token per key, followed by the token of each claim seen holding.
     last_fence: std::collections::HashMap<&'static str, Fence>,
     fences: std::collections::HashMap<ClaimId, Fence>,
     random: Random,
 }
 
 pub(crate) async fn random_operations_agree_with_the_rule(bench: &dyn Bench) {
-    // `./test` fixes the seed, so that a commit gets the same verdict each time.
+    // `./test` fixes the seed, so that results are reproducible.
     let fixed = std::env::var("PROPTEST_RNG_SEED").ok().and_then(|seed| seed.parse().ok());
     let seed = fixed.unwrap_or_else(|| {
         u64::from_le_bytes(random_bytes()[..8].try_into().expect("8 of 16 bytes"))
     });
-    // The seed is shown if the case fails: `Random::new(seed)` repeats the run.
+    // Shown on failure, so that the run can be repeated.
     println!("seed {seed}");
     let mut twin = Twin {
         stores: [bench.handle(), bench.handle()],
@@ -61,7 +61,7 @@ impl Twin {
         usize::try_from(self.random.bits() % bound).expect("small")
     }
 
-    /// The handle that opened the session. A session stays on its handle.
+    /// The handle that opened the session, which is the only one to use it.
     fn store(&self, session: usize) -> Arc<dyn Store> {
         Arc::clone(&self.stores[session % 2])
     }
@@ -100,7 +100,7 @@ impl Twin {
     fn new_claim(&mut self, session: usize, on: &'static str) -> Claim {
         let units = u32::try_from(1 + self.below(3)).expect("small");
         let counting = self.stores[0].guarantees().has(Property::Counting);
-        // Most claims use the limit that goes with the key, so that lines form.
+        // Most claims use the key's usual limit, so that queues form.
         let limits = [1, 3, u32::MAX];
         let of_key = KEYS.iter().position(|key| *key == on).expect("a known key");
         let odd = self.below(8) == 0;
@@ -115,7 +115,7 @@ impl Twin {
         claim
     }
 
-    /// New claims on two or three keys, in one step if the store can do it.
+    /// Enters new claims on two or three keys, in one step if the store supports it.
     async fn enter_all(&mut self, step: usize) {
         let session = self.below(self.sessions.len());
         let (first, several) = (self.below(KEYS.len()), 2 + self.below(KEYS.len() - 1));
@@ -154,7 +154,7 @@ impl Twin {
 
     async fn enter_again(&mut self, step: usize) {
         let (mut table_live, mut tries) = (None, 0);
-        // A claim is never used again after it ended, so only live claims ask again.
+        // Only live claims re-enter, because ended ones are never reused.
         while table_live.is_none() && tries < 10 && !self.claims.is_empty() {
             tries += 1;
             let at = self.below(self.claims.len());
@@ -175,12 +175,12 @@ impl Twin {
         let id = &self.sessions[session];
         let store = self.store(session);
         let said = store.enter(id, claim, enter).await;
-        // A store without a line keeps nothing of a claim that is not granted, as with a try.
+        // A store without a queue forgets an ungranted claim, as with `Enter::Try`.
         let line = store.guarantees().has(Property::Line);
         let rule = if line { enter } else { Enter::Try };
         if !line && matches!(said, Ok(Place::Waiting(_))) {
-            // After a release, the store may keep the key for a moment for a claim that waits. The
-            // rule knows no such claim, so it gives up.
+            // After a release, the store may briefly reserve the key for a waiter. The model has no
+            // such waiter, so withdraw it.
             assert_eq!(store.leave(id, claim).await.expect("answers"), Left::Gone, "step {step}");
         }
         let ruled = self.table.enter(clock::now(), id, claim, rule).map(|ruled| match ruled {
@@ -215,8 +215,8 @@ impl Twin {
         }
     }
 
-    /// A claim keeps its fence, and the fence of another claim is new. Several claims may hold, so
-    /// the order is not checked here.
+    /// Checks that a claim keeps its token and that a new exclusive hold gets a higher one. Shared
+    /// holds may be observed in any order.
     fn check_fence(&mut self, step: usize, claim: &Claim, fence: Fence) {
         if let Some(before) = self.fences.insert(claim.id, fence) {
             assert_eq!(before, fence, "step {step}: another fence for the same grant");
@@ -238,8 +238,8 @@ impl Twin {
         }
         let at = self.below(self.claims.len());
         let (session, claim) = self.claims[at].clone();
-        // Sometimes the session of another claim names it. If each claim has its own lease, only
-        // its id counts. Otherwise the session must also be right.
+        // Sometimes use the wrong session. With per-claim leases only the claim ID matters, but
+        // otherwise the session must match too.
         let by_session = self.stores[0].guarantees().lease == LeaseScope::Session;
         let stranger = by_session && self.below(4) == 0;
         let session = if stranger { (session + 1) % self.sessions.len() } else { session };

@@ -1,4 +1,4 @@
-//! Records, in which jobs and limiters keep their state.
+//! Records, which store the state of jobs and rate limiters.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +50,7 @@ pub(crate) async fn a_record_is_read_as_it_was_written(bench: &dyn Bench) {
     let every_byte: Vec<u8> = (0..=255).cycle().take(Record::MAX_BYTES).collect();
     let values = [&b""[..], b"\0", b"1 2 3", "\u{1F512}".as_bytes(), &every_byte];
     for (n, value) in values.into_iter().enumerate() {
-        // Keys that a careless layout could confuse with each other or with its own keys.
+        // Keys that could collide with each other or with a store's internal keys.
         for on in ["k", "k/", "K", "{k}", "record", "k:record", "\u{e9}"] {
             let before = alice.version(on).await;
             assert_eq!(before.is_none(), n == 0, "{on:?} is written once a round");
@@ -138,13 +138,13 @@ pub(crate) async fn a_record_is_written_under_a_hold_only_while_it_is_held(bench
     bob.leave(&waiting).await;
     assert_eq!(alice.value("k").await.as_deref(), Some(&b"next"[..]));
 
-    // The lease of this hold ran out. Nobody else came, but it holds no longer.
+    // An expired hold cannot write.
     let ttl = brief(&*alice.store);
     let (carol, lapsing, _) = Actor::lapsing(bench, ttl, || claim("lapsing")).await;
-    // sleep: longer than the TTL, so that the hold lapses.
+    // sleep: lets the lease expire.
     tokio::time::sleep(ttl * 6 / 5).await;
     let (_, _) = alice.until_free("lapsing").await;
-    // With its short TTL, the handle may give a busy server too little time.
+    // With its short TTL, this handle may time out on a busy server.
     until("an answer", || async {
         let provided = Provided::Held(&carol.session, &lapsing);
         let written = carol.store.write(&lapsing.key, provided, &record(b"lapsed")).await;
@@ -175,7 +175,7 @@ pub(crate) async fn a_record_is_kept_for_its_time(bench: &dyn Bench) {
     };
     until("the record is forgotten", || async { alice.value("k").await.is_none() }).await;
     assert!(clock::now() >= sent + keep, "forgotten before its time");
-    // A store may delete old records when it gets a new one.
+    // A write may trigger the deletion of expired records.
     assert!(alice.put_from("next", None, b"next").await);
     assert_eq!(alice.value("long").await.as_deref(), Some(&b"long"[..]));
     assert!(!alice.put_from("k", version, b"late").await, "a version does not outlive its record");
@@ -206,7 +206,7 @@ pub(crate) async fn dropped_calls_on_a_record_leave_the_store_usable(bench: &dyn
     let store = Arc::clone(&alice.store);
     for n in 0..20_u8 {
         let (on, new) = (key("k"), record(&[n]));
-        // The future is polled once and dropped. The request may be carried out or not.
+        // Each future is polled once and dropped, so its request may or may not execute.
         let _ = store.read(&on).now_or_never();
         let _ = store.write(&on, Provided::Unchanged(None), &new).now_or_never();
     }
@@ -217,7 +217,7 @@ pub(crate) async fn dropped_calls_on_a_record_leave_the_store_usable(bench: &dyn
     assert_eq!(alice.value("k").await.as_deref(), Some(&b"end"[..]));
 }
 
-/// On a store without records, there is no experience, and no error.
+/// A store without records returns empty statistics rather than an error.
 pub(crate) async fn the_experience_of_several_holders_adds_up(bench: &dyn Bench) {
     let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
     let keeps = clients[0].store().guarantees().has(Property::Records);
@@ -243,7 +243,8 @@ pub(crate) async fn the_history_names_a_holder_and_its_fence(bench: &dyn Bench) 
         guard.release().await.expect("answers");
         until("the hold is in the history", async || {
             let mut holds = reader.history("k").await.expect("answers").holds;
-            // The history is in the order of the store's clock, which in a bucket has whole seconds.
+            // The history is ordered by the store's clock, which has one-second resolution in a
+            // bucket.
             holds.sort_by_key(|hold| hold.fence);
             let seen = holds.iter().map(|hold| (hold.owner.as_str(), hold.fence, hold.state));
             seen.collect::<Vec<_>>() == expected

@@ -1,4 +1,4 @@
-//! Safety rules 6, 8 and 9 on the client: cancellation, bad timing, secrets.
+//! Safety rules 6, 8 and 9 in the client: cancel safety, timing validation and secrets.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,10 +11,11 @@ use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, client, key, lease, soon, spawn, troubled, until};
 use crate::chaos::{Chaos, Fault};
 
-/// More awaits than a lock needs.
+/// More polls than acquiring a lock needs.
 const POLLS: usize = 16;
 
-/// Waits until only the holder is in line. Dropped futures release their claims in the background.
+/// Waits until the key has `holders` holders and no waiters, because dropped futures release their
+/// claims in the background.
 async fn only(actor: &Actor, on: &str, holders: usize) {
     until("only the holder is in line", || async {
         let (held, waiting) = actor.line(on).await;
@@ -26,7 +27,7 @@ async fn only(actor: &Actor, on: &str, holders: usize) {
 pub(crate) async fn rule_6_dropping_a_lock_at_any_await_leaves_nothing(bench: &dyn Bench) {
     let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
     for polls in 0..POLLS {
-        // A free lock and a held one, with a client that has a session and with a new one.
+        // Try a free and a held lock, both with and without an open session.
         for fresh in [false, true] {
             let alice = if fresh { client(bench.handle(), PATIENT) } else { alice.clone() };
             let mutex = alice.mutex("k").expect("a mutex");
@@ -72,7 +73,7 @@ pub(crate) async fn rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left(
     use crate::chaos::Call;
     let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
     let bob = Actor::patient(bench).await;
-    // Another hold keeps the session alive, and with it any claim that was left behind.
+    // Another hold keeps the session alive, along with any leaked claim.
     let other = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let enters = chaos.count(Call::Enter);
     chaos.once(Call::Enter, Fault::HoldRequest);
@@ -83,8 +84,7 @@ pub(crate) async fn rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left(
     soon("the caller left", chaos.arrived(Call::Leave, 1)).await;
     chaos.let_go();
     soon("the enter lands", chaos.landed(1)).await;
-    // Now the late claim is in the store. It must go within about one TTL, although its session is
-    // renewed.
+    // The late claim must disappear within about one TTL, although its session is renewed.
     bob.until_free("k").await;
     other.check().expect("the session lives");
 }

@@ -1,4 +1,4 @@
-//! Many clients at once.
+//! A store supports thousands of concurrent sessions.
 
 use std::slice;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use leasehold_core::{Claim, Renewed};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, soon};
 
-/// Opens a session, and takes a lock in it.
+/// Opens a session and acquires a lock in it.
 async fn holder(store: &Arc<dyn Store>, number: usize) -> (Actor, Claim) {
     let actor = Actor::open(Arc::clone(store), PATIENT).await;
     let hold = claim(&format!("client/{number}"));
@@ -26,8 +26,8 @@ async fn renews((actor, hold): &(Actor, Claim)) {
 pub(crate) async fn two_thousand_sessions_at_once(bench: &dyn Bench) {
     const SESSIONS: usize = 2_000;
     const AT_ONCE: usize = 50;
-    // A session of ZooKeeper has a connection, and many systems allow only 1024 files at first. If
-    // they allow no more, opening a session fails and says so.
+    // ZooKeeper needs a connection per session, and the default open file limit is often 1024. If
+    // it cannot be raised, opening a session fails with a clear error.
     let _ = leasehold_system::process::allow_many_files();
 
     let (store, stranger) = (bench.handle(), Actor::patient(bench).await);

@@ -1,4 +1,4 @@
-//! Nobody ends or extends another client's claim, except an operator.
+//! A client cannot release or extend another client's claim. Only an operator can revoke it.
 
 use leasehold::{ErrorKind, Property};
 use leasehold_core::{Claim, Left, Place};

@@ -1,4 +1,4 @@
-//! Lost, late and crossing messages between a client and its store.
+//! Lost, delayed and reordered messages between a client and its store.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,8 +27,7 @@ pub(crate) async fn rule_2_a_late_grant_is_no_grant_and_is_given_back(bench: &dy
     soon("the enter", chaos.arrived(Call::Enter, 1)).await;
     let sent = chaos.log().iter().find(|sent| sent.call == Call::Enter).expect("arrived").at;
     until("the grant", || async { !bob.inspect("k").await.holders.is_empty() }).await;
-    // The moment of the loss signal has passed when the answer comes. The client still waits for
-    // it.
+    // The response arrives after the loss signal would be due, but before the request times out.
     sleep_until(sent + ttl / 2).await;
     chaos.let_go();
     let answer = soon("the attempt ends", attempt).await.expect("no panic");
@@ -48,9 +47,9 @@ async fn slow_answer_moves_no_deadline(bench: &dyn Bench, slow: Call) {
     chaos.once(slow, Fault::HoldReply);
     let locking = spawn(async move { mutex.lock().await });
     soon("the slow call", chaos.arrived(slow, 1)).await;
-    // sleep: the answer is to be slow.
+    // sleep: delays the response.
     tokio::time::sleep(alice.timing().renew_every() / 4).await;
-    // A slow renewal needs a guard, because its answer moves the guard's deadline.
+    // A slow renewal is observed through the guard, whose deadline it extends.
     let early = (slow == Call::Renew).then(|| latest_deadline_before(&chaos, &alice));
     chaos.let_go();
     let guard = soon("a lock", locking).await.expect("no panic").expect("locks");
@@ -61,17 +60,17 @@ async fn slow_answer_moves_no_deadline(bench: &dyn Bench, slow: Call) {
     assert!(deadline <= latest, "{slow:?}: {:?} too late", deadline.since(latest));
 }
 
-/// The latest deadline that the answers so far can give, without the answers that are held back.
+/// The latest possible deadline, ignoring responses that are still delayed.
 fn latest_deadline_before(chaos: &Chaos, client: &Client) -> Moment {
     deadline_by(chaos, client, |fault| fault.is_none())
 }
 
-/// The latest deadline that all requests so far can give, once they are answered.
+/// The latest possible deadline once all delayed responses have arrived.
 pub(super) fn latest_deadline(chaos: &Chaos, client: &Client) -> Moment {
     deadline_by(chaos, client, |fault| matches!(fault, None | Some(Fault::HoldReply)))
 }
 
-/// A request that extends a lease is sent before it is logged, so the result is never too early.
+/// Requests are logged after the client timestamps them, so the result is never too early.
 fn deadline_by(chaos: &Chaos, client: &Client, answered: fn(Option<Fault>) -> bool) -> Moment {
     let by_claim = chaos.guarantees().lease == LeaseScope::Claim;
     let extends = |call| match call {
@@ -90,7 +89,7 @@ pub(crate) async fn rule_2_a_hand_over_counts_from_the_last_acknowledged_renewal
 ) {
     let bob = &Actor::patient(bench).await;
     let ttl = lease(&*bob.store, 6);
-    // The case checks that the time between the last renewal and the hand-over counts.
+    // The time between the last renewal and the hand-over must count against the lease.
     let times = [Duration::ZERO, ttl / 4, ttl * 2 / 5];
     join_all(times.map(|passed| hand_over_after(bench, bob, ttl, passed))).await;
 }
@@ -107,7 +106,7 @@ async fn hand_over_after(bench: &dyn Bench, bob: &Actor, ttl: Duration, passed: 
     })
     .await;
     chaos.always(Call::Renew, Fault::Freeze);
-    // sleep: the waiter is to be this old when it is granted.
+    // sleep: ages the waiter before its grant.
     tokio::time::sleep(passed).await;
     bob.leave(&hold).await;
     let guard = match soon("handed over", waiting).await.expect("no panic") {
@@ -128,12 +127,12 @@ pub(crate) async fn a_short_lease_is_renewed_before_the_guard_is_given_out(bench
         bob.until_held(&hold).await;
         let mutex = alice.mutex("k").expect("a mutex");
         let waiting = spawn(async move { mutex.lock().await });
-        // sleep: the waiter is to be this old when it is granted.
+        // sleep: ages the waiter before its grant.
         tokio::time::sleep(every / 2).await;
         bob.leave(&hold).await;
         let guard = soon("granted", waiting).await.expect("no panic").expect("locks");
-        // The guard must last at least until the next renewal. A stall of this test also uses up
-        // time, so only a much too short time counts as a failure.
+        // The guard must last until the next renewal, but a stall also uses up time, so only a
+        // gross shortfall fails the test.
         assert!(guard.deadline() > clock::now(), "given out past its deadline");
         guard.check().expect("held");
         drop(guard);
@@ -152,8 +151,7 @@ pub(crate) async fn an_unknown_enter_is_resolved_by_its_claim(bench: &dyn Bench)
         } else {
             soon("a try", mutex.try_lock()).await.expect("answers").expect("it was free")
         };
-        // A new claim in place of the first would also be safe, but it would lose the place in
-        // line.
+        // Replacing the claim would also be safe, but would lose its queue position.
         assert_eq!(chaos.count(Call::Leave), 0, "the same claim, asked again");
         let line = bob.inspect("k").await;
         assert_eq!((line.holders.len(), line.waiters.len()), (1, 0), "one claim, not two");
@@ -177,7 +175,7 @@ pub(crate) async fn an_unknown_enter_does_not_stand_in_line_twice(bench: &dyn Be
     assert_eq!(chaos.count(Call::Leave), 0, "the place was kept, not taken anew");
     bob.leave(&hold).await;
     let guard = soon("granted", waiting).await.expect("no panic").expect("locks");
-    // A store may record the fence of a hand-over after the grant.
+    // A store may record a hand-over's fencing token after the grant.
     let shown = soon("the fence is shown", async {
         loop {
             if let Some(fence) = bob.inspect("k").await.holders[0].fence {
@@ -214,8 +212,8 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_a_release(bench: &dyn Benc
 
 pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
-    // The loss would be signalled half a TTL before the deadline. A release comes after neither
-    // moment.
+    // The release starts before the loss signal is due, and must finish before the deadline, which
+    // is half a TTL later.
     let alice = careful_client(Arc::new(chaos.clone()), lease(&chaos, 4));
     let mutex = alice.mutex("k").expect("a mutex");
     loop {
@@ -229,7 +227,7 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(ben
         chaos.heal();
         let outcome = soon("release", release).await.expect("runs");
         let mut sent = chaos.log().into_iter().filter(|sent| sent.call == Call::Leave);
-        // If the machine stalled, the release began or ended too late, and the scene begins again.
+        // Start over if a stall made the release start or finish too late.
         if clock::now() < deadline && sent.nth(releases).is_some_and(|first| first.at < loss) {
             assert_eq!(outcome.expect("resolved"), Released::Held);
             return;
@@ -237,8 +235,8 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(ben
     }
 }
 
-/// The work ended when the release began. So it was done under the lock, although the lease lapses
-/// before the answer comes.
+/// The work finished before the release started, so it was protected even though the lease expires
+/// before the response arrives.
 pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, brief(&*bench.handle()) * 2);
     let mutex = alice.mutex("k").expect("a mutex");
@@ -246,7 +244,7 @@ pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: 
         let guard = soon("a lock", mutex.lock()).await.expect("locks");
         chaos.always(Call::Renew, Fault::Freeze);
         let (deadline, loss) = (guard.deadline(), clock::now() + guard.remaining());
-        // The client waits for an answer for a sixth of the TTL.
+        // The request timeout is a sixth of the TTL.
         sleep_until(deadline - alice.timing().ttl() / 10).await;
         let releases = chaos.count(Call::Leave);
         chaos.always(Call::Leave, Fault::DropReply);
@@ -259,7 +257,7 @@ pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: 
         chaos.heal();
         let log = chaos.log();
         let mut sent = log.iter().filter(|sent| sent.call == Call::Leave).skip(releases);
-        // If the machine stalled, the release began too late or got no answer.
+        // Start over if a stall made the release start too late or time out.
         if let Ok(released) = outcome
             && sent.next().is_some_and(|first| first.at < loss)
         {
@@ -269,7 +267,7 @@ pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: 
     }
 }
 
-/// The store still has the hold. It may have come back with a backup, after others held the key.
+/// The store still has the hold, but a backup could have restored it after others held the key.
 pub(crate) async fn a_release_after_a_signalled_loss_says_lost(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
     let alice = careful_client(Arc::new(chaos.clone()), lease(&chaos, 4));
@@ -288,12 +286,12 @@ pub(crate) async fn a_dropped_guard_is_released_through_trouble(bench: &dyn Benc
     drop(guard);
     soon("one release failed", chaos.arrived(Call::Leave, 1)).await;
     chaos.heal();
-    // The client tries again until the release is certain. The TTL alone would take a minute.
+    // The client retries until the release is confirmed. Expiry alone would take a minute.
     bob.until_free("k").await;
 }
 
 pub(crate) async fn a_renewal_that_crosses_the_release_revives_nothing(bench: &dyn Bench) {
-    // Each of them waits for two renewals.
+    // Each waits for two renewals, so run them concurrently.
     let crossings = [Fault::HoldRequest, Fault::HoldReply];
     join_all(crossings.map(|crossing| release_during_a_renewal(bench, crossing))).await;
 }
@@ -345,7 +343,7 @@ pub(crate) async fn a_waiter_outlasts_trouble_and_says_so(bench: &dyn Bench) {
     guard.check().expect("held");
 }
 
-/// A server that drops packets never answers. Its waiter would hang without a message.
+/// A server that drops packets never responds, and a waiter must not hang silently.
 pub(crate) async fn a_wait_for_a_store_that_never_answers_says_so(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, PATIENT);
     let told = Arc::new(tokio::sync::Semaphore::new(0));
@@ -371,7 +369,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
     let Some(server) = bench.server() else {
-        // This store cannot go away. The waiter outlasts the holder instead.
+        // This store cannot become unreachable, so only test waiting for the holder.
         let waiting = spawn(async move { mutex.lock().await });
         drop(first);
         drop(soon("granted", waiting).await.expect("no panic").expect("locks"));
@@ -389,7 +387,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_client_whose_session_lapsed_opens_another(bench: &dyn Bench) {
-    // A release after the deadline is sent once, and waits for a sixth of the TTL.
+    // A release after the deadline is sent once, with a timeout of a sixth of the TTL.
     let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     chaos.always(Call::Renew, Fault::Freeze);

@@ -1,8 +1,8 @@
-//! Faults between the driver of a store and its server: a late request, a lost answer, a long way.
+//! Network faults between a store's driver and its server: late requests, lost responses and high
+//! latency.
 //!
-//! A driver may send a request again or open another connection by itself, where
-//! [`Chaos`](crate::Chaos) cannot see it. So these cases use the proxies of a link. A store without
-//! a link has only the cases of `trouble`.
+//! A driver may retry or reconnect on its own, where [`Chaos`](crate::Chaos) cannot see it, so
+//! these cases use a link's proxies. For stores without a link, only the `trouble` cases apply.
 
 use std::future::pending;
 use std::time::Duration;
@@ -17,35 +17,35 @@ use crate::actor::{Actor, PATIENT, claim, client, is_lost, key, lease, soon};
 use crate::needs::{Need, lacks};
 use crate::{Bench, history};
 
-/// The ways to take a lock and release it.
+/// How a lock is acquired and released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Caller {
-    /// Its session outlives the hold.
+    /// With a guard, whose session outlives the hold.
     Guard,
-    /// The claim has a session of its own, as at a gateway.
+    /// With a dedicated session per claim, as a gateway does.
     Detached,
 }
 
-/// Repeats a call until the store answers. Only the limit of the case bounds this, because a driver
-/// may wait long for a connection that stands still.
+/// Retries transient errors. Only the case timeout applies, because a driver may wait a long time
+/// on a stalled connection.
 async fn insist<T, F: Future<Output = Result<T>>>(call: impl Fn() -> F) -> T {
     loop {
         match call().await {
             Ok(answer) => return answer,
             Err(error) => assert!(error.is_transient(), "{error}"),
         }
-        // sleep: the time until the next try.
+        // sleep: the retry interval.
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-/// Takes a free key, and releases it.
+/// Acquires and releases a free key.
 async fn pair(client: &Client, caller: Caller, on: &str) -> Fence {
     let mutex = client.mutex(on).expect("a mutex");
     if caller == Caller::Guard {
         let guard = mutex.lock().await.expect("locks");
         let fence = guard.fence();
-        // The client repeats a release that fails.
+        // The client retries a failed release.
         assert!(guard.release().await.err().is_none_or(|error| error.is_transient()));
         return fence;
     }
@@ -56,30 +56,31 @@ async fn pair(client: &Client, caller: Caller, on: &str) -> Fence {
     grant.fence().expect("a hold has a fence")
 }
 
-/// A connection stands still with one request of a lock or its release. The caller asks again, gets
-/// the key and releases it. Then the server carries out the old request.
+/// A connection stalls during an acquire or release. The caller retries, acquires the key and
+/// releases it. The server then executes the stalled request.
 pub(crate) async fn a_late_request_blocks_no_key_and_frees_none(bench: &dyn Bench) {
     let bob = &Actor::patient(bench).await;
     let mut scenes = Vec::new();
     for (caller, requests) in [(Caller::Guard, 2), (Caller::Detached, 4)] {
         for passing in 0..requests {
-            // Each of them waits for the time limit of a request.
+            // Each waits out a request timeout, so run them concurrently.
             scenes.extend([false, true].map(|next| run_late(bench, bob, caller, passing, next)));
         }
     }
     join_all(scenes).await;
 }
 
-/// The request after the `passing` ones is late. With `next`, `bob` holds when it arrives.
+/// Lets `passing` requests through and delays the following one. If `next` is set, `bob` holds the
+/// key when it arrives.
 async fn run_late(bench: &dyn Bench, bob: &Actor, caller: Caller, passing: u64, next: bool) {
     let Some(link) = bench.link() else { return lacks(Need::Link) };
     let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
     let on = format!("{caller:?}-{passing}-{next}").to_lowercase();
-    // The session of a detached claim has ended, so the key must be free at once. In a session that
-    // lives on, a late claim may hold for a TTL.
+    // A detached claim's session is closed, so the key must be free immediately. In a live session,
+    // a late claim may hold the key for a TTL.
     let ttl = if caller == Caller::Detached { PATIENT } else { lease(&*store, 8) };
     let alice = client(store, ttl);
-    // This hold keeps the session alive, and with it any claim that was left behind.
+    // This hold keeps the session alive, along with any leaked claim.
     let _other = alice.mutex(format!("{on}-other")).expect("a mutex").lock().await.expect("locks");
     pair(&alice, caller, &format!("{on}-first")).await;
 
@@ -90,7 +91,7 @@ async fn run_late(bench: &dyn Bench, bob: &Actor, caller: Caller, passing: u64, 
     let hold = if next { Some(bob.until_free(&on).await) } else { None };
     let stalled = proxies.iter().filter(|proxy| proxy.resume()).count();
     assert!(stalled > 0 || passing > 0, "{on}: the link carried no request");
-    // sleep: nothing tells when a server has carried out a request that nobody waits for.
+    // sleep: there is no signal when a server executes an abandoned request.
     tokio::time::sleep(Duration::from_secs(1)).await;
 
     if let Some((hold, later)) = hold {
@@ -117,16 +118,15 @@ pub(crate) async fn a_very_late_request_blocks_no_key(bench: &dyn Bench) {
         proxy.stall_after(0);
     }
     let fence = pair(&alice, Caller::Guard, "k").await;
-    // sleep: the delay of the request.
+    // sleep: delays the request.
     tokio::time::sleep(ttl * 3).await;
     assert!(proxies.iter().filter(|proxy| proxy.resume()).count() > 0, "no request was delayed");
-    // sleep: nothing tells when a server has run a request that nobody waits for.
+    // sleep: there is no signal when a server executes an abandoned request.
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(bob.until_free("k").await.1 > fence);
 }
 
-/// Runs `work`. Each server carries out the request after the `passing` ones, and its answer is
-/// lost.
+/// Runs `work`. On each server, lets `passing` requests through and drops the response to the next.
 async fn with_a_lost_answer<T>(
     proxies: &[Proxy],
     passing: u64,
@@ -178,8 +178,8 @@ async fn lose_an_answer(bench: &dyn Bench, bob: &Actor, passing: u64) {
     assert!(later > fence, "{on}: {later:?} after {fence:?}");
 }
 
-/// A copy of the request finds the record changed, by the first request. A job that takes this for
-/// a refusal would believe that another host ran it.
+/// A retry finds the record already changed by the first attempt. A job that treats this as a
+/// rejection would wrongly conclude that another host ran it.
 pub(crate) async fn a_write_whose_answer_is_lost_is_not_called_refused(bench: &dyn Bench) {
     let record = &Record::new(b"ours", PATIENT).expect("a record");
     let scenes = (0..3).map(|passing| async move {

@@ -1,4 +1,4 @@
-//! Many clients that want the permits of one key at the same time.
+//! Many clients competing for one rate limit's permits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::actor::{Actor, PATIENT, client, key, soon, spawn};
 use crate::chaos::Call;
 use crate::needs::{Need, lacks};
 
-/// Common rates and bursts, and the extreme ones.
+/// Typical and extreme rates and bursts.
 const METERS: &[(&str, u32)] = &[
     ("100/s", 20),
     ("7/11us", 7),
@@ -42,14 +42,14 @@ pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Be
         for round in 0..24 {
             compare_one_step(&*store, &on, quota, round, &mut random).await;
         }
-        // The step does not count with another rate and leaves the record unchanged.
+        // With a different rate, `take` declines and leaves the record unchanged.
         let other = Quota::new("13/s".parse().expect("a rate"), 5).expect("a quota");
         let taken = store.take(&on, &Order::new(other, [1], 0).0).await.expect("answers");
         assert_eq!(taken, Taken::Apart);
     }
 }
 
-/// Writes a record, takes permits of it in the store, and compares the result with the core's.
+/// Writes a record, takes permits in the store, and compares the result with the core algorithm.
 async fn compare_one_step(
     store: &dyn Store,
     on: &Key,
@@ -58,7 +58,7 @@ async fn compare_one_step(
     random: &mut Random,
 ) {
     let mut below = |bound: u64| random.bits() % bound.max(1);
-    // From no debt to a whole burst, written long ago, just now, or in the future.
+    // The debt ranges from zero to a full burst, with a past, current or future timestamp.
     let numbers = Order::new(quota, [1], 0).0.numbers();
     let owed = if round.is_multiple_of(3) { numbers.full } else { below(numbers.full) };
     let rest = if round.is_multiple_of(3) { numbers.full_rest } else { below(numbers.per_us) };
@@ -95,7 +95,7 @@ async fn compare_one_step(
     assert_eq!(String::from_utf8_lossy(&kept), String::from_utf8_lossy(wanted));
 }
 
-/// The observations of one client.
+/// One client's observations.
 #[derive(Default)]
 struct Seen {
     calls: Vec<(Moment, Moment)>,
@@ -104,7 +104,7 @@ struct Seen {
     errors: Vec<Error>,
 }
 
-/// Tries again and again until the given time, like a server whose own clients ask it.
+/// Keeps requesting permits until the given time, like a server under load.
 async fn contend(limiter: Limiter, until: Moment) -> Seen {
     let mut seen = Seen::default();
     while clock::now() < until {
@@ -121,19 +121,18 @@ async fn contend(limiter: Limiter, until: Moment) -> Seen {
             }
             Err(error) => seen.errors.push(error),
         }
-        // sleep: the time until its own clients ask again.
+        // sleep: the time between incoming requests.
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     seen
 }
 
-/// The slowest turn of a client without interest in the permits, until the others have ended. It
-/// uses the same connection as they do. A turn has a pause, so that the client also notices if the
-/// whole process stands still.
+/// Detects machine stalls by repeatedly writing an unrelated key over the contenders' connection.
+/// Returns the slowest iteration, including its sleep, so that a paused process is noticed too.
 async fn slowest_turn(store: Arc<dyn Store>, ended: CancellationToken) -> Duration {
     let (mut slowest, mut before) = (Duration::ZERO, clock::now());
     while !ended.is_cancelled() {
-        // sleep: a look now and then.
+        // sleep: the probe interval.
         tokio::time::sleep(Duration::from_millis(20)).await;
         let (on, record) = (key("{k}/other"), Record::new(b"x", PATIENT).expect("a record"));
         let writing = store.write(&on, Provided::Unchanged(None), &record);
@@ -153,7 +152,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
     let clients = std::env::var("LEASEHOLD_LIMITER_CLIENTS");
     let mut clients: usize = clients.map_or(300, |text| text.parse().expect("a number of clients"));
     let quota = Quota::new("100/s".parse().expect("a rate"), 20).expect("a quota");
-    // Each client has its own limiter. They share connections, because no server allows so many.
+    // Each client has its own limiter, but they share connections to stay within server limits.
     let handles: Vec<_> = (0..4).map(|_| bench.handle()).collect();
     for handle in &handles {
         // Without a session, ZooKeeper needs a connection for each request.
@@ -167,7 +166,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
             spawn(slowest_turn(handle, ended))
         });
         let looks: Vec<_> = looks.collect();
-        // All these keys are on one server, because the braces have the same text.
+        // The shared hash tag keeps all these keys on one server.
         let on = format!("{{k}}/{round}");
         let contending = (0..clients).map(|number| {
             let client = client(Arc::clone(&handles[number % handles.len()]), PATIENT);
@@ -192,10 +191,9 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         let late = outages != (0, 0) || all.slowest >= 5 * ANSWER;
         let starved = all.calls.len() <= 40;
         if (late && stalled) || (starved && (stalled || !late || clients > 4)) {
-            // This machine cannot serve so many clients. Either a client without interest in the
-            // permits also waited, or hardly any call got through. (On etcd and ZooKeeper each try
-            // is a read and a write, and only one of the tries at a time succeeds.) So the case
-            // begins again with fewer clients.
+            // The machine is overloaded: either the probe stalled too, or hardly any call got
+            // through. (On etcd and ZooKeeper, each attempt is a read and a write, and only one
+            // concurrent attempt succeeds.) Start over with fewer clients.
             clients = (clients / 2).max(4);
             continue;
         }

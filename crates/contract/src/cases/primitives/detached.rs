@@ -1,4 +1,4 @@
-//! Detached claims: they wait and hold without the process that made them.
+//! Detached claims, which wait and hold independently of the process that created them.
 
 use std::future::{pending, ready};
 use std::time::Duration;
@@ -18,12 +18,12 @@ use crate::actor::{
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 
-/// The grant as another process reads it.
+/// Round-trips the grant through its token, as if passing it to another process.
 fn elsewhere(grant: &Grant) -> Grant {
     Grant::from_token(grant.key().clone(), &grant.token()).expect("a token")
 }
 
-/// Lets the handle of the store forget a claim that ended elsewhere, as a gateway does.
+/// Makes the store handle forget a claim that ended elsewhere, as a gateway does.
 async fn forget(client: &Client, grant: &Grant) {
     let _ = client.release(grant).await;
     insist(|| client.end(grant)).await.expect("answers");
@@ -76,7 +76,7 @@ pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Benc
     };
     let grant = go_on().await;
     assert!(grant.fence() > first.fence());
-    // The first answer was lost.
+    // Retry as if the first response was lost.
     assert_eq!(go_on().await.fence(), grant.fence());
     let line = bob.store().inspect(&key("k")).await.expect("answers");
     assert_eq!(line.holders[0].note.as_str(), "why");
@@ -86,8 +86,8 @@ pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Benc
     assert!(is_free(&alice).await);
 }
 
-/// No task of a session asks again for a detached hold. An answer is lost, or the store refuses
-/// because its servers elect a leader.
+/// A detached hold has no session task to retry for it when a response is lost or the store rejects
+/// a request during a leader election.
 pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, PATIENT);
     let mutex = alice.mutex("k").expect("a mutex");
@@ -100,7 +100,7 @@ pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) 
         assert!(soon("renewal", alice.renew(&grant)).await.expect("asks again").is_some());
         assert!(soon("check", alice.check(&grant)).await.expect("asks again").is_some());
         let released = soon("release", alice.release(&grant)).await;
-        // After a lost answer the hold is gone. This does not mean that it was lost.
+        // If the response was lost, the retry finds no hold, but must not report a loss.
         let expected = match fault {
             Fault::DropReply => !matches!(released, Ok(Released::Lost)),
             _ => matches!(released, Ok(Released::Held)),
@@ -110,7 +110,7 @@ pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) 
     }
 }
 
-/// Many clients that begin to wait at the same moment can keep a store busy for a while.
+/// A burst of new waiters can overload a store for a while.
 pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, PATIENT);
     let mutex = alice.mutex("k").expect("a mutex");
@@ -118,7 +118,7 @@ pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
     let claimed = soon("a grant", alice.claim(&mutex, None, pending())).await;
     let Ok(Claimed::Held(grant, _)) = claimed else { panic!("{claimed:?}") };
     if alice.store().guarantees().has(Property::Line) {
-        // The requests for a claim that is known.
+        // Fail the requests that resume an existing claim.
         for call in [Call::Renew, Call::Enter] {
             chaos.once(call, Fault::Fail);
         }
@@ -131,7 +131,7 @@ pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
     assert_eq!(alice.release(&grant).await.expect("answers"), Released::Held);
 }
 
-/// The answer came some seconds late, because the claim was renewed first.
+/// The wait must not overrun by seconds because the claim is renewed first.
 pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Bench) {
     let alice = client(bench.handle(), PATIENT);
     let (chaos, bob) = troubled(bench, PATIENT);
@@ -151,7 +151,7 @@ pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Ben
     let (waits, ()) = soon("the answer", waiting).await;
     let Ok(Claimed::Waiting(place, ..)) = waits else { panic!("{waits:?}") };
 
-    // A caller without patience is told of trouble after one request.
+    // A caller that does not wait gets the error after one request.
     chaos.all(Fault::Fail);
     let asked = chaos.log().len();
     let refused = bob.claim(&wanted, Some(elsewhere(&place)), ready(())).await;
@@ -164,14 +164,14 @@ pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Ben
     assert_eq!(bob.release(&place).await.expect("answers"), Released::Lost, "it never held");
 }
 
-/// Neither the renewals of the same client nor its looks at the key keep the claim alive.
+/// Neither the client's renewals nor its inspections of the key keep the claim alive.
 pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) {
     let alice = client(bench.handle(), lease(&*bench.handle(), 6));
     let renewed = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let wanted = alice.mutex("k").expect("a mutex");
     let grant = soon("a grant", async {
         loop {
-            // A try fails if its answer takes longer than the TTL.
+            // An attempt fails if the response takes longer than the TTL.
             if let Ok(Claimed::Held(grant, _)) = alice.try_claim(&wanted).await {
                 return grant;
             }
@@ -186,7 +186,7 @@ pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) 
     drop(renewed);
 }
 
-/// The worker that got the token has died. The client that detached the hold lives on.
+/// The worker that received the token has crashed, but the client that detached the hold is alive.
 pub(crate) async fn a_detached_hold_ends_though_its_client_goes_on(bench: &dyn Bench) {
     let ttl = lease(&*bench.handle(), 2);
     let alice = detached_client(bench.handle(), ttl);
@@ -199,7 +199,7 @@ pub(crate) async fn a_detached_hold_ends_though_its_client_goes_on(bench: &dyn B
     let _other = soon("another lock", other.lock()).await.expect("locks");
 }
 
-/// Makes two locks of a key. The second one waits while the first one is held.
+/// Creates two conflicting locks on one key.
 type Contenders = fn(&Client, &str) -> [Lock; 2];
 
 fn mutexes(client: &Client, k: &str) -> [Lock; 2] {
@@ -216,7 +216,7 @@ fn two_slots_and_one(client: &Client, k: &str) -> [Lock; 2] {
     [2, 1].map(|units| slots.units(units).expect("fits"))
 }
 
-/// A script takes a lock after a long wait. Other processes renew and check it.
+/// A script acquires a lock after a long wait, and other processes renew and check it.
 pub(crate) async fn a_detached_hold_lasts_as_long_as_it_is_renewed(bench: &dyn Bench) {
     const EACH: [Contenders; 3] = [mutexes, writer_and_reader, two_slots_and_one];
     let counts = bench.handle().guarantees().has(Property::Counting);
@@ -231,14 +231,14 @@ pub(crate) async fn a_detached_hold_lasts_as_long_as_it_is_renewed(bench: &dyn B
     panic!("this machine stalls too much to renew in time");
 }
 
-/// `false` if the machine stalled, because this proves nothing.
+/// Returns `false` if a stall made the result inconclusive.
 async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -> bool {
     let [alice, bob] = [detached_client(bench.handle(), ttl), client(bench.handle(), PATIENT)];
     let [first, _] = locks(&bob, &k);
     let held = first.lock().await.expect("free");
     let [_, wanted] = locks(&alice, &k);
     let waiting = spawn(async move { wanted.lock().await });
-    // sleep: the claim becomes older than its TTL.
+    // sleep: the wait outlasts the claim's TTL.
     tokio::time::sleep(ttl * 5 / 4).await;
     held.release().await.expect("releases");
     let guard = soon("the grant", waiting).await.expect("no panic").expect("locks");
@@ -252,12 +252,12 @@ async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -
     renewed_in_time(&bob, &grant, deadline).await
 }
 
-/// Whether a request failed by its time limit. Some stores wait only for a part of the TTL.
+/// Whether a request timed out. Some stores time out after a fraction of the TTL.
 fn has_timed_out(error: Option<&Error>, sent: Moment, ttl: Duration) -> bool {
     error.is_some_and(Error::is_transient) && clock::now().since(sent) >= ttl / 10
 }
 
-/// Renews a hold for two TTLs, and checks it before each renewal. `false` if a request was late.
+/// Checks and renews a hold for two TTLs. Returns `false` if a request was late.
 async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -> bool {
     let (store, begun) = (client.store(), clock::now());
     // etcd counts in whole seconds.
@@ -274,7 +274,7 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
         }
         let standing = checked.expect("answers").expect("its holder may still act");
         assert_left(&**store, standing.left, Duration::ZERO..=latest.since(asked) + precision);
-        // sleep: the lease becomes older.
+        // sleep: ages the lease.
         tokio::time::sleep(grant.ttl() / 5).await;
         let sent = clock::now();
         let renewed = client.renew(grant).await;
@@ -301,7 +301,7 @@ pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn
     let renewing = spawn(async move { bob.renew(&hold).await });
     soon("the renewal", chaos.arrived(Call::Renew, 1)).await;
     let sent = chaos.log().iter().find(|sent| sent.call == Call::Renew).expect("arrived").at;
-    // sleep: the answer is to be slow.
+    // sleep: delays the response.
     tokio::time::sleep(Duration::from_millis(50)).await;
     chaos.let_go();
     let renewed = soon("the answer", renewing).await.expect("no panic").expect("answers");
@@ -309,8 +309,7 @@ pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn
     assert!(deadline <= sent + grant.acts_for(), "{:?} too late", deadline.since(sent));
 }
 
-/// One process waits with a token, and another process releases it. The first answer to the release
-/// is lost.
+/// One process waits with a token while another releases it. The release's first response is lost.
 pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Bench) {
     let ((to_alice, alice), (to_bob, bob)) = (troubled(bench, PATIENT), troubled(bench, PATIENT));
     if !alice.store().guarantees().has(Property::Line) {
@@ -323,7 +322,7 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
     let again = elsewhere(&place);
     let waiting = spawn(async move { bob.claim(&wanted, Some(again), pending()).await });
     soon("the wait", to_bob.arrived(Call::Enter, 2)).await;
-    // sleep: the store has to answer, and changes nothing.
+    // sleep: lets the store respond, which has no visible effect.
     tokio::time::sleep(Duration::from_millis(100)).await;
     to_alice.once(Call::Leave, Fault::DropReply);
     assert_eq!(alice.release(&place).await.expect("answers"), Released::Lost);
@@ -333,8 +332,8 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
     assert!(is_free(&alice).await);
 }
 
-/// Repeats a request until the store answers. A short TTL may give a busy server too little time.
-/// Some stores also end the connection of a handle when another handle uses its session.
+/// Retries while the store is unavailable. A short TTL can cause timeouts on a busy server, and
+/// some stores close a handle's connection when another handle uses its session.
 pub(super) async fn insist<T, F: Future<Output = Result<T>>>(
     mut ask: impl FnMut() -> F,
 ) -> Result<T> {
@@ -349,8 +348,8 @@ pub(super) async fn insist<T, F: Future<Output = Result<T>>>(
     soon("an answer", asking).await
 }
 
-/// Two processes go on with a claim, and a third one has released it. Once, the claim joined the
-/// line again. Nobody released it then, so the key was blocked until the end of its lease.
+/// Two processes resume a claim that a third has released. If the claim rejoined the queue, nobody
+/// would release it, and it would block the key until its lease expired.
 pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn Bench) {
     let alice = Actor::detached(bench).await;
     let [bob, carol] = [(); 2].map(|()| bench.handle());
@@ -364,7 +363,7 @@ pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn
         alice.waits(&waiter).await;
         claims.push((&waiter, None));
     }
-    // The last claim is released first, so that the others stay where they are.
+    // Release in reverse order, so that the other claims keep their positions.
     for (known, fence) in claims.into_iter().rev() {
         for store in [&alice.store, &bob] {
             let place = insist(|| store.enter(session, known, Enter::Stay)).await;
@@ -406,6 +405,6 @@ pub(crate) async fn a_detached_claim_that_nobody_knows_is_given_up(bench: &dyn B
     let _ = waits.await;
     holder.release().await.expect("releases");
     until("a free key", || is_free(&alice)).await;
-    // The handle remembers a claim until it is left, even if its session has ended.
+    // The handle tracks a claim until `leave` is called, even if its session has ended.
     soon("a release of the claim", chaos.arrived(Call::Leave, 1)).await;
 }

@@ -1,4 +1,4 @@
-//! Elections as a program uses them.
+//! Leader election through the client API.
 
 use std::pin::pin;
 
@@ -11,7 +11,7 @@ use crate::actor::{Actor, PATIENT, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 
-/// A client under a name.
+/// A client with the given owner name.
 fn named(bench: &dyn Bench, owner: &str) -> Client {
     let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT).owner(owner);
     builder.build().expect("a client")
@@ -32,7 +32,7 @@ pub(crate) async fn one_leads_and_the_next_follows(bench: &dyn Bench) {
     let first = soon("the first", ours.campaign("a:1")).await.expect("leads");
     let told = theirs.leader().await.expect("answers").expect("somebody leads");
     let Leadership { owner, note, .. } = &told;
-    // A quorum of servers keeps no names.
+    // A quorum store does not keep owner names.
     if alice.store().guarantees().has(Property::Records) {
         assert_eq!((owner.as_str(), note.as_str()), ("alice", "a:1"));
         assert_eq!(told.term, Some(first.term()));
@@ -49,7 +49,7 @@ pub(crate) async fn one_leads_and_the_next_follows(bench: &dyn Bench) {
     assert_eq!(third.resign().await.expect("resigns"), Released::Held);
 }
 
-/// The turn of a dead candidate comes while its lease lasts.
+/// A dead candidate reaches the front of the queue before its lease expires.
 pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Bench) {
     let alice = named(bench, "alice");
     let office = alice.election("office").expect("an office");
@@ -63,7 +63,7 @@ pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Ben
     let now = office.leader().await.expect("answers");
     assert!(now.as_ref().is_none_or(|now| now.term > last), "{now:?}");
     match next(&mut seen).await {
-        // Without records, an observer knows only the line, in which the dead candidate holds.
+        // Without records, an observer only sees the queue, where the dead candidate is the holder.
         Observed::Leads(now) if !alice.store().guarantees().has(Property::Records) => {
             assert!(now.term > last, "{now:?}");
         }
@@ -71,7 +71,7 @@ pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Ben
     }
     dead.close().await;
     let leader = soon("the next", office.campaign("b")).await.expect("leads");
-    // A quorum of servers may not know the term.
+    // A quorum store may not know the term.
     while alice.store().guarantees().has(Property::Records) && last != Some(leader.term()) {
         if let Observed::Leads(now) = next(&mut seen).await {
             assert!(now.term > last, "{now:?} after {last:?}");
@@ -93,7 +93,7 @@ pub(crate) async fn a_leader_proclaims_without_losing_office(bench: &dyn Bench) 
         return lacks(Need::Counting);
     }
     proclaimed.expect("proclaims");
-    // The same with a lost answer.
+    // Repeat with a lost response.
     chaos.once(Call::Amend, Fault::DropReply);
     chaos.once(Call::Write, Fault::DropReply);
     leader.proclaim("a:3").await.expect("proclaims");
@@ -116,8 +116,7 @@ pub(crate) async fn an_observer_is_told_of_every_leader(bench: &dyn Bench) {
         assert_eq!(next(&mut seen).await, Observed::Vacant);
         return lacks(Need::Records);
     }
-    // The observer is told of each of the ten leaders, in order, even if all of them led between
-    // two looks.
+    // The observer reports all ten leaders in order, even if they all led between two polls.
     let mut terms = Vec::new();
     for n in 0..10 {
         let leader = office.campaign(&format!("a:{n}")).await.expect("leads");
@@ -154,7 +153,6 @@ pub(crate) async fn an_observer_is_told_of_every_leader(bench: &dyn Bench) {
     assert_eq!(next(&mut seen).await, Observed::Vacant);
 }
 
-/// The next event that the observer sees.
 async fn next<S>(seen: &mut S) -> Observed
 where
     S: Stream<Item = leasehold::Result<Observed>> + Unpin,
@@ -162,7 +160,7 @@ where
     soon("a change", seen.next()).await.expect("goes on").expect("answers")
 }
 
-/// Leads for a moment.
+/// Becomes the leader and resigns immediately.
 async fn reign(office: &Election, note: &str) {
     let leader = soon("a leader", office.campaign(note)).await.expect("leads");
     assert_eq!(leader.resign().await.expect("resigns"), Released::Held);
@@ -174,14 +172,14 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
     let office = alice.election("office").expect("an office");
     let watched = bob.election("office").expect("an office");
     if !alice.store().guarantees().has(Property::Records) {
-        // The observer starts with the present leader.
+        // The observer starts with the current leader.
         let leader = office.campaign("a").await.expect("leads");
         assert!(matches!(next(&mut pin!(watched.observe())).await, Observed::Leads(_)));
         leader.resign().await.expect("resigns");
         return lacks(Need::Records);
     }
     let seen = pin!(watched.observe());
-    // The observer is polled all the time, so it looks all the time.
+    // Drive the stream continuously, so that the observer keeps polling the store.
     let (tell, mut told) = tokio::sync::mpsc::unbounded_channel();
     let asking = seen.for_each(|change| {
         let _ = tell.send(change.expect("answers"));
@@ -195,12 +193,12 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
     };
     chaos.once(Call::Inspect, Fault::HoldReply);
     let scenes = async {
-        // These leaders come and go during the observer's first look.
+        // A leader comes and goes during the observer's first poll.
         soon("the first look", chaos.arrived(Call::Inspect, 1)).await;
         reign(&office, "a").await;
         chaos.let_go();
         expect(&["a", ""]).await;
-        // The leader of this look has resigned before the observer gets the answer.
+        // The leader seen by this poll resigns before the response arrives.
         let leader = office.campaign("b").await.expect("leads");
         expect(&["b"]).await;
         let looks = chaos.count(Call::Inspect);
@@ -210,7 +208,7 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
         let leader = office.campaign("c").await.expect("leads");
         chaos.let_go();
         expect(&["", "c"]).await;
-        // The observer reports the present leader first, and only then the leaders in between.
+        // The poll sees the current leader first, but must report the intermediate ones before it.
         let looks = chaos.count(Call::Inspect);
         chaos.once(Call::Inspect, Fault::HoldRequest);
         soon("a look", chaos.arrived(Call::Inspect, looks + 1)).await;
@@ -221,7 +219,7 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
         expect(&["", "d", "", "e"]).await;
         leader.resign().await.expect("resigns");
         expect(&[""]).await;
-        // The observer can see the leader before the record has it.
+        // The observer can see a leader before it appears in the record.
         let lock = office.lock().clone().note("f").expect("a note");
         let guard = lock.lock().await.expect("locks");
         expect(&["f"]).await;
@@ -238,7 +236,7 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
     }
 }
 
-/// The leader holds the lock until its release arrives. Observers were told of it once more.
+/// A resigning leader holds the lock until its release arrives, but must not be reported again.
 pub(crate) async fn a_leader_that_resigned_does_not_come_back(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, PATIENT);
     let office = alice.election("office").expect("an office");
@@ -292,7 +290,7 @@ pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench:
     let leader = soon("a leader", office.campaign("a")).await.expect("leads, through trouble");
     let term = leader.term();
     leader.resign().await.expect("resigns");
-    // The campaign is not told that its hold was revoked.
+    // The candidate is not notified of the revocation.
     chaos.always(Call::Disturbed, Fault::Freeze);
     let writes = chaos.count(Call::Write);
     chaos.once(Call::Write, Fault::HoldRequest);
@@ -326,7 +324,7 @@ pub(crate) async fn an_observer_outlasts_trouble_and_tells_of_it(bench: &dyn Ben
     chaos.heal();
     let told = async {
         loop {
-            // The observer may have noticed more of the trouble before it was over.
+            // The observer may have seen further errors before the outage ended.
             if let Ok(told) = seen.next().await.expect("goes on") {
                 return told;
             }

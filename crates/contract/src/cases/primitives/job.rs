@@ -1,4 +1,4 @@
-//! Jobs as a program uses them.
+//! Jobs through the client API.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -82,7 +82,7 @@ pub(crate) async fn a_job_whose_runner_gave_up_is_tried_again(bench: &dyn Bench)
 
 pub(crate) async fn a_job_is_not_written_down_by_who_lost_its_lock(bench: &dyn Bench) {
     let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
-    // The runner is not told of the loss.
+    // The runner is not notified of the loss.
     chaos.always(Call::Disturbed, Fault::Freeze);
     let stale = turn(&version(&alice, "v1")).await;
     revoke_holder(&*bench.handle(), "job").await;
@@ -97,7 +97,7 @@ pub(crate) async fn a_job_is_not_written_down_by_who_lost_its_lock(bench: &dyn B
     assert_eq!((last.ok, last.failures), (Some(false), 1));
 }
 
-/// Otherwise the next client would repeat the work at once, although it was done.
+/// Otherwise the next client would immediately repeat the completed work.
 pub(crate) async fn an_unrecorded_success_keeps_others_out_for_its_lease(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
     let bob = client(bench.handle(), PATIENT);
@@ -124,7 +124,7 @@ pub(crate) async fn a_job_that_failed_is_tried_as_often_as_wanted(bench: &dyn Be
     let refused = twice.begin().await.expect("answers");
     assert!(matches!(&refused, Begin::Failed(run) if run.failures == 2), "{refused:?}");
 
-    // A later version does not hide that an earlier version failed or was given up.
+    // A later version does not hide that an earlier one failed or was abandoned.
     turn(&version(&client, "v2")).await.give_up().await.expect("answers");
     turn(&version(&client, "v3")).await.succeed().await.expect("is written down");
     for name in ["v1", "v2"] {
@@ -157,8 +157,7 @@ pub(crate) async fn a_job_through_lost_replies_is_done_once(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_late_beginning_does_not_undo_the_end_of_a_job(bench: &dyn Bench) {
-    // The client repeats the request within a part of its TTL. The TTL is long enough for a machine
-    // that stalls.
+    // The client retries after a fraction of its TTL, which is long enough to survive a stall.
     let ttl = brief(&*bench.handle()).max(Duration::from_secs(12));
     let (chaos, alice) = troubled(bench, ttl);
     let connected = soon("a connection", alice.mutex("other").expect("a mutex").lock()).await;
@@ -169,8 +168,7 @@ pub(crate) async fn a_late_beginning_does_not_undo_the_end_of_a_job(bench: &dyn 
     let leaves = chaos.count(Call::Leave);
     chaos.always(Call::Leave, Fault::Freeze);
     let ending = spawn(turn.succeed());
-    // The end is recorded and the claim still holds, so that the late write of the beginning can
-    // arrive.
+    // Deliver the delayed start record after the outcome is recorded, while the lock is still held.
     soon("the release", chaos.arrived(Call::Leave, leaves + 1)).await;
     chaos.let_go();
     soon("the beginning", chaos.landed(1)).await;
@@ -194,7 +192,7 @@ pub(crate) async fn a_recorded_job_is_done_whatever_its_release_finds(bench: &dy
     assert_eq!((last.ok, last.failures), (Some(true), 0));
 }
 
-/// The list is written by a task of its own.
+/// Polls, because a background task writes the job list.
 async fn until_listed(client: &Client, names: &[&str]) {
     until("the list", || async {
         let jobs = client.jobs("").await.expect("answers");
@@ -206,7 +204,7 @@ async fn until_listed(client: &Client, names: &[&str]) {
 /// Reading and writing the list must not delay a run.
 pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
     for frozen in [Call::Read, Call::Write] {
-        // The client of the round before may still write the list.
+        // The previous iteration's client may still be writing the list.
         let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
         let job = version(&alice, &format!("{frozen:?}"));
         chaos.once(Call::Write, Fault::HoldReply);
@@ -224,16 +222,16 @@ pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
     }
 }
 
-/// A host's clock may be ahead of the store's. Its trigger then belongs to the next period.
+/// If a host's clock is ahead of the store's, its trigger belongs to the next period.
 pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench: &dyn Bench) {
     const EARLY: Duration = Duration::from_millis(250);
     let client = client(bench.handle(), PATIENT);
-    // A trigger may be early by a tenth of the period. The clock of a bucket has whole seconds.
+    // A trigger may be early by a tenth of the period. A bucket's clock has one-second resolution.
     let is_coarse = client.store().guarantees().clock_uncertainty >= Duration::from_secs(1);
     let period = if is_coarse { 15 } else { 3 };
     let every = Schedule::every(Duration::from_secs(period)).expect("a schedule");
     let job = client.job("job", every).expect("a job");
-    // The client is connected, so only the request itself remains.
+    // Connect first, so that setup does not affect the timing.
     assert_eq!(job.last().await.expect("answers"), None);
     let wall = || {
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
@@ -284,7 +282,7 @@ pub(crate) async fn a_run_that_was_interrupted_is_told_from_one_that_died(bench:
     assert_eq!(told().await, (RunState::Running, false));
     revoke_holder(&*bench.handle(), "job").await;
     assert_eq!(told().await, (RunState::Died, false));
-    // Another client has the lock and has not begun.
+    // Another client holds the lock but has not started a run.
     let other = bob.mutex("job").expect("a mutex").lock().await.expect("locks");
     assert_eq!(told().await, (RunState::Died, false));
     other.release().await.expect("releases");
@@ -297,12 +295,12 @@ pub(crate) async fn a_run_that_was_interrupted_is_told_from_one_that_died(bench:
     assert_eq!(told().await, (RunState::Succeeded, true));
 }
 
-/// Callers with little patience used up all tries of a version, and nobody ever ran it.
+/// Callers that cancel early must not use up a version's attempts without ever running it.
 pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
     let bob = client(bench.handle(), PATIENT);
     let mut recorded = None;
     for _ in 0..4 {
-        // Each caller is a process of its own, which remembers nothing of the others.
+        // Each caller acts as a separate process, with no shared state.
         let (chaos, alice) = troubled(bench, PATIENT);
         chaos.once(Call::Write, Fault::HoldReply);
         let job = version(&alice, "v1");
@@ -319,7 +317,7 @@ pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_run_that_took_up_the_longest_hold_has_failed(bench: &dyn Bench) {
-    // The loss is signalled after four seconds, and the store has the hold for a minute more.
+    // The loss is signalled after four seconds, but the store keeps the hold for another minute.
     let (grace, work) = (Duration::from_mins(1), Duration::from_secs(4));
     let alice = Client::builder().shared_store(bench.handle()).ttl(PATIENT).grace(grace);
     let alice = alice.max_hold(grace + work).build().expect("a client");
@@ -342,7 +340,7 @@ pub(crate) async fn jobs_that_begin_together_are_all_listed(bench: &dyn Bench) {
     let named = |client: &Client, name: &str| {
         client.job(name, Schedule::version("v1").expect("a schedule")).expect("a job")
     };
-    // The first write is for the run, and the second for the list. Another job changes the list
+    // The first write records the run and the second updates the list, which another job changes
     // first.
     chaos.once(Call::Write, Fault::HoldReply);
     let beginning = spawn({
@@ -390,8 +388,8 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
 
     assert_eq!(client.forget("job").await.expect("answers"), Forgotten::Done);
     let reads = chaos.count(Call::Read);
-    // Each shard has the present list, its directory, the list of the release 2145e984, and the
-    // log of incidents.
+    // Each shard has the current list, its directory, the list from release 2145e984, and the
+    // incident log.
     let lists = 4 * client.store().shards().len().max(1);
     let then = (listed().await, chaos.count(Call::Read));
     assert_eq!(then, (0, reads + lists), "only the lists are read");
@@ -404,7 +402,7 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
     until_listed(&client, &["job"]).await;
 
     let limiter = client.limiter("rate", "1/h", Away::Closed).expect("a limiter");
-    // If the answer is late, the request goes on, and its permit counts as taken.
+    // If the response is late, the request continues and its permit counts as taken.
     limiter.try_acquire(1).await.ok();
     until("it is taken", || async { limiter.peek().await.is_ok_and(|it| it.remaining == 0) }).await;
     let remaining = async || loop {

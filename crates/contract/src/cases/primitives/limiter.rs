@@ -1,4 +1,4 @@
-//! Limiters: a fleet keeps to a rate.
+//! Rate limiters keep a group of clients within a shared rate.
 
 use std::time::Duration;
 
@@ -19,21 +19,20 @@ use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Chaos, Reach};
 
-/// A client on a handle of its own.
 fn another(bench: &dyn Bench) -> Client {
     client(bench.handle(), PATIENT)
 }
 
-/// The call that takes permits: a step of its own, or the write after a read.
+/// The call that takes permits: an atomic `take`, or the write of a read-modify-write.
 pub(super) fn taking(store: &dyn Store) -> Call {
     if store.guarantees().takes_permits { Call::Take } else { Call::Write }
 }
 
-/// `fault` happens to every exchange of a limiter with the store.
+/// Injects `fault` into all of a limiter's exchanges with the store.
 fn trouble(chaos: &Chaos, fault: Fault) {
     let call = if taking(chaos) == Call::Take { Call::Take } else { Call::Read };
     chaos.always(call, fault);
-    // These calls read the meter, also after a change of the rate.
+    // Reads fetch the limiter's state, including after a rate change.
     chaos.always(Call::Read, fault);
 }
 
@@ -46,7 +45,7 @@ async fn allowed(limiter: &Limiter, permits: u32) -> Result<bool> {
     Ok(soon("a try", limiter.try_acquire(permits)).await?.allowed)
 }
 
-/// How many permits there are, one by one.
+/// Takes permits one at a time until denied, and returns the count.
 async fn drain(limiter: &Limiter) -> Result<u32> {
     let mut count = 0;
     while allowed(limiter, 1).await? {
@@ -55,11 +54,11 @@ async fn drain(limiter: &Limiter) -> Result<u32> {
     Ok(count)
 }
 
-/// A scene that counts each permit of a key.
+/// A scenario that accounts for every permit of a key.
 type PermitScene = for<'a> fn(&'a dyn Bench, &'a str) -> BoxFuture<'a, Result<()>>;
 
-/// Plays a scene. On a busy machine an answer may take longer than [`ANSWER`], and its permits are
-/// lost. The scene then begins again with another key. An earlier error is a fault of the limiter.
+/// Runs a scenario, retrying with a new key if a response may have exceeded [`ANSWER`] and lost its
+/// permits. An error that occurs sooner is a limiter bug.
 async fn play(bench: &dyn Bench, scene: PermitScene) {
     for round in 0..10 {
         let begun = clock::now();
@@ -70,19 +69,20 @@ async fn play(bench: &dyn Bench, scene: PermitScene) {
     panic!("the store never answers within {ANSWER:?}");
 }
 
-/// Ends a scene whose permits were lost or came back, as after a late answer.
+/// Aborts a scenario whose permits were lost or refilled, as happens after a late response.
 fn too_late(what: &str) -> Result<()> {
     Err(Error::new(ErrorKind::Unavailable, "play the scene", what))
 }
 
-/// Checks that no permit was given twice. A wait outlasts a late answer, whose permits are lost.
+/// Checks that no permit was granted twice. Some may be missing, because a wait survives a late
+/// response but loses its permits.
 fn all_are_counted(found: u32, expected: u32) -> Result<()> {
     assert!(found <= expected, "{found} permits were given, and not {expected}");
     if found < expected { too_late("permits are missing") } else { Ok(()) }
 }
 
-/// Panics if the limiters allowed more, in any time, than the quota and its overshoot. A call is
-/// `(from, to)`: it was allowed at some moment in between, so each caller can delay one call.
+/// Panics if any time window exceeds the quota plus its overshoot. Each call was allowed somewhere
+/// within its `(from, to)`, so each caller can delay one call.
 pub(super) fn assert_within(
     bench: &dyn Bench,
     quota: Quota,
@@ -130,7 +130,7 @@ async fn one_limit_is_shared(bench: &dyn Bench, on: &str) -> Result<()> {
         assert!(refused.retry_after <= hour && refused.retry_after > hour * 9 / 10, "{refused:?}");
         assert!(refused.reset_after <= 6 * hour && refused.reset_after > 5 * hour, "{refused:?}");
     }
-    // Another key has its own permits. Permits are all or nothing, and they come back at the rate.
+    // Each key has its own permits. Requests are all-or-nothing, and permits refill at the rate.
     let other = limiter(&clients[0], &format!("{on}/other"), "50/s", 4, Away::Closed);
     let begun = clock::now();
     assert!(allowed(&other, 3).await?);
@@ -160,7 +160,7 @@ pub(crate) async fn limiters_together_stay_within_the_bound(bench: &dyn Bench) {
                     } else {
                         limiter.try_acquire(permits).await
                     };
-                    // The case is not about a store that is slow for a moment.
+                    // Transient store errors are irrelevant to this case.
                     if decision.is_ok_and(|decision| decision.allowed) {
                         calls.extend((0..permits).map(|_| (from, clock::now())));
                     }
@@ -179,8 +179,8 @@ pub(crate) async fn limiters_together_stay_within_the_bound(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn Bench) {
-    // The callers of a web server, with a limit that they never reach and a limit that they nearly
-    // always reach. Then a lone caller.
+    // Simulate a web server's callers with a limit they never reach and one they almost always
+    // reach, and then a single caller.
     for (on, callers, rate, burst) in [
         ("wide", 20, "5000000/s", 5_000_000),
         ("narrow", 20, "1000/s", 1_000),
@@ -193,12 +193,12 @@ pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn
         let answers = join_all(calls).await.concat();
         let allowed = answers.iter().filter(|allowed| **allowed).count();
         let took = clock::now().since(begun);
-        // A store without such a step answers `take` without a request, and is then read.
+        // A store without an atomic `take` declines it locally, and is then read instead.
         let asked = chaos.count(Call::Take).max(chaos.count(Call::Read));
         let calls = asked + chaos.count(Call::Write);
-        // A batch begins small, doubles, and then lasts for 50 ms. That is 20 a second, with three
-        // calls each at most. If permits run out, half of a batch is worth an exchange. A busy
-        // machine may need twice as many.
+        // Batches start small and double until they last 50 ms, which gives 20 per second of at
+        // most three calls each. When permits are scarce, half a batch is worth fetching. A busy
+        // machine may need twice as many calls.
         let most = 200.0 + 200.0 * took.as_secs_f64();
         #[expect(clippy::cast_precision_loss, reason = "a few dozen")]
         let counted = calls as f64;
@@ -212,8 +212,8 @@ pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn
     }
 }
 
-/// Whether each of so many tries in a row was allowed. They end early on a busy machine: a lone
-/// caller that waits long for each answer has few calls, and so asks the store for each.
+/// Returns whether each of `tries` consecutive attempts was allowed. Stops early on a busy machine,
+/// where a single slow caller gets no batching and sends a request per attempt.
 async fn answers_of(limiter: &Limiter, tries: usize) -> Vec<bool> {
     let (mut answers, end) = (Vec::new(), clock::now() + SOON / 2);
     while answers.len() < tries && clock::now() < end {
@@ -222,7 +222,7 @@ async fn answers_of(limiter: &Limiter, tries: usize) -> Vec<bool> {
                 Ok(decision) => break decision,
                 Err(error) => assert!(error.is_transient(), "{error}"),
             }
-            // sleep: on a busy machine the store may be slow for a moment.
+            // sleep: backs off while the store is slow.
             tokio::time::sleep(Duration::from_millis(10)).await;
         };
         answers.push(decision.allowed);
@@ -242,7 +242,7 @@ async fn unknown_writes_count(bench: &dyn Bench, on: &str) -> Result<()> {
     let begun = clock::now();
     let error = limiter.try_acquire(1).await.expect_err("the replies get lost");
     if clock::now().since(begun) >= ANSWER {
-        // Nobody knows whether the last request was carried out.
+        // The outcome of the last request is unknown.
         return Err(error);
     }
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unavailable, Effect::Unknown));
@@ -256,7 +256,7 @@ async fn unknown_writes_count(bench: &dyn Bench, on: &str) -> Result<()> {
     chaos.let_go();
     soon("the late write lands", chaos.landed(1)).await;
     soon("the store is back", limiter.acquire(1)).await?;
-    // The permits of the lost requests are lost, and no permit is given twice.
+    // Lost requests waste their permits, and no permit is granted twice.
     let left = drain(&limiter).await?;
     all_are_counted(lost + 1 + 1 + 1 + left, 8)
 }
@@ -280,7 +280,7 @@ async fn another_is_faster(bench: &dyn Bench, on: &str) -> Result<()> {
     Ok(())
 }
 
-/// Stops the process while a reply is under way.
+/// Pauses the process while a response is in flight.
 async fn a_pause_costs_one_permit(bench: &dyn Bench, on: &str) -> Result<()> {
     let (chaos, client) = troubled(bench, PATIENT);
     let limiter = limiter(&client, on, "1/h", 5, Away::Closed);
@@ -298,18 +298,18 @@ async fn a_pause_costs_one_permit(bench: &dyn Bench, on: &str) -> Result<()> {
         looked = carried_out => looked?,
     }
     chaos.let_go();
-    // sleep: as if the process were stopped, with the reply in its hands. Nothing else runs.
+    // sleep: blocks the only thread, as if the process were paused with the response pending.
     std::thread::sleep(ANSWER + WINDOW);
     let error = trying.await.expect_err("permits of another time");
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unavailable, Effect::Unknown));
     soon("the store is asked again", limiter.acquire(1)).await?;
-    // One of the five came late and is lost.
+    // One of the five permits arrived late and is lost.
     all_are_counted(drain(&limiter).await?, 2)
 }
 
 pub(crate) async fn permits_that_arrive_after_a_pause_are_not_used(bench: &dyn Bench) {
     let paused = play(bench, |bench, on| a_pause_costs_one_permit(bench, on).boxed());
-    // On a runtime with one thread, which the case can stop.
+    // Use a single-threaded runtime, which the case can block.
     tokio::task::block_in_place(|| {
         std::thread::scope(|scope| {
             scope.spawn(|| {
@@ -334,13 +334,13 @@ async fn decides_alone(bench: &dyn Bench, on: String, fault: Fault) -> Result<()
         let decision = soon("a try", open.try_acquire(1)).await.expect("it stays open");
         assert!(decision.allowed && decision.alone, "{turn}: {decision:?}");
     }
-    // It still keeps to the rate.
+    // It still enforces the rate locally.
     let refused = soon("a try", open.try_acquire(1)).await.expect("it stays open");
     assert!(!refused.allowed && refused.alone, "{refused:?}");
     assert!(soon("a look", open.peek()).await.expect("it stays open").alone);
 
     chaos.heal();
-    // It uses the store again when the store is back. All five permits are left there.
+    // After the outage it uses the store again, which still has all five permits.
     until("the store is back", || async { !open.peek().await.expect("it stays open").alone }).await;
     if open.acquire_within(5, SOON / 6).await.ok().is_none_or(|all| all.alone) {
         return too_late("the store did not give all five permits");
@@ -375,18 +375,18 @@ pub(crate) async fn a_closed_limiter_allows_nothing_while_the_store_is_away(benc
         chaos.heal();
         assert!(soon("the store is back", waiting).await.expect("answers").allowed);
     }
-    // The same with a stopped server, if there is one.
+    // Repeat with a killed server, if there is one.
     let Some(server) = bench.server() else { return };
     let limiter = limiter(&another(bench), "server", "1000/s", 5, Away::Closed);
     soon("a permit", limiter.acquire(1)).await.expect("answers");
     server.kill();
-    // The rest of a batch may still be spent for a moment.
+    // The rest of a batch may remain usable briefly.
     until("the store is away", || async { limiter.try_acquire(5).await.is_err() }).await;
     server.start();
     soon("the store is back", limiter.acquire(5)).await.expect("answers");
 }
 
-/// The most time that has passed by the clocks of the store. Two answers may come from two clocks.
+/// An upper bound on the elapsed store time, since two responses may come from different clocks.
 fn passed_at_most(store: &dyn Store, since: Moment) -> Duration {
     clock::now().since(since).saturating_add(store.guarantees().clock_uncertainty)
 }
@@ -405,7 +405,7 @@ pub(crate) async fn limiters_that_disagree_on_the_rate_count_the_same_permits(be
 async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<()> {
     let [old, new] = [another(bench), another(bench)];
     let [by_burst, raised] = ["burst", "raised"].map(|what| format!("{on}/{what}"));
-    // Both limiters count the same permits. The one with the smaller burst is refused first.
+    // Both limiters share the same permits. The one with the smaller burst is denied first.
     let [wide, narrow] = [(&old, 8), (&new, 3)]
         .map(|(client, burst)| limiter(client, &by_burst, "1/h", burst, Away::Closed));
     assert!(allowed(&narrow, 2).await? && allowed(&wide, 1).await?);
@@ -413,7 +413,7 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     assert_eq!(drain(&wide).await?, 5, "of eight");
     assert!(!allowed(&narrow, 1).await? && !allowed(&wide, 1).await?);
 
-    // A raised rate counts at once, also for permits that were taken before.
+    // A higher rate applies immediately, including to permits taken earlier.
     let [slow, fast] = [(&old, "1/h"), (&new, "20/s")]
         .map(|(client, rate)| limiter(client, &raised, rate, 4, Away::Closed));
     let begun = clock::now();
@@ -422,7 +422,7 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     let passed = passed_at_most(&**new.store(), begun);
     assert!(passed >= Duration::from_millis(90), "what was taken counts");
 
-    // A lowered rate counts at once. Permits that were taken before block nobody.
+    // A lower rate applies immediately, but permits taken earlier block nobody.
     let mut lowered = (0..20).map(|round| format!("{on}/lowered{round}"));
     let slow = loop {
         let lowered = lowered.next().expect("the permits are back each time");
@@ -433,11 +433,11 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
         if !allowed(&slow, 1).await? {
             break slow;
         }
-        // A clock that tells only seconds may tick between two prompt answers.
+        // A clock with one-second resolution may tick between two fast responses.
         let passed = passed_at_most(&**new.store(), begun);
         assert!(passed >= Duration::from_millis(900), "what was taken counts");
     };
-    // The permit comes as soon as by the old rate. After a late answer, the next one takes an hour.
+    // The permit arrives at the old rate. If a late response loses it, the next takes an hour.
     match slow.acquire_within(1, SOON / 4).await {
         Err(error) if error.kind() == ErrorKind::TimedOut => return too_late("the permit is lost"),
         decision => assert!(decision?.allowed),
@@ -479,7 +479,7 @@ pub(crate) async fn a_limiter_refuses_what_is_not_its_own(bench: &dyn Bench) {
     play(bench, |bench, on| other_records_are_refused(bench, on).boxed()).await;
 }
 
-/// The reaction to an absent store does not apply here.
+/// The fail-open or fail-closed policy does not apply to these errors.
 async fn other_records_are_refused(bench: &dyn Bench, below: &str) -> Result<()> {
     let client = another(bench);
     let damaged =
@@ -526,18 +526,17 @@ async fn callers_wait_and_give_up(bench: &dyn Bench, on: &str) -> Result<()> {
     for number in 0..8 {
         let limiter = ordered.clone();
         let mut wait = async move { (number, limiter.acquire(1 + number % 2).await) }.boxed();
-        // The first poll puts the call into the queue.
+        // The first poll enqueues the call.
         match (&mut wait).now_or_never() {
             None => waiting.push(wait),
-            // The store was asked by another thread, and has answered meanwhile.
+            // Another thread sent the request, and the store has already responded.
             Some((number, outcome)) => {
                 outcome.expect("answers");
                 order.push(number);
             }
         }
     }
-    // A call that does not wait never overtakes the waiting ones. If the machine stood still for a
-    // moment, all of them have their permits, and there are others for this call.
+    // A non-waiting call never overtakes waiters, but a stall may let them all be served first.
     let late = allowed(&ordered, 2).await?;
     while let Some(Some((number, outcome))) = waiting.next().now_or_never() {
         outcome.expect("answers");
@@ -550,13 +549,13 @@ async fn callers_wait_and_give_up(bench: &dyn Bench, on: &str) -> Result<()> {
     }
     assert_eq!(order, [0, 1, 2, 3, 4, 5, 6, 7]);
 
-    // A caller that gives up leaves the queue. The permits on their way to it are not given twice.
+    // A cancelled caller leaves the queue, and its in-flight permits are not granted twice.
     let once = limiter(&client, &format!("{on}/once"), "1/h", 5, Away::Closed);
     assert!(allowed(&once, 2).await?);
     let mut first = Box::pin(once.acquire(5));
     let mut second = Box::pin(once.acquire(1));
     assert!((&mut first).now_or_never().is_none() && (&mut second).now_or_never().is_none());
-    // The store refuses the first call, which stays at the head of the queue.
+    // The store denies the first call, which stays at the head of the queue.
     until("the store was asked", || async { once.peek().await.is_ok_and(|it| it.remaining == 3) })
         .await;
     drop(first);
@@ -580,7 +579,7 @@ pub(crate) async fn processes_together_stay_within_the_bound(bench: &dyn Bench) 
     let seconds: u64 = seconds.map_or(3, |text| text.parse().expect("a number of seconds"));
     let quota = Quota::new("300/s".parse().expect("a rate"), 30).expect("a quota");
     let (mut calls, mut time) = (Vec::new(), Duration::from_secs(seconds));
-    // On a machine that stands still for a moment, a few calls may take all the time.
+    // If the machine stalls, a few calls may use up the whole time.
     while calls.len() <= 30 {
         let millis = time.as_millis().to_string();
         let workers: Vec<Worker> = (0..WORKERS)

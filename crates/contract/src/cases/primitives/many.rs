@@ -1,4 +1,4 @@
-//! Many keys at once. The keys of one step are in one slot of a cluster.
+//! Locking several keys at once. Keys that are locked in one step share a cluster slot.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
         }
         last.clone_from(fences);
         assert_eq!(alice.enters_all(&claims).await.expect("answers"), Some(held), "asked again");
-        // Claims of another client on the same keys are refused and do not disturb the first.
+        // Another client's claims on the same keys are rejected without affecting the holder.
         let refused = bob.enters_all(&THREE.map(claim)).await.expect("answers");
         assert!(matches!(refused, Some(Together::Refused { at: 0, .. })), "{refused:?}");
         for claim in &claims {
@@ -101,8 +101,8 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
     carol.until_held(&waiting).await;
 }
 
-/// A request can be repeated after some of its claims were granted and one of them is gone. If it
-/// is refused, it gives back only its new claims.
+/// A retry may find some of its claims granted and one gone. If it is rejected, it must roll back
+/// only its new claims.
 pub(crate) async fn a_refusal_ends_no_claim_that_was_granted_before(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
     let claims = THREE.map(claim);
@@ -118,7 +118,7 @@ pub(crate) async fn a_refusal_ends_no_claim_that_was_granted_before(bench: &dyn 
     for (claim, holder) in claims.iter().zip([claims[0].id, taken.id, claims[2].id]) {
         assert_eq!(bob.line(claim.key.as_str()).await, (vec![holder], vec![]));
     }
-    // Some claims still hold and some are new. All of them hold once there is room.
+    // Once the key is free, both the existing and the new claims hold.
     bob.leave(&taken).await;
     let Together::Held(before) = held else { return };
     match alice.enters_all(&claims).await.expect("answers") {
@@ -150,7 +150,7 @@ pub(crate) async fn shares_are_entered_in_one_step_beside_others(bench: &dyn Ben
     let (reads, waits) = (reader(), share(THREE[1], 2, 3));
     bob.holds(&reads).await;
     bob.holds(&share(THREE[1], 2, 3)).await;
-    // A reader beside another, a unit beside two others, and a key of its own.
+    // A second reader, a third semaphore unit, and a free key.
     let fits = [reader(), share(THREE[1], 1, 3), claim(THREE[2])];
     match alice.enters_all(&fits).await.expect("answers") {
         None => return lacks(Need::Together),
@@ -164,12 +164,12 @@ pub(crate) async fn shares_are_entered_in_one_step_beside_others(bench: &dyn Ben
         assert_eq!(alice.leave(claim).await, Left::Released);
     }
 
-    // The claim would fit beside the holders, but another claim waits for more units.
+    // The claim would fit, but an earlier claim is waiting for more units.
     bob.waits(&waits).await;
     let refused = alice.enters_all(&[reader(), share(THREE[1], 1, 3)]).await.expect("answers");
     assert!(matches!(refused, Some(Together::Refused { at: 1, .. })), "{refused:?}");
     assert_eq!(bob.line(THREE[0]).await.0, [reads.id]);
-    // The error about another limit names its key, in any order of the claims.
+    // A limit mismatch error names the right key, whatever the order of the claims.
     for claims in [
         [reader(), share(THREE[1], 1, 5), claim(THREE[2])],
         [claim(THREE[2]), reader(), share(THREE[1], 1, 5)],
@@ -201,7 +201,7 @@ pub(crate) async fn many_locks_through_a_lost_reply_are_the_same_claims(bench: &
     }
     release(guards).await;
 
-    // A refusal whose answer was lost leaves nothing.
+    // A rejection whose response was lost leaves nothing behind.
     let hold = claim(THREE[2]);
     bob.holds(&hold).await;
     chaos.once(call, Fault::DropReply);
@@ -209,7 +209,7 @@ pub(crate) async fn many_locks_through_a_lost_reply_are_the_same_claims(bench: &
     bob.leave(&hold).await;
     assert_nothing_is_left(&bob).await;
 
-    // No answer ever comes. The caller gets an error, and all claims are released.
+    // If every response is lost, the caller gets an error and all claims are released.
     chaos.always(call, Fault::DropReply);
     let error = soon("gives up", alice.try_lock_all(mutexes(&alice, &THREE))).await;
     let error = error.expect_err("no answer");
@@ -226,7 +226,7 @@ pub(crate) async fn many_locks_that_land_after_their_caller_gave_up_are_left(ben
     let (chaos, alice) = troubled(bench, ttl);
     let call = enter_call(&chaos);
     let bob = Actor::patient(bench).await;
-    // Another hold keeps the session alive, and with it any claim that was left behind.
+    // Another hold keeps the session alive, along with any leaked claim.
     let other = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let before = chaos.count(call);
     chaos.once(call, Fault::HoldRequest);
@@ -238,8 +238,7 @@ pub(crate) async fn many_locks_that_land_after_their_caller_gave_up_are_left(ben
     soon("the caller left all", chaos.arrived(Call::Leave, asked)).await;
     chaos.let_go();
     soon("it lands", chaos.landed(1)).await;
-    // Now the late claims are in the store. They must go within about one TTL, although the session
-    // goes on.
+    // The late claims must disappear within about one TTL, although the session stays alive.
     until_nothing_is_left(&bob).await;
     other.check().expect("the session lives");
 }
@@ -266,8 +265,7 @@ pub(crate) async fn many_locks_hold_from_before_they_were_asked_for(bench: &dyn 
         assert!(guard.deadline() <= latest, "{:?} too late", guard.deadline().since(latest));
     }
     release(guards).await;
-    // The moment of the loss signal has passed when the answer comes. The client still waits for
-    // it.
+    // The response arrives after the loss signal would be due, but before the request times out.
     chaos.always(Call::Renew, Fault::Fail);
     let late = lock_late(ttl / 2).await;
     chaos.heal();
@@ -275,7 +273,7 @@ pub(crate) async fn many_locks_hold_from_before_they_were_asked_for(bench: &dyn 
     until_nothing_is_left(&bob).await;
 }
 
-/// Tries overlapping sets again and again. A key must never have two holders.
+/// Repeatedly tries overlapping key sets. No key may ever have two holders.
 pub(crate) async fn tries_of_many_keys_never_overlap(bench: &dyn Bench) {
     const TURNS: usize = 25;
     let sets = [["{k}/a", "{k}/b"], ["{k}/b", "{k}/c"], ["{k}/c", "{k}/a"], ["{k}/b", "{k}/a"]];
@@ -301,7 +299,7 @@ pub(crate) async fn tries_of_many_keys_never_overlap(bench: &dyn Bench) {
     history::check(holds).unwrap_or_else(|violation| panic!("{violation}"));
 }
 
-/// Holds the keys for a moment, releases them, and records how long they were held.
+/// Holds the keys briefly, releases them, and records the holds.
 async fn hold_for_a_moment(guards: Vec<Guard>, holds: &mut Vec<Held>) {
     let from = clock::now();
     tokio::task::yield_now().await;
@@ -315,11 +313,11 @@ async fn hold_for_a_moment(guards: Vec<Guard>, holds: &mut Vec<Held>) {
     }
 }
 
-/// Two clients must never refuse each other: a refused try was refused by a holder.
+/// Two clients must never both fail by blocking each other. Only a holder may cause a rejection.
 pub(crate) async fn of_two_who_try_the_same_keys_one_gets_them(bench: &dyn Bench) {
     let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
     if !clients[0].store().guarantees().has(Property::Line) {
-        // Each of two clients may get a part of the servers' votes.
+        // The clients may split the servers' votes.
         return lacks(Need::Line);
     }
     let tried = async |client: &Client, order: [usize; 3]| {
@@ -375,7 +373,7 @@ pub(crate) async fn when_one_of_many_keys_fails_the_others_are_given_back(bench:
         let locks = [alice.mutex("a").expect("a mutex"), five];
         async move { alice.lock_all(locks).await }
     });
-    // The second key was free when both were tried. Its claim was released.
+    // The second key was free on the first attempt, and has been released again.
     soon("the wait for the first", chaos.arrived(Call::Enter, 1)).await;
     let three = bob.semaphore("b", 3).expect("a semaphore").acquire().await.expect("is free");
     first.release().await.expect("releases");

@@ -1,4 +1,4 @@
-//! The cases about the primitives that the library builds on a store.
+//! Cases for the primitives that the library builds on top of a store.
 
 pub(crate) mod contention;
 pub(crate) mod detached;

@@ -1,4 +1,4 @@
-//! Idempotency keys, pools, partitions, newest waiters and freezes, as a program uses them.
+//! Idempotency keys, pools, partitions, newest-wins locks and freezes through the client API.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -121,7 +121,7 @@ pub(crate) async fn a_detached_finish_may_be_repeated_anywhere(bench: &dyn Bench
     assert!(bob.is_done(&key("id")).await.expect("answers"));
 }
 
-/// Another caller does all of its work between the read and the claim of this one.
+/// Another caller completes the work between this caller's read and its claim.
 pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Bench) {
     let [(delay, late), (chaos, other)] = [troubled(bench, PATIENT), troubled(bench, PATIENT)];
     let largest = "\"".repeat(IdempotencyKey::MAX_RESULT);
@@ -140,7 +140,7 @@ pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Be
     assert_eq!(holders, [], "a caller that got the result holds nothing");
 }
 
-/// One id goes alone. Many ids go in batches, in which new ids stand beside known ones.
+/// A single ID is sent alone. Many IDs are sent in batches that mix new and known ones.
 pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench) {
     let (chaos, client) = troubled(bench, PATIENT);
     if !client.store().guarantees().seals {
@@ -167,7 +167,7 @@ pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench
     }
     assert_eq!(chaos.count(Call::Read), reads);
     assert_eq!(client.store().keys("id/").await.expect("answers"), []);
-    // The store heeds the record only for a try.
+    // The store only checks the record for non-waiting attempts.
     let known = client.idempotency_key("id/0").expect("a key");
     let waiting = async { known.lock().lock().await.map(Attempt::Held) };
     let delivery = Box::pin(known.attempt_by(waiting, |_| async {})).await;
@@ -184,7 +184,7 @@ pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
     }
     let _held = patient(bench).mutex("a/held").expect("a key").lock().await.expect("is free");
     let mut listed = match soon("the list", store.records("a/")).await {
-        // Only a move to another store needs the list.
+        // Listing is only needed to migrate to another store.
         Err(error) if error.kind() == ErrorKind::Unsupported => return lacks(Need::Lists),
         listed => listed.expect("answers"),
     };
@@ -263,7 +263,8 @@ fn assert_superseded(outcome: Result<Guard, Error>, by: &str) {
 
 pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
     let owner = patient(bench);
-    // A dropped client leaves its claims to the TTL if the store stalls, so these outlive their waits.
+    // Keep the clients alive, because a dropped client leaves its claims to expire if the store
+    // stalls.
     let mut clients = Vec::new();
     let mut wait = |sequence| {
         let client = patient(bench);
@@ -389,7 +390,8 @@ pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dy
         spawn(async move { lock?.lock().await.map(drop) });
         until_waiters(&owner, "k", count).await;
     }
-    // A machine that stalls for seconds may cost the order, so such a freeze gives no verdict.
+    // A stall of several seconds may reorder the waiters, so only check the order after a fast
+    // freeze.
     let began = clock::now();
     owner.freeze("k", "ops", "4", DAY).await.expect("freezes");
     let is_prompt = clock::now().since(began) < Duration::from_secs(2);

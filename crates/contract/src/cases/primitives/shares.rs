@@ -1,5 +1,5 @@
-//! Readers and writers, and semaphores, as a program uses them. A store that does not count refuses
-//! to make them.
+//! Read-write locks and semaphores through the client API. Creating them fails on stores without
+//! shared locks.
 
 use std::future::{pending, ready};
 use std::sync::Arc;
@@ -23,7 +23,7 @@ async fn held(what: &str, guard: impl Future<Output = leasehold::Result<Guard>>)
     soon(what, guard).await.unwrap_or_else(|error| panic!("{what}: {error}"))
 }
 
-/// Waits until the line has this many holders and waiters.
+/// Waits until the key has this many holders and waiters.
 async fn line_is(client: &Client, on: &str, holders: usize, waiters: usize) {
     until(&format!("{holders} holders and {waiters} waiters of {on:?}"), || async {
         let line = client.store().inspect(&key(on)).await.expect("answers");
@@ -84,7 +84,8 @@ pub(crate) async fn a_writer_downgrades_without_a_gap(bench: &dyn Bench) {
     assert_eq!(guard.units(), MAX);
     let fence = guard.fence();
     let later = |write: bool| {
-        // Tasks of one client would wait in its queue, and not in the line.
+        // Use a new client, because one client's tasks would queue locally rather than in the
+        // store.
         let theirs = client(bench.handle(), PATIENT).rwlock("k").expect("a lock");
         spawn(async move { if write { theirs.write().await } else { theirs.read().await } })
     };
@@ -126,7 +127,7 @@ pub(crate) async fn a_downgrade_whose_reply_got_lost_is_one(bench: &dyn Bench) {
 
 pub(crate) async fn a_downgrade_after_the_loss_says_lost(bench: &dyn Bench) {
     let (chaos, alice) = troubled(bench, PATIENT);
-    // The guard is not told of the loss, so the downgrade notices it first.
+    // The guard is not notified of the loss, so the downgrade discovers it.
     chaos.always(Call::Disturbed, Fault::Freeze);
     let guard = held("the writer", alice.rwlock("k").expect("a lock").write()).await;
     let operator = Actor::patient(bench).await;
@@ -185,8 +186,7 @@ pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench:
         let error = lock.lock().await.expect_err("it would wait for itself");
         assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
         assert!(error.to_string().contains("re-entrant"), "{error}");
-        // A try does not wait. Nor does a lock of another key or of another task wait for this
-        // hold.
+        // This hold cannot deadlock a `try_lock`, a lock on another key, or another task.
         assert!(lock.try_lock().await.expect("answers").is_none());
         let other = alice.mutex("other").expect("a mutex");
         let free = other.run(async |_| other.key().clone()).await.expect("another key");
@@ -211,7 +211,7 @@ pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench:
             third.release().await.expect("releases")
         });
         assert_eq!(soon("the run", inside).await.expect("runs"), Released::Held);
-        // A mutex is a writer by another name, also for readers of the same key.
+        // A mutex is equivalent to a writer, so it also blocks readers of the same key.
         let lock = alice.rwlock("rw").expect("a lock");
         let mutex = alice.mutex("rw").expect("a mutex");
         let inside = mutex.run(async |_guard| lock.read().await.expect_err("behind itself").kind());

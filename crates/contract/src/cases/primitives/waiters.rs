@@ -1,4 +1,4 @@
-//! The short lease of a waiter with a long TTL.
+//! Waiters with a long TTL use a shortened lease until they are granted the lock.
 
 use std::future::{pending, ready};
 use std::time::UNIX_EPOCH;
@@ -12,7 +12,7 @@ use super::detached::insist;
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, client, key, share, soon, until};
 
-/// Whether the store keeps this holder for longer than any short lease.
+/// Whether the holder's remaining lease exceeds any shortened lease.
 async fn lasts_long(store: &dyn Store, name: &str, id: ClaimId) -> bool {
     let name = key(name);
     let line = insist(|| store.inspect(&name)).await.expect("answers");
@@ -41,8 +41,8 @@ pub(crate) async fn only_a_lease_without_a_hold_is_shortened(bench: &dyn Bench) 
     }
 }
 
-/// The release acfd1079 revokes a hold whose record says that its waiter is overdue, and a store may
-/// bring such a record back.
+/// Release acfd1079 revokes a hold whose record marks its waiter as overdue, and a store may
+/// restore such a record.
 pub(crate) async fn no_record_ends_a_holder_that_had_waited(bench: &dyn Bench) {
     let [alice, bob] = [(); 2].map(|()| client(bench.handle(), PATIENT));
     let [ours, theirs] = [&alice, &bob].map(|client| client.mutex("k").expect("a mutex"));
