@@ -23,10 +23,10 @@ use super::resource::KEYS;
 use super::workload::Workload;
 use crate::actor::key;
 
-/// A part of the owner name of every engine, gateway and CLI process.
+/// A substring of the owner name of every engine, gateway and CLI process.
 pub(super) const OWNER: &str = "torture ";
 const POLL: Duration = Duration::from_millis(250);
-/// A store that fails all requests for this many times the patience fails the audit.
+/// The audit fails if the store is down for this multiple of `patience`.
 const OUTAGE: u32 = 4;
 /// How many hosts wait for a job.
 const HOSTS: usize = 12;
@@ -38,7 +38,7 @@ pub(super) struct Audit<'a> {
 }
 
 impl Audit<'_> {
-    /// Returns whether the audit found nothing.
+    /// Returns whether the audit passed.
     pub(super) async fn run(&self, workload: &Workload, callers: &[Arc<Caller>]) -> bool {
         let _paused = workload.pause().await;
         let idle_since = clock::now();
@@ -128,7 +128,7 @@ impl Audit<'_> {
         }
     }
 
-    /// A key that the paused workload still holds or waits for, and the owner.
+    /// Finds a key that the paused workload still holds or waits for, and its owner.
     async fn leftover(&self) -> leasehold::Result<Option<(Key, String)>> {
         for key in self.store.keys("").await? {
             if key.as_str().starts_with(LONG_KEYS) {

@@ -20,7 +20,7 @@ use super::resource::{Addition, KEYS, Numbers};
 
 /// How long to wait for a response, in addition to a TTL and the request's own wait.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The time between two checks of a holder.
+/// The interval between a holder's validity checks.
 const CHECK: Duration = Duration::from_millis(25);
 
 /// The parent's side of one process.
@@ -33,11 +33,10 @@ pub(super) struct Caller {
     pub(super) is_previous: bool,
     pub(super) random: Mutex<Random>,
     pub(super) turns: AtomicU64,
-    /// Since when the process has been waiting for the permits of a rate limit.
+    /// When the process started waiting for rate limit permits.
     pub(super) waits_since: watch::Sender<Option<Moment>>,
 }
 
-/// A lock that the caller holds.
 pub(super) struct Hold {
     pub(super) lease: Lease,
     turn: u64,
@@ -53,7 +52,7 @@ impl Caller {
         u32::try_from(bits % u64::from(bound)).expect("it is below the bound")
     }
 
-    /// A random time of up to `most`.
+    /// A random duration of up to `most`.
     pub(super) fn some(&self, most: Duration) -> Duration {
         most * self.below(1001) / 1000
     }
@@ -62,7 +61,7 @@ impl Caller {
         self.notes.step(self.process, None, Step { turn, at, what });
     }
 
-    /// Applies the timeout, and records a problem that no fault explains.
+    /// Applies the timeout, and records errors that no injected fault explains.
     async fn ask<T>(
         &self,
         wait: Duration,
@@ -77,7 +76,7 @@ impl Caller {
         })
     }
 
-    /// A request for one key with the TTL of the run.
+    /// A request for one key with the run's TTL.
     pub(super) fn claim_for(&self, purpose: Purpose, key: String, wait: Duration) -> Claim {
         Claim { purpose, keys: vec![key], ttl: self.ttl, wait, note: None }
     }
@@ -148,7 +147,7 @@ impl Caller {
         let mut is_valid = holds.iter().all(|hold| !hold.is_lost);
         while is_valid && clock::now() < end {
             let seen: Vec<_> = holds.iter().map(|hold| self.read(hold)).collect();
-            // sleep: this stands for the work under the lock.
+            // sleep: simulates work under the lock.
             tokio::time::sleep(CHECK.min(time)).await;
             for (hold, seen) in holds.iter_mut().zip(seen) {
                 if let Some(seen) = seen {

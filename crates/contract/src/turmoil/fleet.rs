@@ -1,4 +1,5 @@
-//! The processes of the fleet. When a process is killed, another one takes its post.
+//! Starts, pauses and kills the processes of a run. Each process occupies a slot, called a post,
+//! where a replacement starts when it is killed.
 
 use std::collections::HashMap;
 use std::process::{Command, Stdio};
@@ -24,7 +25,7 @@ use super::workload::Workload;
 use crate::actor::{SOON, is_of_test_runner};
 use crate::{Bench, Link, Weather};
 
-/// A place for a process, with its own way to the store.
+/// A process slot with its own network link to the store.
 pub(super) struct Post {
     pub(super) link: Option<Box<dyn Link>>,
     process: usize,
@@ -35,9 +36,9 @@ pub(super) struct Post {
     pub(super) stopped: bool,
     /// Whether the post's network delivers nothing.
     pub(super) silent: bool,
-    /// Whether the present disturbance was counted as longer than the lease.
+    /// Whether the current fault has already been counted as outlasting the lease.
     pub(super) is_past_the_ttl: bool,
-    /// Since when the post has been disturbed.
+    /// When the current fault began.
     trouble: Option<Moment>,
 }
 
@@ -54,7 +55,7 @@ pub(super) struct Fleet<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    /// With a `mixed` workload, most posts are engines and gateways.
+    /// With a `mixed` workload, most posts run engines and gateways.
     pub(super) async fn start(
         bench: &'a dyn Bench,
         plan: &Plan,
@@ -108,7 +109,7 @@ impl<'a> Fleet<'a> {
         };
         command.args(["toil", &self.ttl.as_millis().to_string(), &seed.to_string()]);
         command.arg(self.numbers.path());
-        // The workers of the releases take no linger.
+        // Workers from released versions do not accept a linger argument.
         if !self.linger.is_zero() {
             command.arg(self.linger.as_millis().max(1).to_string());
         }
@@ -134,19 +135,18 @@ impl<'a> Fleet<'a> {
         self.notes.history().faults.push((clock::now(), format!("{what} {whom}")));
     }
 
-    /// Records that the store may have ended holds early in this time.
+    /// Records that the store may have dropped holds early during `span`.
     pub(super) fn forgot(&self, span: Span) {
         self.notes.history().forgot.push(span);
     }
 
-    /// Records that an operator is about to end the hold with this fence.
+    /// Records that an operator is about to revoke the hold with this fencing token.
     pub(super) fn breaks(&self, key: &str, fence: Fence) {
         self.tell(None, &format!("breaks a hold of {key} for"));
         let broken = BrokenHold { key: key.to_owned(), fence, at: clock::now() };
         self.notes.history().broken.push(broken);
     }
 
-    /// The number of posts.
     pub(super) fn size(&self) -> usize {
         self.posts.len()
     }
@@ -155,7 +155,7 @@ impl<'a> Fleet<'a> {
         &mut self.posts[at]
     }
 
-    /// The posts that are not disturbed.
+    /// The posts without an active fault.
     pub(super) fn healthy(&self) -> Vec<usize> {
         self.posts_that(|post| post.trouble.is_none())
     }
@@ -165,7 +165,7 @@ impl<'a> Fleet<'a> {
         self.posts_that(|post| !post.is_silent())
     }
 
-    /// Whether the process at a post holds a claim.
+    /// Whether the post's process holds a lock.
     pub(super) fn holds(&self, at: usize) -> bool {
         let process = self.posts[at].process;
         self.notes.now.borrow().holding.range((process, 0)..=(process, u64::MAX)).next().is_some()
@@ -179,7 +179,7 @@ impl<'a> Fleet<'a> {
         (0..self.posts.len()).filter(|at| are(&self.posts[*at])).collect()
     }
 
-    /// Kills the process at a post, and puts another in its place.
+    /// Kills the post's process and starts a replacement.
     pub(super) async fn kill(&mut self, at: usize) {
         self.tell(Some(at), "kills");
         let link = self.posts.remove(at).kill(&self.notes).await;
@@ -198,7 +198,7 @@ impl<'a> Fleet<'a> {
         post.stopped = true;
     }
 
-    /// Sets the weather on each of `wires`. Does nothing without a network.
+    /// Sets the network condition on each of `wires`. The post must have a link.
     pub(super) fn set(&mut self, at: usize, wires: &[usize], weather: Weather) {
         let does = match weather {
             Weather::Clear => "delivers messages".to_owned(),
@@ -216,7 +216,7 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Ends all faults of a post.
+    /// Clears all of a post's faults.
     pub(super) fn heal(&mut self, at: usize) {
         self.tell(Some(at), "heals");
         let post = &mut self.posts[at];
@@ -234,7 +234,7 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Records a calm, and the posts that were disturbed during all of it.
+    /// Records a calm period, and the posts whose faults lasted throughout it.
     pub(super) fn was_calm(&self, calm: Span) {
         let mut history = self.notes.history();
         history.calms.push(calm);
@@ -245,8 +245,8 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Waits until each key was granted to somebody after `since`, but at most for `patience`.
-    /// Returns whether they were.
+    /// Waits up to `patience` for every key to be granted after `since`. Returns `false` on
+    /// timeout.
     pub(super) async fn until_holds(&self, since: Moment, patience: Duration) -> bool {
         let mut now = self.notes.now.subscribe();
         let all = now
@@ -254,12 +254,12 @@ impl<'a> Fleet<'a> {
         tokio::time::timeout(patience, all).await.is_ok()
     }
 
-    /// Lets all processes finish their turns. A waiting process must be granted first.
+    /// Shuts down the fleet. Workers finish their current turns, so waiters must be granted first.
     pub(super) async fn end(mut self) -> RunHistory {
         for at in self.troubled() {
             self.heal(at);
         }
-        // Some processes hold for longer than a TTL, and others wait for them.
+        // Some holds last longer than a TTL, and other processes wait for them.
         let patience = SOON + self.ttl() * 3;
         let mut children = Vec::new();
         for post in self.posts {
@@ -269,7 +269,7 @@ impl<'a> Fleet<'a> {
                 continue;
             }
             let Post { link, process, mut child, reader, .. } = post;
-            // A process works until its standard input ends.
+            // A worker runs until its standard input is closed.
             drop(child.stdin.take());
             children.push((link, process, child, reader));
         }
@@ -292,7 +292,7 @@ impl<'a> Fleet<'a> {
 }
 
 impl Post {
-    /// Whether no message of the post reaches the store.
+    /// Whether the post is paused or cut off from the store.
     pub(super) const fn is_silent(&self) -> bool {
         self.stopped || self.silent
     }
@@ -305,7 +305,7 @@ impl Post {
         } else {
             victim(&child).kill().expect("it can be killed");
         }
-        // This comes after the kill, because stopping a loop cancels its request.
+        // Aborting a loop cancels its request, so do it only after the kill.
         if let Some(mut driver) = driver {
             driver.loops.abort_all();
             while let Some(ended) = driver.loops.join_next().await {
@@ -313,7 +313,7 @@ impl Post {
             }
         }
         child.wait().await.expect("it ends");
-        // The output ends with the last process, if the worker is below another one.
+        // If the worker runs under a wrapper, the output closes once both have exited.
         reader.await.expect("its last words are read");
         notes.history().killed.insert(process, clock::now());
         link
@@ -357,12 +357,12 @@ fn clear(link: &dyn Link) {
     }
 }
 
-/// The whole group, because the worker may be below another process.
+/// Targets the process group, because the worker may run under a wrapper.
 fn victim(child: &Child) -> Victim {
     Victim::group(child.id().expect("it runs"))
 }
 
-/// Waits until the store is empty. The claims of dead processes lapse.
+/// Waits for dead processes' claims to expire, until the store is empty.
 pub(super) async fn until_empty(store: &dyn Store, patience: Duration) -> Result<(), String> {
     let end = clock::now() + patience;
     loop {
@@ -378,7 +378,7 @@ pub(super) async fn until_empty(store: &dyn Store, patience: Duration) -> Result
                 left.join(", ")
             ));
         }
-        // sleep: what nobody renews lapses without a word.
+        // sleep: leases expire without a notification.
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }

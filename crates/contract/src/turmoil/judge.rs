@@ -1,4 +1,4 @@
-//! Checks whether the history of the workers obeys the rules.
+//! Checks a run's history for violations of the safety and liveness rules for locks.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -12,54 +12,53 @@ use super::observation::Observation;
 use super::resource::Addition;
 use crate::history::{self, Held, Violation};
 
-/// The history, as the workers and the nemesis wrote it. Each process has its own number, also a
-/// process that replaces a killed one.
+/// Everything recorded during a run. Every process has a unique number, including replacements for
+/// killed ones.
 #[derive(Debug, Default)]
 pub(crate) struct RunHistory {
-    /// The steps of the processes, each process in its order.
+    /// The steps, in order within each process.
     pub(crate) steps: Vec<(usize, Step)>,
-    /// The writes under the locks, in their true order.
+    /// The writes made under locks, in their true order.
     pub(crate) additions: Vec<Addition>,
-    /// The killed processes, and when they were dead.
+    /// For each killed process, a time when it was known to be dead.
     pub(crate) killed: HashMap<usize, Moment>,
-    /// When processes were stopped or their network was disturbed.
+    /// When each process was paused or had a network fault.
     pub(crate) troubled: Vec<(usize, Span)>,
-    /// The times in which no fault began or ended.
+    /// Calm periods, in which no fault began or ended.
     pub(crate) calms: Vec<Span>,
-    /// When the store may have ended holds before their deadline, because it lost its data or its
-    /// clock was set ahead, and the store does not promise to keep them. Fences must grow all the
-    /// same.
+    /// When data loss or a forward clock jump may have expired holds early, on a store that does
+    /// not guarantee otherwise. Fencing tokens must still increase.
     pub(crate) forgot: Vec<Span>,
-    /// The holds that an operator ended.
+    /// The holds that an operator revoked.
     pub(crate) broken: Vec<BrokenHold>,
-    /// Breaches that need no judgement, such as a process that did not end as it should.
+    /// Failures that need no analysis, such as a process that exited abnormally.
     pub(crate) failures: Vec<String>,
-    /// The faults, for people to read.
+    /// A human-readable fault log.
     pub(crate) faults: Vec<(Moment, String)>,
     /// The evidence for the rules beyond locks.
     pub(crate) observations: Vec<Observation>,
-    /// When the service was crashed or otherwise disturbed in a way that may lose records.
+    /// When the service had a crash or another fault that may lose records.
     pub(crate) disturbed: Vec<Span>,
     /// How often the run reached each notable situation.
     pub(crate) reached: BTreeMap<&'static str, u64>,
     /// The first example of each kind of error that no fault explains.
     pub(crate) errors: BTreeMap<String, String>,
-    /// The log lines of the engines and gateways, with the number of the process.
+    /// Engine and gateway log lines, with the process number.
     pub(crate) logs: Vec<(Moment, usize, String)>,
 }
 
-/// The hold of a whole key that an operator ended. Its holder learns this a moment later.
+/// An exclusive hold that an operator revoked. The holder finds out shortly afterwards.
 #[derive(Debug, Clone)]
 pub(crate) struct BrokenHold {
     pub(crate) key: String,
-    /// The fence of the hold, as the store showed it.
+    /// The fencing token that the store reported for the hold.
     pub(crate) fence: Fence,
-    /// A moment before the hold was ended.
+    /// A time before the revocation.
     pub(crate) at: Moment,
 }
 
 impl fmt::Display for RunHistory {
-    /// All lines in the order of their times, each `NANOSECONDS WHO WHAT`.
+    /// Prints all events chronologically, as `NANOSECONDS WHO WHAT`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let faults = self.faults.iter().map(|(at, what)| (*at, format!("nemesis: {what}")));
         let steps =
@@ -78,47 +77,45 @@ impl fmt::Display for RunHistory {
     }
 }
 
-/// The parameters of the rules.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules {
-    /// How long a key may stand idle in a calm while a client waits for it: a TTL, the store's
-    /// lapse delay, and the time that a busy machine needs.
+    /// How long a key with a waiter may stay idle during a calm period: a TTL, plus the store's
+    /// lapse delay, plus slack for a busy machine.
     pub(crate) patience: Duration,
-    /// How long before its deadline a hold is given up. If the answer to a release was lost and the
-    /// client asks again that late, it may learn that the hold was lost.
+    /// How long before its deadline a hold is abandoned. If a release's response is lost and the
+    /// client retries this late, the retry may report the hold as lost.
     pub(crate) grace: Duration,
-    /// Whether the store frees the holds of a process that was killed before their TTL.
+    /// Whether the store releases a killed process's locks before their TTL expires.
     pub(crate) frees_at_once: bool,
 }
 
-/// The result of a good history.
+/// Statistics for a run that violated no rule.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Verdict {
     /// The number of locks that were held.
     pub holds: usize,
-    /// How often a key went from one process to another.
+    /// How often a key passed from one process to another.
     pub hand_offs: usize,
-    /// The number of these locks that were lost while their processes worked.
+    /// The number of locks that were lost while in use.
     pub lost: usize,
-    /// The number of these losses that a process noticed only after its deadline, because it was
-    /// stopped.
+    /// The number of losses that a process noticed only after its deadline, because it was paused.
     pub late: usize,
-    /// The number of these locks whose process still worked when the next holder had begun, because
-    /// it was stopped or an operator had broken the lock. Only a fence refuses what it wrote then.
+    /// The number of locks still in use after the next holder had started, because the process was
+    /// paused or an operator had broken the lock. Only fencing rejects such a holder's writes.
     pub stale: usize,
-    /// The longest time that a key was free while a process waited that nobody disturbed.
+    /// The longest time that a key was free while a healthy process waited for it.
     pub idle: Duration,
 }
 
-/// The first breach of the rules in a history.
+/// The first rule violation in a history.
 #[derive(Debug, Clone)]
 pub(crate) struct Breach {
     pub(crate) why: String,
-    /// Where it can be seen in the history.
+    /// Where it occurs in the history.
     pub(crate) incident: Option<Incident>,
 }
 
-/// A key, and a time in which something happened to it.
+/// The key and time span of a notable event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Incident {
     pub(crate) key: String,
@@ -138,7 +135,7 @@ impl Incident {
 impl From<Violation> for Breach {
     fn from(violation: Violation) -> Self {
         let (Violation::Overlap(a, b) | Violation::Fence(a, b)) = &violation;
-        // This is the time in which both held, if there is one.
+        // The overlap of the two holds, or otherwise the gap between them.
         let (from, to) = (a.from.max(b.from), a.to.min(b.to));
         let span = Span { from: from.min(to), to: from.max(to) };
         let incident = Some(Incident { key: a.key.to_string(), span });
@@ -146,7 +143,7 @@ impl From<Violation> for Breach {
     }
 }
 
-/// One turn of a worker.
+/// One turn: a lock request and the resulting hold, if any.
 #[derive(Debug)]
 struct TurnHistory {
     process: usize,
@@ -157,26 +154,25 @@ struct TurnHistory {
     /// When the wait ended, with or without a grant.
     answered: Option<Moment>,
     fence: Option<Fence>,
-    /// The first and the last moment at which the claim certainly held.
+    /// The span during which the lock was certainly held.
     held: Option<Span>,
     /// The deadline of the last successful check.
     deadline: Moment,
     lost: Option<Moment>,
-    /// Whether the turn released its claim, or may have.
+    /// Whether the lock was, or may have been, released.
     leaves: bool,
-    /// When the release found that the store had ended the hold, although its deadline was not
-    /// near.
+    /// When the release found that the store had dropped the hold well before its deadline.
     missed: Option<Moment>,
-    /// From when on others may hold as well, because the store forgot the hold or an operator broke
+    /// When other holders became legitimate, because the store lost the hold or an operator revoked
     /// it.
     ended: Option<Moment>,
 }
 
-/// Judges a history.
+/// Checks a history against the rules.
 ///
 /// # Errors
 ///
-/// Returns the first breach of the rules.
+/// Returns the first violation.
 pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breach> {
     if let Some(failure) = history.failures.first() {
         return Err(Breach { why: failure.clone(), incident: None });
@@ -208,14 +204,15 @@ pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breac
     Ok(Verdict { holds: count, hand_offs, lost, late, stale, idle })
 }
 
-/// Each granted turn with the next one of its key, for turns in the order of their fences.
+/// Pairs each granted turn with the next one on its key. `turns` must be sorted by key and fencing
+/// token.
 fn successions(turns: &[TurnHistory]) -> impl Iterator<Item = (&TurnHistory, &TurnHistory)> {
     let pairs = turns.iter().zip(turns.iter().skip(1));
     pairs.filter(|(turn, next)| turn.key == next.key && turn.fence.is_some())
 }
 
-/// The moment of a good history that came closest to a breach, and what it shows: the hand-over
-/// that followed a deadline most closely, or else the longest time that a key was idle.
+/// Describes the nearest miss in a valid history: the grant that followed a deadline most closely,
+/// or otherwise the longest time that a key was idle.
 pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Incident)> {
     let mut turns = turns(history, rules).ok()?;
     turns.retain(|turn| turn.held.is_some());
@@ -232,7 +229,7 @@ pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Inc
                 closest = Some(incident);
             }
         }
-        // A share may be granted beside the holder before it.
+        // A shared lock may be granted while its previous holder is still active.
         if turn.lapses(history) && turn.share.units == turn.share.limit {
             lapsed.insert(&turn.key, turn);
         }
@@ -248,8 +245,7 @@ pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Inc
     Some((format!("A lock was free for {} ms while a process waited for it", gap.millis()), gap))
 }
 
-/// Puts the turns together from their steps, and sorts them by key and fence. Judges each step
-/// alone on the way.
+/// Groups steps into turns, validating each step, and sorts them by key and fencing token.
 fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach> {
     let mut turns: BTreeMap<(usize, u64), TurnHistory> = BTreeMap::new();
     for (process, step) in &history.steps {
@@ -277,8 +273,8 @@ fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach>
     Ok(turns)
 }
 
-/// Whether an operator broke a grant that no turn saw, while this turn waited for the key. If it was
-/// this turn's grant, a late report of the break makes the client give up the claim's next hold.
+/// Whether an operator revoked an unobserved grant while this turn was waiting. If that grant was
+/// this turn's, a late notification makes the client abandon the claim's next hold.
 fn may_have_had_a_broken_grant(
     turn: &TurnHistory,
     turns: &[TurnHistory],
@@ -291,8 +287,7 @@ fn may_have_had_a_broken_grant(
     })
 }
 
-/// Finds the holds that may have ended before their deadline. The turns are in the order of their
-/// fences.
+/// Marks the holds that may have ended early. `turns` must be sorted by key and fencing token.
 fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
     for turn in &mut *turns {
         let Some(held) = turn.held else { continue };
@@ -301,9 +296,9 @@ fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
         turn.ended = forgot.map(|span| span.from).min();
     }
     for BrokenHold { key, fence, at } in &history.broken {
-        // The store may show a fence that it reserved for later tasks of the process. These tasks
-        // may pass the hold on until the process learns of the break. So all turns of the process
-        // count, up to the next fence of another process.
+        // The store may report a token reserved for later tasks in the process, and those tasks may
+        // pass the hold along until the process learns of the revocation. This therefore marks all
+        // of the process's turns, up to another process's next token.
         let shown = |turn: &TurnHistory| (&turn.key, turn.fence) <= (key, Some(*fence));
         let Some(last) = turns.partition_point(shown).checked_sub(1) else { continue };
         let process = turns[last].process;
@@ -394,8 +389,8 @@ impl TurnHistory {
         Ok(())
     }
 
-    /// The hold, for the time in which nobody else may have held. A hold without a release lasts
-    /// until its deadline, even if its holder was dead by then, unless the store ended it.
+    /// The hold, over the span in which it must exclude others. An unreleased hold lasts until its
+    /// deadline even if the holder died, unless the store dropped it.
     fn hold(&self, history: &RunHistory, rules: Rules) -> Option<Held> {
         let Span { mut from, mut to } = self.held?;
         let killed = history.killed.contains_key(&self.process);
@@ -405,29 +400,29 @@ impl TurnHistory {
             to = self.deadline;
         }
         if let Some(ended) = self.ended {
-            // A process may learn of its grant when the hold is over. Its fence still counts: it
-            // must be smaller than those of the later holders.
+            // A process may learn of its grant after the hold is over. Its token must still be
+            // lower than those of later holders.
             (from, to) = (from.min(ended), to.min(ended));
         }
         let key = Key::new(&self.key).ok()?;
         Some(Held { key, share: self.share, fence: self.fence?, from, to })
     }
 
-    /// Whether the process still worked when the next holder had begun. A reader or a part of a
-    /// semaphore does not count, because others hold beside it.
+    /// Whether the process was still working after the next holder had started. Shared holds are
+    /// exempt, because they legitimately overlap.
     fn is_stale(&self, next: &Self) -> bool {
         let worked_until = self.lost.or(self.held.map(|held| held.to));
         let began = next.held.map(|held| held.from);
         self.share.units == self.share.limit && began.is_some() && began < worked_until
     }
 
-    /// When the key was certainly not idle. A hold counts for its whole time.
+    /// When the key was certainly in use: the whole hold, or the instant of a late grant.
     fn busy(&self) -> Option<Span> {
         let granted = self.fence.and(self.answered)?;
         Some(self.held.unwrap_or(Span { from: granted, to: granted }))
     }
 
-    /// When the turn waited during a calm, if its process was not disturbed.
+    /// The part of the wait within `calm`, provided that the process was healthy.
     fn unhindered_wait(&self, history: &RunHistory, calm: Span) -> Option<Span> {
         // Only engines and gateways use these keys, which may be frozen or have a long TTL. The
         // audits check their liveness.
@@ -444,7 +439,7 @@ impl TurnHistory {
     }
 }
 
-/// The longest time that a key was idle in a calm while an undisturbed process waited for it.
+/// The longest time in a calm period that a key was idle while a healthy process waited for it.
 fn longest_idle(
     history: &RunHistory,
     turns: &[TurnHistory],
@@ -486,7 +481,7 @@ fn longest_idle(
     Ok(longest)
 }
 
-/// The parts of `calm` that are in none of the `spans`.
+/// The parts of `calm` not covered by `spans`.
 fn between(mut spans: Vec<Span>, calm: Span) -> Vec<Span> {
     spans.push(Span { from: calm.to, to: calm.to });
     spans.sort_by_key(|span| span.from);

@@ -1,4 +1,4 @@
-//! A bad history for each rule. The judge must refuse it.
+//! For each rule, a violating history that the judge must reject.
 
 use super::*;
 
@@ -8,7 +8,7 @@ const RULES: Rules = Rules {
     frees_at_once: false,
 };
 
-/// A history from lines of the form `PROCESS TURN AT WHAT…`.
+/// Parses lines of the form `PROCESS TURN AT WHAT…`.
 fn history(lines: &[&str]) -> RunHistory {
     let parse = |line: &&str| {
         let (process, step) = line.split_once(' ').unwrap();
@@ -32,7 +32,7 @@ fn refused(history: &RunHistory, why: &str) {
     assert!(!said.contains(['{', '(']), "a dump, and not a sentence: {said}");
 }
 
-/// Process 1 holds from 10 to 20, with a deadline of 50; process 2 from 30 to 40.
+/// Process 1 holds the lock from 10 to 20, with a deadline of 50. Process 2 holds it from 30 to 40.
 const GOOD: [&str; 10] = [
     "1 0 5 want 1 1 k",
     "2 0 6 want 1 1 k",
@@ -75,7 +75,7 @@ fn two_may_hold_after_the_store_forgot_but_fences_grow() {
     refused(&falls, "did not increase");
 }
 
-/// An operator ends the hold with this fence of the key `k` at 15.
+/// At time 15, an operator revokes the hold on `k` with this token.
 fn broken(lines: &[&str], fence: u64) -> RunHistory {
     let broken = BrokenHold { key: "k".to_owned(), fence: Fence::new(fence), at: at(15) };
     RunHistory { broken: vec![broken], ..history(lines) }
@@ -94,7 +94,7 @@ fn a_broken_hold_may_overlap_with_the_next_one() {
     judge(&broken(&but(5, "1 0 22 left lost"), 1), RULES).unwrap();
 }
 
-/// Process 2 is granted the fence 2 and never hears of it. Its claim enters again, and gets 3.
+/// Process 2 is granted token 2 but never finds out. Its claim re-enters and gets token 3.
 #[test]
 fn a_break_of_an_unseen_grant_excuses_only_a_loss() {
     let mut lines = but(9, "2 0 42 left lost");
@@ -116,12 +116,12 @@ fn the_next_fence_after_a_break_must_be_greater() {
     refused(&broken(&lines, 3), "did not increase");
 }
 
-/// Process 1 passes the broken hold on to its second task before it learns of the break.
+/// Process 1 passes the revoked hold to its second task before it learns of the revocation.
 #[test]
 fn a_broken_hold_may_pass_on_within_its_process() {
     let mut lines = but(6, "2 0 19 held 9 70");
     lines.extend(["1 1 11 want 1 1 k", "1 1 24 held 2 50", "1 1 26 lost"]);
-    // Some stores show the last fence that they reserved for the hold.
+    // Some stores report the last token reserved for the hold.
     for shown in [1, 2, 8] {
         judge(&broken(&lines, shown), RULES).unwrap();
     }
@@ -148,7 +148,7 @@ fn a_fence_that_falls_or_repeats_is_refused() {
     refused(&history(&but(6, "2 0 30 held 1 70")), "issued twice");
     let falls = but(2, "1 0 10 held 3 50");
     refused(&history(&falls), "did not increase");
-    // The same if the grant came too late to be used.
+    // This also applies to a grant that arrived too late to be used.
     let late = but(6, "2 0 30 late 1");
     refused(&history(&late[..7]), "issued twice");
 }
@@ -231,7 +231,7 @@ fn an_error_where_the_library_should_go_on_is_refused() {
 
 #[test]
 fn a_key_that_stands_idle_in_a_calm_is_refused() {
-    // Process 1 died at 25, and the next one got the key more than 100 later.
+    // Process 1 died at 25, and the next grant came more than 100 ns later.
     let mut lines = GOOD.to_vec();
     lines.truncate(4);
     lines.extend(["2 0 140 held 2 170", "2 0 141 leaving", "3 0 120 want 1 1 other"]);
@@ -241,12 +241,12 @@ fn a_key_that_stands_idle_in_a_calm_is_refused() {
     judge(&idle, RULES).unwrap();
     idle.calms = vec![span(26, 300)];
     refused(&idle, "idle for 114.0ns");
-    // A disturbed process proves nothing.
+    // Waiting is no violation while the waiter has a fault.
     idle.troubled = vec![(2, span(100, 130))];
     judge(&idle, RULES).unwrap();
     idle.troubled = vec![(3, span(100, 130)), (2, span(1, 25))];
     refused(&idle, "idle for 114.0ns");
-    // Nor does a process that wants another key. And a key that is still held is not idle.
+    // Waiting for another key is irrelevant too, and a held key is not idle.
     idle.steps.push((4, "0 30 want 1 1 k".parse().unwrap()));
     idle.steps.push((4, "0 51 held 9 120".parse().unwrap()));
     idle.steps.push((4, "0 115 good 120".parse().unwrap()));

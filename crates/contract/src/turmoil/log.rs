@@ -1,4 +1,4 @@
-//! The history that a worker writes while it locks, one line for each step.
+//! The line format in which a worker reports each step of its lock operations.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,10 +6,10 @@ use std::str::FromStr;
 use leasehold::{Fence, Moment, Released};
 use leasehold_core::line::Share;
 
-/// A line of a worker: one step of one of its turns.
+/// One step of a turn, which is a lock request and the resulting hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Step {
-    /// The number of the turn within the process.
+    /// The turn's number within its process.
     pub(crate) turn: u64,
     /// When the step happened. The clock is read before the action, unless `what` says otherwise.
     pub(crate) at: Moment,
@@ -18,23 +18,24 @@ pub(crate) struct Step {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum StepKind {
-    /// The turn begins to ask for a share of a key.
+    /// The turn is about to request a share of a key.
     Want { share: Share, key: String },
-    /// The claim was granted. A check after `at` allowed the work until the deadline.
+    /// The claim was granted, and a check after `at` found it valid until the deadline.
     Held { fence: Fence, deadline: Moment },
     /// The claim was granted, but the first check failed.
     Late { fence: Fence },
-    /// A check after `at` allowed the work until the deadline.
+    /// A check after `at` found the lock valid until the deadline.
     Good { deadline: Moment },
     /// A check after `at` failed.
     Lost,
     /// The turn is about to release.
     Leaving,
-    /// The release found, before `at`, whether the hold was still ours; `None` without an answer.
+    /// The release returned before `at`. `found` is whether the lock was still held, or `None`
+    /// without a response.
     Left { found: Option<Released> },
     /// The turn gave up without a grant.
     GaveUp,
-    /// The library returned an error where it should have gone on.
+    /// The library returned an error instead of continuing.
     Failed { why: String },
 }
 
@@ -107,7 +108,7 @@ fn moment(text: &str) -> Option<Moment> {
     text.parse().ok().map(Moment::from_nanos)
 }
 
-/// A stretch of time.
+/// A time interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Span {
     pub(crate) from: Moment,

@@ -16,10 +16,10 @@ pub(super) const LONGEST_WAIT: u32 = 3;
 
 /// Permits per second, for both rate limits.
 pub(super) const RATE: u32 = 10;
-/// The burst of a rate limit that refills in two seconds, so its waiters get their turns.
+/// A burst that refills in two seconds, so waiters get their permits.
 pub(super) const SMALL_BURST: u32 = 2 * RATE;
-/// The burst of a rate limit that refills in ten minutes. A waiter for all of it never gets its
-/// turn, and must not block others after it is gone.
+/// A burst that refills in ten minutes. A waiter for the full burst is never served, and must not
+/// block others after it is gone.
 pub(super) const LARGE_BURST: u32 = 600 * RATE;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

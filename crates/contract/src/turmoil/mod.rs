@@ -1,5 +1,5 @@
-//! A fleet of processes that lock while they are killed, stopped and cut off, and a judge of their
-//! history.
+//! The randomized checker. It runs a fleet of processes that take locks while being killed, paused
+//! and disconnected, and then checks their history for rule violations.
 
 mod audit;
 mod caller;
@@ -43,65 +43,65 @@ use self::nemesis::Nemesis;
 use self::rules::Tolerance;
 use self::workload::Workload;
 
-/// The time that a service may need beyond a TTL to grant the next claim. Only a run that fails
-/// waits for so long.
+/// Extra time beyond a TTL for the service to grant the next claim. Only failing runs wait this
+/// long.
 const SLACK: Duration = Duration::from_secs(5);
-/// The same in the suite, where other tests keep the machine busy.
+/// Replaces [`SLACK`] in the suite, where other tests load the machine.
 const SLACK_OF_THE_SUITE: Duration = Duration::from_secs(12);
 
 /// How many rounds a run may add to reach a batch and a shortened lease.
 const EXTRA_ROUNDS: u32 = 3;
 
-/// A run of processes and faults over a lock service.
+/// The configuration of a checker run.
 #[derive(Debug, Clone)]
 pub struct Plan {
-    /// Determines the faults. Two runs with the same seed ask for the same faults.
+    /// The random seed. Runs with the same seed request the same faults.
     pub seed: u64,
     /// The TTL of the locks.
     pub ttl: Duration,
-    /// How many processes there are at a time, at least 3. Two of them are never disturbed at the
-    /// same time as the others.
+    /// The number of concurrent processes, at least 3. Two are left healthy while faults are
+    /// injected into the others.
     pub processes: usize,
-    /// The number of bursts of faults, at least.
+    /// The minimum number of fault bursts.
     pub rounds: u32,
-    /// How long the fleet works, at least.
+    /// The minimum duration of the run.
     pub time: Duration,
-    /// The kinds of faults.
+    /// The kinds of faults to inject.
     pub faults: Vec<Fault>,
 }
 
 /// The result of a run.
 #[derive(Debug, Clone)]
 pub struct Report {
-    /// The faults that happened.
+    /// The faults that were injected.
     pub faults: Faults,
-    /// The figures of a run that kept the rules, or else the first breach of them.
+    /// The run's statistics, or a description of the first rule violation.
     pub verdict: Result<Verdict, String>,
-    /// The writes under the locks, also if a rule was broken.
+    /// The writes made under locks, counted even if a rule was violated.
     pub writes: Writes,
-    /// Every step of every process and every fault, each on a line.
+    /// Every process step and every fault, one per line.
     pub history: String,
-    /// The worst moment. `None` if it was quiet all the time.
+    /// The violation or the nearest miss, or `None` if there is nothing to show.
     pub worst: Option<Scene>,
 }
 
-/// Runs a fleet of processes on the service of a bench, disturbs them, and judges their history.
+/// Runs worker processes against the bench's service, injects faults, and checks the history.
 ///
-/// The processes are those of [`Bench::workers`]. They lock `only`, `pool` and `book`. While a
-/// process holds a whole key, it writes to a file: see [`Writes`].
+/// The processes come from [`Bench::workers`], and lock the keys `only`, `pool` and `book`. While a
+/// process holds a key exclusively, it writes to a file (see [`Writes`]).
 ///
 /// # Panics
 ///
-/// If a process cannot be started or signalled, or if a temporary file cannot be made.
+/// Panics if a process cannot be started or signalled, or a temporary file cannot be created.
 pub async fn torture(bench: &dyn Bench, plan: &Plan) -> Report {
     torture_with_linger(bench, plan, Duration::ZERO).await
 }
 
-/// Like [`torture`], with processes whose holds [linger](leasehold::ClientBuilder::linger).
+/// Like [`torture`], but with [linger](leasehold::ClientBuilder::linger) enabled in the workers.
 ///
 /// # Panics
 ///
-/// Like [`torture`], and if the linger is not shorter than the TTL.
+/// Panics under the same conditions as [`torture`], or if `linger` is not shorter than the TTL.
 pub async fn torture_with_linger(bench: &dyn Bench, plan: &Plan, linger: Duration) -> Report {
     assert!(linger < plan.ttl, "the linger must be shorter than the TTL");
     run_fleet(bench, plan, linger, SLACK).await
@@ -175,7 +175,7 @@ pub async fn torture_programs(
     (report(bench, &history, rules, faults, judged, ordered).await, coverage)
 }
 
-/// `slack` is how long a key may stay idle beyond its lease.
+/// `slack` is how long a key may stay idle after its lease expires.
 fn rules_for(guarantees: &Guarantees, plan: &Plan, slack: Duration) -> Rules {
     let patience = plan.ttl + guarantees.lapse_delay + slack;
     let frees_at_once = guarantees.has(Property::FreesAtOnce);
@@ -198,7 +198,7 @@ async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Dura
     report(bench, &history, rules, faults, judge(&history, rules), ordered).await
 }
 
-/// Adds the checks that need no history, and the worst moment.
+/// Runs the final checks and builds the report.
 async fn report(
     bench: &dyn Bench,
     history: &RunHistory,
@@ -221,14 +221,14 @@ async fn report(
     let verdict = judged.map_err(|breach| breach.why).and_then(|verdict| {
         emptied?;
         writes.check()?;
-        // This comes last, so that it hides no breach of safety.
+        // Checked last, so that it cannot mask a safety violation.
         ordered?;
         Ok(verdict)
     });
     Report { faults, verdict, writes, history: history.to_string(), worst }
 }
 
-/// The number of bursts of faults in the case of the suite.
+/// The number of fault bursts when the checker runs as a suite case.
 pub(crate) fn rounds() -> u32 {
     number("LEASEHOLD_TURMOIL_ROUNDS").map_or(2, |rounds| rounds.try_into().expect("a number"))
 }
@@ -238,27 +238,28 @@ fn number(variable: &str) -> Option<u64> {
     Some(value.parse().unwrap_or_else(|error| panic!("{variable}={value}: {error}")))
 }
 
-/// A TTL that lets many leases lapse in a short run, and that a busy store still renews in time.
+/// Returns a TTL short enough for many leases to expire in a brief run, but long enough for a busy
+/// store to renew them in time.
 #[must_use]
 pub fn usual_ttl(guarantees: &Guarantees) -> Duration {
     const SECOND: Duration = Duration::from_secs(1);
-    // The stores with an uncertain clock keep a whole line in one value. Its writes take turns, and
-    // in a busy bucket each may take a second.
+    // Stores with an uncertain clock keep a key's whole queue in one value. Writes to it are
+    // serialized, and each may take a second on a busy bucket.
     let in_turns = guarantees.clock_uncertainty.min(SECOND) * 4;
     guarantees.min_ttl.max(SECOND).max(in_turns)
 }
 
-/// A seed for a run that nobody wants to repeat.
+/// Returns a random seed for a new run.
 #[must_use]
 pub fn any_seed() -> u64 {
     let [a, b, c, d, ..] = random_bytes();
     u64::from(u32::from_le_bytes([a, b, c, d]))
 }
 
-/// The case of the suite.
+/// Runs the checker as a suite case.
 pub(crate) async fn run(bench: &dyn Bench) {
     let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
-    // The seed is shown if the case fails.
+    // The test runner shows this if the case fails.
     println!("LEASEHOLD_TURMOIL_SEED={seed}");
     let ttl = usual_ttl(&bench.handle().guarantees());
     let (processes, rounds, time) = (6, rounds(), Duration::ZERO);

@@ -1,4 +1,4 @@
-//! The nemesis disturbs the fleet. The same seed asks for the same faults.
+//! The fault injector, called a nemesis as in Jepsen. The same seed requests the same faults.
 
 use std::time::Duration;
 
@@ -17,16 +17,16 @@ use super::workload::Workload;
 use crate::actor::{key, sleep_until};
 use crate::{Bench, Server, Weather};
 
-/// How many posts stay undisturbed.
+/// How many posts are kept healthy.
 const SPARED: usize = 2;
 
-/// How often the nemesis asks a store that grants nothing whether it is in quarantine.
+/// The interval between quarantine checks while the store grants nothing.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// The longest time before the first of these checks, so that short quarantines are reported too.
+/// The maximum delay before the first quarantine check, so that short quarantines are reported too.
 const FIRST_LOOK: Duration = Duration::from_secs(3);
 
-/// A longer quarantine counts as a store that is stuck, so that the run ends.
+/// After this long in quarantine, the store is treated as stuck so that the run terminates.
 const LONGEST_QUARANTINE: Duration = Duration::from_mins(20);
 
 /// A kind of fault.
@@ -34,21 +34,21 @@ const LONGEST_QUARANTINE: Duration = Duration::from_mins(20);
 pub enum Fault {
     /// A process is killed.
     Kill,
-    /// A process is stopped, often for longer than its lease.
+    /// A process is paused, often for longer than its lease.
     Stop,
-    /// An operator ends a hold while its process works.
+    /// An operator revokes a lock that is in use.
     Break,
-    /// The network of a process is cut, or holds back, swallows or delays its messages.
+    /// A process's connections are reset, or its messages are buffered, dropped or delayed.
     Network,
-    /// The service is disturbed: see [`Bench::disturb`] and [`Bench::server`].
+    /// The service itself has a fault. See [`Bench::disturb`] and [`Bench::server`].
     Service,
 }
 
 impl Fault {
-    /// All kinds.
+    /// Every kind of fault.
     pub const ALL: [Self; 5] = [Self::Kill, Self::Stop, Self::Break, Self::Network, Self::Service];
 
-    /// How often it comes, compared with the other kinds.
+    /// The fault's relative frequency.
     const fn weight(self) -> usize {
         match self {
             Self::Kill | Self::Break | Self::Service => 2,
@@ -65,27 +65,27 @@ pub struct Faults {
     pub rounds: u32,
     /// Processes that were killed.
     pub kills: u32,
-    /// Processes that were stopped.
+    /// Processes that were paused.
     pub stops: u32,
-    /// Processes that were stopped for longer than their leases.
+    /// Processes that were paused for longer than their leases.
     pub stops_past_the_ttl: u32,
-    /// Holds that an operator ended.
+    /// Holds that an operator revoked.
     pub breaks: u32,
-    /// Times that the connections of a process were cut, or those of all processes at once.
+    /// Connection resets, whether for one process or for all at once.
     pub cuts: u32,
-    /// Networks that held back, swallowed or delayed messages.
+    /// Network faults that buffered, dropped or delayed messages.
     pub weathers: u32,
-    /// The same for longer than the leases of the process.
+    /// Network faults that outlasted the process's leases.
     pub weathers_past_the_ttl: u32,
-    /// Calls of [`Bench::disturb`].
+    /// Faults injected through [`Bench::disturb`].
     pub disturbances: u32,
-    /// Times that the service stood still.
+    /// Times that the service was paused.
     pub freezes: u32,
-    /// Times that the service was killed and started again.
+    /// Times that the service was killed and restarted.
     pub restarts: u32,
-    /// Times that the service had no room for new data.
+    /// Times that the service ran out of space for new data.
     pub full: u32,
-    /// Times that the clock of the service was set.
+    /// Times that the service's clock was stepped.
     pub clock_steps: u32,
 }
 
@@ -107,11 +107,11 @@ pub(super) struct Nemesis<'a> {
     random: Random,
     patience: Duration,
     kinds: Vec<Fault>,
-    /// Whether a stopped process can keep out all others. A process with an embedded store may be
-    /// stopped within a transaction.
+    /// Whether a paused process can block all others, as when it is paused inside a transaction on
+    /// an embedded store.
     embedded: bool,
-    /// Whether the server's clock is set in this run, or the server is killed. Both together may
-    /// take fences back: the pages of the stores say so.
+    /// Whether this run steps the server's clock instead of killing the server. Doing both can make
+    /// fencing tokens decrease, as the store docs warn.
     sets_clock: bool,
     faults: Faults,
     hazards: Vec<Hazard>,
@@ -134,7 +134,7 @@ impl<'a> Nemesis<'a> {
         Self { bench, fleet, random, patience, kinds, embedded, sets_clock, faults, hazards, late }
     }
 
-    /// Lets the seed choose the hazards of this run, and how frequent each kind of fault is.
+    /// Randomly chooses this run's hazards and fault frequencies.
     pub(super) fn choose_hazards(&mut self) {
         for hazard in [Hazard::CrashLoop, Hazard::Stall, Hazard::LateRequests] {
             if self.below(4) > 0 {
@@ -160,14 +160,14 @@ impl<'a> Nemesis<'a> {
         most.mul_f64(self.random.fraction())
     }
 
-    /// Waits for some time, so that faults come and end at any moment.
+    /// Sleeps for a random time, so that faults start and stop at arbitrary points.
     async fn pause(&mut self, most: Duration) {
         let pause = self.some(most);
-        // sleep: the subject.
+        // sleep: randomizes the timing of faults.
         tokio::time::sleep(pause).await;
     }
 
-    /// Causes some faults in quick succession.
+    /// Injects several faults in quick succession.
     pub(super) async fn burst(&mut self, round: u32) {
         self.faults.rounds = round + 1;
         for _ in 0..4 + self.below(5) {
@@ -189,8 +189,8 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Chooses a post to disturb. It mostly chooses a holder, because waiters are hit often enough
-    /// by chance. It may choose a post with a slow network, whose knowledge of its lease is old.
+    /// Chooses a post for a fault, preferring holders because waiters are hit often enough by
+    /// chance. Posts with a slow network, whose view of their lease is stale, are eligible too.
     fn victim(&mut self) -> usize {
         let reaching = self.fleet.reaching();
         let holders: Vec<usize> =
@@ -226,8 +226,8 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Often chooses the post that has waited longest for permits. Like a holder, it has something
-    /// to lose, because it may have reserved them.
+    /// Half of the time, chooses the post that has waited longest for permits. It may have reserved
+    /// them, so it has state to lose, like a holder.
     fn permit_waiter(&mut self) -> Option<usize> {
         let since = |at| Some(((*self.fleet.caller(at)?.waits_since.borrow())?, at));
         let (_, at) = (0..self.fleet.size()).filter_map(since).min()?;
@@ -255,7 +255,6 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Calls `act` with each proxy of a post.
     fn each_proxy(&mut self, at: usize, act: impl FnMut(&Proxy)) {
         let link = self.fleet.post(at).link.as_ref().expect("a network");
         link.proxied_handle().into_iter().flat_map(|(_, proxies)| proxies).for_each(act);
@@ -302,7 +301,7 @@ impl<'a> Nemesis<'a> {
             self.end_stall(at, "late_requests");
             // The requests need time to take effect.
             sleep_until(clock::now() + self.fleet.ttl() / 4).await;
-            // Up to 0.2.2, a process keeps renewing a lock that such a request has acquired.
+            // Up to 0.2.2, a process keeps renewing a lock that a late request has acquired.
             if self.fleet.caller(at).is_some_and(|caller| caller.is_previous) {
                 self.kill(at).await;
             }
@@ -314,7 +313,7 @@ impl<'a> Nemesis<'a> {
         Audit { store: &*store, notes, patience: self.patience }.run(workload, &callers).await
     }
 
-    /// Cuts the connections of a post, or of all posts at once, as if the server had closed them.
+    /// Resets the connections of one post or all posts, as if the server had closed them.
     fn cut(&mut self, at: usize, wires: usize) {
         self.faults.cuts += 1;
         let all = self.below(3) == 0;
@@ -334,12 +333,12 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Ends the next hold of a whole key. It first looks at the key of this number. Returns `false`
-    /// if nobody has such a hold for a while.
+    /// Revokes the first exclusive hold it finds, starting at `KEYS[first]`. Returns `false` if
+    /// several passes find none.
     async fn revoke(&self, store: &dyn Store, first: usize) -> leasehold::Result<bool> {
         for name in KEYS.iter().cycle().skip(first).take(KEYS.len() * 5) {
             let key = key(name);
-            // The judge knows a hold by its fence. Beside other holds, this would not be certain.
+            // The judge identifies a hold by its token, which is ambiguous for shared holds.
             let line = store.inspect(&key).await?;
             let alone = line.holders.iter().find(|holder| holder.units == holder.limit);
             let Some((claim, fence)) = alone.and_then(|it| it.claim.zip(it.fence)) else {
@@ -385,7 +384,7 @@ impl<'a> Nemesis<'a> {
         }
         self.fleet.set(at, &struck, weather);
         if weather == Weather::Held && self.below(3) == 0 {
-            // The messages on their way are lost, and the new connection gets no answers.
+            // In-flight messages are lost, and the new connection gets no responses.
             let link = self.fleet.post(at).link.as_ref().expect("a network");
             for wire in struck {
                 link.cut(wire);
@@ -394,7 +393,7 @@ impl<'a> Nemesis<'a> {
         self.fleet.post(at).silent = matches!(weather, Weather::Held | Weather::Swallowed);
     }
 
-    /// Disturbs the service itself for a while.
+    /// Injects a temporary fault into the service itself.
     async fn disturb_service(&mut self) {
         if let Some(disturbing) = self.bench.disturb() {
             self.faults.disturbances += 1;
@@ -412,7 +411,7 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Takes the room for new data from the server. Present holds must go on.
+    /// Makes the server run out of space for a while. Existing holds must survive.
     async fn fill(&mut self, server: &dyn Server) {
         if !server.fill(true) {
             return self.freeze(server).await;
@@ -424,7 +423,7 @@ impl<'a> Nemesis<'a> {
         self.fleet.tell(None, "empties the server for");
     }
 
-    /// Sets the server's clock, and sets it right again.
+    /// Steps the server's clock by an hour, and then restores it.
     async fn set_clock(&mut self, server: &dyn Server) {
         let hours = if self.below(2) == 0 { 3600 } else { -3600 };
         let from = clock::now();
@@ -437,11 +436,12 @@ impl<'a> Nemesis<'a> {
         server.set_clock(0);
         self.fleet.tell(None, "sets the clock right for");
         self.fleet.notes().history().disturbed.push(Span { from, to: clock::now() });
-        // A step ahead ends the leases at once. Requests under way may still have an older answer.
+        // A forward step expires leases immediately. In-flight requests may still return an older
+        // response.
         self.fleet.forgot(Span { from, to: clock::now() + self.fleet.ttl() / 4 });
     }
 
-    /// Kills the server and starts it again with the data that it kept. The fences must go on.
+    /// Kills and restarts the server with its persisted data. Fencing tokens must keep increasing.
     async fn restart(&mut self, server: &dyn Server) {
         let guarantees = self.bench.handle().guarantees();
         let is_one = self.bench.link().is_some();
@@ -460,7 +460,7 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Stops the whole service for a while.
+    /// Pauses the whole service for a while.
     async fn freeze(&mut self, server: &dyn Server) {
         self.faults.freezes += 1;
         self.fleet.tell(None, "freezes");
@@ -470,9 +470,9 @@ impl<'a> Nemesis<'a> {
         self.fleet.tell(None, "thaws");
     }
 
-    /// Lets the undisturbed processes go on until all of them have made progress. They need not
-    /// wait longer than a TTL for a disturbed holder. In half of the cases the other processes stay
-    /// disturbed for longer than that.
+    /// Injects no new faults until every key has been granted again. Healthy processes need not
+    /// wait more than a TTL for a faulty holder. Half of the time, existing faults last longer than
+    /// that.
     pub(super) async fn calm(&mut self) {
         let from = self.progress().await;
         if self.below(2) == 0 {
@@ -494,12 +494,12 @@ impl<'a> Nemesis<'a> {
         self.fleet.was_calm(Span { from, to: clock::now() });
     }
 
-    /// Waits until each key was granted again, but only for the patience. After that, the judge
-    /// finds the fault. Returns since when the store has owed grants: it owes none while it says
-    /// that it is in quarantine.
+    /// Waits up to `patience` for every key to be granted again, and leaves a timeout for the judge
+    /// to report. Returns when grants became due, which is after any quarantine that the store
+    /// reports.
     async fn progress(&self) -> Moment {
         let began = clock::now();
-        // The other half of the patience is enough after a quarantine that ends before this look.
+        // If a quarantine ends before the first check, the remaining half of `patience` is enough.
         let (mut from, mut wait) = (began, FIRST_LOOK.min(self.patience / 2));
         while !self.fleet.until_holds(began, wait).await
             && clock::now() < from + self.patience + LOOK
@@ -522,12 +522,13 @@ impl<'a> Nemesis<'a> {
         matches!(found, Ok(Ok(found)) if found.about("quarantine").next().is_some())
     }
 
-    /// Checks the order of a line, and ends.
+    /// Checks FIFO order and finishes the run.
     ///
-    /// The clients of this check have a long TTL. After a crash, some stores grant nothing for as
-    /// long as the longest lease. So there are no more faults after this.
+    /// No faults may follow, because this check uses a long TTL, and after a crash some stores
+    /// grant nothing for the duration of the longest lease.
     pub(super) async fn end(self) -> (Faults, Fleet<'a>, Result<(), String>) {
-        // A crash may have come after the last grants, and a process needs its grant to end.
+        // The server may have crashed since the last grants, and a waiting process needs its grant
+        // to exit.
         self.progress().await;
         let store = self.bench.handle();
         let serving = tokio::time::timeout(self.patience, order::is_kept(&store, KEYS[0]));

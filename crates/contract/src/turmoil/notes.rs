@@ -1,4 +1,4 @@
-//! Collects the history of a run while it happens.
+//! Collects the history of a run in progress.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,19 +11,19 @@ use super::log::{Span, Step, StepKind};
 use super::observation::{Event, Observation};
 use super::resource::KEYS;
 
-/// The history that all processes write.
+/// The history shared by all processes.
 #[derive(Clone, Default)]
 pub(super) struct Notes {
     history: Arc<Mutex<RunHistory>>,
     pub(super) now: watch::Sender<Now>,
 }
 
-/// The present state, as far as the processes have reported it.
+/// The current state, as reported by the processes.
 #[derive(Default)]
 pub(super) struct Now {
-    /// When each of the [`KEYS`] was granted last.
+    /// When each of the [`KEYS`] was last granted.
     pub(super) granted: BTreeMap<String, Moment>,
-    /// The turns that hold, with the number of their process.
+    /// The process and turn numbers of the current holders.
     pub(super) holding: BTreeSet<(usize, u64)>,
 }
 
@@ -32,7 +32,7 @@ impl Notes {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records a step. A grant comes with its `key`.
+    /// Records a step. For a grant, pass its `key`.
     pub(super) fn step(&self, process: usize, key: Option<&str>, step: Step) {
         match step.what {
             StepKind::Held { .. } => self.now.send_modify(|now| {
@@ -57,7 +57,7 @@ impl Notes {
         self.history().observations.push(Observation { key: key.to_owned(), span, event });
     }
 
-    /// Counts something that the run reached.
+    /// Increments a coverage counter.
     pub(super) fn count(&self, what: &'static str) {
         *self.history().reached.entry(what).or_default() += 1;
     }

@@ -1,8 +1,8 @@
-//! First come, first served: clients enter the line of a key one after the other, while the fleet
-//! wants the key as well.
+//! Checks FIFO order. Clients join a key's queue one by one while the fleet competes for the same
+//! key.
 //!
-//! The history of the fleet cannot show this order. A worker that stalls for a TTL loses its place
-//! in line, and does not notice when.
+//! The fleet's history cannot show this order, because a worker that stalls for a TTL loses its
+//! queue position at an unknown time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,12 +16,12 @@ use crate::actor::client;
 
 const CLIENTS: usize = 3;
 
-/// No machine stalls for so long, so no client loses its place. A ZooKeeper with default settings
-/// allows 40 seconds at most.
+/// Longer than any stall, so no client loses its queue position. ZooKeeper allows at most 40
+/// seconds by default.
 const TTL: Duration = Duration::from_secs(30);
 
-/// Whether the clients get the key in the order in which they joined its queue. Also `true` if this
-/// cannot be judged, because the store keeps no line or was in trouble.
+/// Whether clients acquire the key in the order they queued. Also `true` if the check is
+/// inconclusive, because the store has no queue or had transient errors.
 pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
     if !store.guarantees().has(Property::Line) {
         return Ok(true);
@@ -31,7 +31,7 @@ pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
         let in_line = CancellationToken::new();
         let (told, granted, troubled) = (in_line.clone(), in_line.clone(), trouble.clone());
         let lock = client(Arc::clone(store), TTL).mutex(key)?.on_wait(move |wait| match wait {
-            // It waits outside the queue, so the next client must not come yet.
+            // The client is not queued yet, so the next one must not start.
             Wait::Behind(ahead) if ahead.rank.is_none() => {}
             Wait::Behind(_) => told.cancel(),
             _ => troubled.cancel(),
@@ -61,7 +61,7 @@ mod tests {
     use crate::actor::{Actor, PATIENT, claim, soon, until};
     use crate::chaos::{Call, Chaos, Fault};
 
-    /// An operator may send the first client back to the end of the line.
+    /// With `is_sent_back`, an operator sends the first client to the back of the queue.
     async fn is_kept_if(is_sent_back: bool) -> bool {
         let actor = Actor::open(Arc::new(Memory::new()), PATIENT).await;
         let (store, hold) = (Arc::clone(&actor.store), claim("k"));

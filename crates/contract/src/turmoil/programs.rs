@@ -1,4 +1,4 @@
-//! The engines and gateways of a run: which binaries they come from, and what they reached.
+//! Launches a run's engines and gateways, and reports what they covered.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

@@ -1,11 +1,11 @@
-//! The resource that the locks of the fleet protect: a file with a number for each key. While a
-//! process holds a whole key, it adds 1 to the number, again and again. The file accepts every
-//! write. So an addition is lost if another process wrote meanwhile.
+//! The resource that the fleet's locks protect: a file with one counter per key. An exclusive
+//! holder repeatedly increments the counter. The file accepts every write, so an increment is lost
+//! if another process writes between the read and the write.
 //!
-//! Each write appends a line. So the file has every write, also if the process was killed right
-//! after it, and has all writes in their true order. After the run, a second resource gets them in
-//! this order. It checks fences, and must refuse every stale write. `tests/peers` does the same
-//! under other locks.
+//! Each write appends a line, so the file lists all writes in their true order, even if a writer is
+//! killed right afterwards. After the run, the writes are replayed against a resource that checks
+//! fencing tokens and must reject every stale write. `tests/peers` does the same for other lock
+//! libraries.
 
 use std::collections::HashMap;
 use std::fs::{self, File, OpenOptions};
@@ -19,59 +19,58 @@ use leasehold::{Fence, Moment};
 
 use crate::actor::random_bytes;
 
-/// The keys of a mutex, a semaphore and a read-write lock, if the store counts.
+/// The keys for a mutex, a semaphore and a read-write lock. All are mutexes if the store has no
+/// shared locks.
 pub(super) const KEYS: [&str; 3] = ["only", "pool", "book"];
 
-/// The bytes of a line. Each write is one call. A kill can cut it only between two pages, and no
-/// line crosses a page.
+/// The line length in bytes. Each line is one write call, which a kill can only interrupt at a page
+/// boundary, and no line crosses one.
 const LINE: usize = 128;
 
-/// The writes of all processes while each of them held a whole key.
+/// Statistics for the writes that processes made while holding a key exclusively.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writes {
-    /// The number of writes. Each of them added 1 to a number in a file.
+    /// The total number of writes. Each one increments a counter in a file.
     pub all: u64,
-    /// The number of these additions that are missing in the last numbers, because another process
-    /// wrote meanwhile. A process that was stopped does this on every store.
+    /// The number of increments missing from the final counters because of a concurrent write. A
+    /// paused process causes such lost updates on every store.
     pub lost: u64,
-    /// The number of writes that a resource refused, because it had seen a greater fence.
+    /// The number of writes that a fenced resource rejected because it had seen a higher token.
     pub refused: u64,
-    /// The number of writes that this resource accepted although a later holder had written.
+    /// The number of writes that the fenced resource accepted after a later holder had written.
     pub accepted: u64,
 }
 
 impl Writes {
-    /// Counts the writes, and sends them to a resource that remembers the greatest fence of each
-    /// key, and refuses smaller ones.
+    /// Replays the writes against a resource that rejects tokens below the highest seen for each
+    /// key, and counts the outcomes.
     pub(super) fn count(additions: &[Addition]) -> Self {
         let (mut writes, ledger) = (Self::default(), MemoryLedger::new(KEYS.len()));
-        // For each key, the last number, and when the latest of the holders that wrote began to
-        // hold.
+        // Per key: the final counter, and the latest start of any hold that wrote.
         let (mut numbers, mut latest) = (HashMap::new(), HashMap::new());
         for Addition { key, number, fence, held, deadline, .. } in additions {
             writes.all += 1;
             numbers.insert(key, *number);
-            // This ledger is in memory, so it answers at once.
+            // The in-memory ledger is always ready.
             let advanced = ledger.advance(key, *fence).now_or_never();
             if !matches!(advanced, Some(Ok(()))) {
                 writes.refused += 1;
                 continue;
             }
             let began = latest.entry(key).or_insert(*held);
-            // A holder that began after the deadline of this one is a later holder. Before that,
-            // this is not certain, because another process may still pass on a hold that was
-            // broken.
+            // Only a hold that began after this one's deadline is certainly later, because until
+            // then a process may still be passing a revoked hold between its tasks.
             if *deadline < *began {
                 writes.accepted += 1;
             }
             *began = (*began).max(*held);
         }
-        // The last number of a key counts the additions that it contains. All others are lost.
+        // The final counters include exactly the increments that were not lost.
         writes.lost = writes.all - numbers.into_values().sum::<u64>();
         writes
     }
 
-    /// Whether the fences protected the resource.
+    /// Fails if fencing let a stale write through.
     pub(super) fn check(self) -> Result<(), String> {
         if self.accepted > 0 {
             return Err("a resource that checks fencing tokens accepted a stale write".to_owned());
@@ -80,24 +79,23 @@ impl Writes {
     }
 }
 
-/// A write: a line of the file.
+/// One write, stored as one line in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Addition {
     pub(crate) key: String,
-    /// The last number of the key, as the process saw it, plus 1.
+    /// The counter value that the process read, plus 1.
     pub(crate) number: u64,
-    /// A moment before the write.
+    /// A time before the write.
     pub(crate) at: Moment,
-    /// The fence of the hold.
     pub(crate) fence: Fence,
-    /// When the process knew of its grant.
+    /// When the process learned of its grant.
     pub(crate) held: Moment,
-    /// The deadline of the hold, as the process knew it at the write.
+    /// The hold's deadline, as known at the time of the write.
     pub(crate) deadline: Moment,
 }
 
 impl Addition {
-    /// Always has [`LINE`] bytes, because the greatest number has 20 digits.
+    /// Always [`LINE`] bytes long, because a `u64` has at most 20 digits.
     fn line(&self) -> String {
         let Self { key, number, fence, .. } = self;
         let [at, held, deadline] = [self.at, self.held, self.deadline].map(Moment::as_nanos);
@@ -114,7 +112,7 @@ impl Addition {
     }
 }
 
-/// The file, as the parent of the processes has it. It is deleted with this value.
+/// The parent's handle to the counter file. Dropping it deletes the file.
 #[derive(Debug)]
 pub(super) struct NumberFile(PathBuf);
 
@@ -124,7 +122,7 @@ impl NumberFile {
         let path = std::env::temp_dir().join(name);
         let file = File::create_new(&path)?;
         let made = Self(path);
-        // The workers may belong to several users.
+        // The workers may run as different users.
         leasehold_system::control::share(&file)?;
         Ok(made)
     }
@@ -133,7 +131,7 @@ impl NumberFile {
         &self.0
     }
 
-    /// All writes until now, in their true order.
+    /// All writes so far, in their true order.
     pub(super) fn additions(&self) -> Vec<Addition> {
         let bytes = fs::read(&self.0).expect("the file is there");
         let lines = bytes.chunks(LINE).map(Addition::read);
@@ -147,7 +145,7 @@ impl Drop for NumberFile {
     }
 }
 
-/// The numbers in the file. Nothing protects them but the locks.
+/// The counters in the file, protected only by the locks under test.
 #[derive(Debug)]
 pub(super) struct Numbers(Mutex<File>);
 
@@ -156,7 +154,7 @@ impl Numbers {
         OpenOptions::new().read(true).append(true).open(path).map(Mutex::new).map(Self)
     }
 
-    /// The last number of a key. The keys are written in turn, so it is near the end of the file.
+    /// Reads a key's counter. Writes alternate between keys, so it is near the end of the file.
     pub(super) fn get(&self, key: &str) -> u64 {
         let mut line = [0; LINE];
         let mut file = self.0.lock().expect("no panic");
@@ -187,8 +185,7 @@ impl Numbers {
 mod tests {
     use super::*;
 
-    /// Counts writes to `only`, each with its fence, and with the beginning and the deadline of its
-    /// hold. It leaves out the lost additions.
+    /// Counts writes to `only`, given as `[token, hold start, deadline]`. Ignores lost increments.
     fn count(writes: &[[u64; 3]]) -> Writes {
         let additions = writes.iter().map(|[fence, held, deadline]| {
             let [held, deadline] = [held, deadline].map(|at| Moment::from_nanos(*at));
@@ -208,7 +205,7 @@ mod tests {
         writes.check().unwrap();
     }
 
-    /// The fence of the second holder is smaller.
+    /// The later holder has the lower token.
     #[test]
     fn a_stale_write_that_passes_the_fence_is_counted() {
         let writes = count(&[[3, 55, 90], [7, 10, 50]]);
@@ -216,8 +213,8 @@ mod tests {
         assert!(writes.check().unwrap_err().contains("accepted a stale write"));
     }
 
-    /// An operator breaks the hold of the first process. Until this process learns of it, its next
-    /// task gets the hold, although the second process has the key.
+    /// An operator revokes the first process's hold. Before finding out, that process passes the
+    /// hold to its next task, although the second process now has the key.
     #[test]
     fn a_write_beside_a_broken_hold_is_not_stale() {
         let [broken, next] = [[2, 17, 50], [300, 15, 55]];
@@ -225,8 +222,8 @@ mod tests {
         assert_eq!(writes, Writes { all: 3, refused: 1, ..Writes::default() });
     }
 
-    /// Once, the processes told of their writes after they had made them. If a process was killed
-    /// in between, nobody counted its write, and the addition that it had lost was not missing.
+    /// Lost updates must be counted from the file, because a process can be killed between making a
+    /// write and reporting it.
     #[test]
     fn an_addition_is_lost_also_if_its_process_tells_nothing() {
         let file = NumberFile::make().unwrap();

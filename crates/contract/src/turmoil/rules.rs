@@ -18,7 +18,7 @@ use super::observation::{Event, Observation};
 const LAG: Duration = Duration::from_secs(4);
 /// How far a store may understate a lease. A lease that stayed shortened is off by a minute.
 const LEASE_TOLERANCE: Duration = Duration::from_secs(10);
-/// From how many starting points the permits of a rate limit are added up.
+/// How many window start points are sampled when checking a rate limit.
 const WINDOWS: usize = 200;
 
 #[derive(Debug, Clone, Copy)]

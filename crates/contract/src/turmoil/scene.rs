@@ -1,4 +1,4 @@
-//! The worst moment of a history, as a picture shows it.
+//! Extracts the data for a timeline diagram of a run's violation or nearest miss.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,53 +8,53 @@ use leasehold::{Fence, Moment};
 use super::judge::{Incident, RunHistory};
 use super::log::{Span, Step, StepKind};
 
-/// The most processes in one picture. Those that hold come first.
+/// The maximum number of processes in a diagram. Holders take priority.
 const MOST_ROWS: usize = 12;
 
-/// A short time in the history of a key: who waited, who held, and what was disturbed.
+/// A timeline of one key's waiters, holders and faults around an incident.
 #[derive(Debug, Clone)]
 pub struct Scene {
-    /// The title, which says what the picture shows.
+    /// A title that describes the incident.
     pub title: String,
-    /// The key.
+    /// The key involved.
     pub key: String,
-    /// The beginning and the end of the picture.
+    /// The start of the timeline.
     pub from: Moment,
-    /// See `from`.
+    /// The end of the timeline.
     pub to: Moment,
-    /// The time in question, within the picture.
+    /// The start and end of the incident within the timeline.
     pub about: (Moment, Moment),
-    /// Whether more held at that time than may.
+    /// Whether the incident is a mutual exclusion violation.
     pub is_overlap: bool,
     /// The processes that held the key or waited for it.
     pub rows: Vec<Row>,
-    /// The faults of the lock service.
+    /// The faults injected into the lock service.
     pub faults: Vec<(Moment, String)>,
 }
 
 /// A process in a [`Scene`].
 #[derive(Debug, Clone, Default)]
 pub struct Row {
-    /// Its number. A process that replaces a killed one has a number of its own.
+    /// The process number. A replacement for a killed process gets a new number.
     pub process: usize,
-    /// Its turns. Two of them may overlap.
+    /// The process's turns, which may overlap.
     pub bars: Vec<Bar>,
-    /// The faults of the process.
+    /// The faults injected into the process.
     pub faults: Vec<(Moment, String)>,
 }
 
-/// A turn of a process: a wait, and then perhaps a hold.
+/// One turn of a process: a wait, followed by a hold if the lock was granted.
 #[derive(Debug, Clone)]
 pub struct Bar {
-    /// The number of the turn.
+    /// The turn's number within its process.
     pub turn: u64,
-    /// When it began to wait.
+    /// When the wait began.
     pub wanted: Moment,
-    /// When its wait ended, perhaps with the process; `None` if it never did.
+    /// When the wait ended or the waiting process was killed, or `None` if neither happened.
     pub answered: Option<Moment>,
-    /// The fence of its hold.
+    /// The hold's fencing token.
     pub fence: Option<Fence>,
-    /// The last moment at which it certainly held.
+    /// The last time at which the lock was certainly held.
     pub held_until: Option<Moment>,
     /// The deadline, if the hold ended without a release.
     pub deadline: Option<Moment>,
@@ -62,16 +62,16 @@ pub struct Bar {
 
 impl Scene {
     pub(super) fn of_breach(history: &RunHistory, why: &str, incident: &Incident) -> Self {
-        // The rest are the details of the steps. The history has them as well.
+        // Omit the details after the colon, which are also in the history.
         let short = why.split(':').next().unwrap_or_default();
         let scene = Self::new(history, format!("A rule was broken: {short}"), incident);
         Self { is_overlap: short == "too many holders at once", ..scene }
     }
 
-    /// The time around `incident`.
+    /// Builds the timeline around `incident`.
     pub(super) fn new(history: &RunHistory, title: String, incident: &Incident) -> Self {
         let Incident { key, span } = incident;
-        // Some time before and after shows how it came about.
+        // Include some context before and after.
         let margin = span.to.since(span.from).max(Duration::from_millis(20)) * 3 / 2;
         let seen = Span { from: span.from - margin, to: span.to + margin };
         let mut rows: BTreeMap<usize, Row> = BTreeMap::new();
@@ -102,7 +102,7 @@ impl Scene {
     }
 }
 
-/// The turns of a key. Unlike the judge, this also accepts a history that breaks a rule.
+/// A key's turns. Unlike the judge, this accepts a history with violations.
 fn bars(history: &RunHistory, key: &str) -> BTreeMap<(usize, u64), Bar> {
     let mut bars: BTreeMap<(usize, u64), Bar> = BTreeMap::new();
     for (process, Step { turn, at, what }) in &history.steps {
@@ -148,7 +148,7 @@ impl Bar {
 
     fn span(&self) -> Span {
         let ends = [self.answered, self.held_until, self.deadline];
-        // A process that never got an answer waits until the end of the picture.
+        // A wait without a response extends to the end of the timeline.
         let to = ends.into_iter().flatten().max().unwrap_or(Moment::from_nanos(u64::MAX));
         Span { from: self.wanted, to }
     }

@@ -1,4 +1,4 @@
-//! A worker of the fleet: it locks until it is told to stop, and writes its history.
+//! The fleet's library worker, which takes random locks and reports each step until told to stop.
 
 use std::path::Path;
 use std::time::Duration;
@@ -12,21 +12,20 @@ use super::log::{Step, StepKind};
 use super::resource::{Addition, KEYS, Numbers};
 use crate::actor::say;
 
-/// How many locks one process asks for at the same time.
+/// The number of concurrent lock requests per process.
 const LANES: u8 = 2;
-/// The time between two checks of a holder.
+/// The interval between a holder's validity checks.
 const LOOK: Duration = Duration::from_millis(3);
 
-/// The default grace, which the workers use.
+/// The default grace period, which the workers use.
 pub(super) fn grace(ttl: Duration) -> Duration {
     ttl / 20
 }
 
-/// With this variable, the holders ignore their losses. So a test can show that the judge notices
-/// it.
+/// Makes holders ignore lock loss, so that a test can verify that the judge catches it.
 const CARELESS: &str = "LEASEHOLD_TURMOIL_CARELESS";
 
-/// Locks until the standard input ends. Adds to the numbers in a file.
+/// Takes locks and increments the file's counters until standard input is closed.
 pub(crate) async fn toil(client: Client, seed: u64, numbers: &Path) -> Result<()> {
     let end = CancellationToken::new();
     let ended = end.clone();
@@ -52,19 +51,19 @@ pub(crate) async fn toil(client: Client, seed: u64, numbers: &Path) -> Result<()
     });
     futures::future::try_join_all(lanes).await?;
     match client.close().await {
-        // The answer may take too long on a busy machine. The session ends with its lease.
+        // Closing may time out on a busy machine. The session then expires on its own.
         Err(error) if error.is_transient() => Ok(()),
         outcome => outcome,
     }
 }
 
-/// One turn.
+/// One lock request and the resulting hold.
 struct Turn<'a> {
     client: &'a Client,
     numbers: &'a Numbers,
     number: u64,
     random: &'a mut Random,
-    /// Whether the work goes on after a loss.
+    /// Whether to keep working after losing the lock.
     careless: bool,
 }
 
@@ -77,7 +76,7 @@ impl Turn<'_> {
         most.mul_f64(self.random.fraction())
     }
 
-    /// Reads the clock before the step is recorded.
+    /// Records a step at the current time.
     fn note(&self, what: StepKind) {
         self.note_at(clock::now(), what);
     }
@@ -86,7 +85,7 @@ impl Turn<'_> {
         say(&Step { turn: self.number, at, what }.to_string());
     }
 
-    /// A lock of one of the three keys, and its share.
+    /// Picks a random lock on one of the three keys.
     fn lock(&mut self) -> Result<(Lock, &'static str, Share)> {
         let counts = self.client.store().guarantees().has(Property::Counting);
         let [only, pool, book] = KEYS;
@@ -147,16 +146,15 @@ impl Turn<'_> {
                 1..=5 => self.some(ttl / 4),
                 _ => self.some(LOOK * 3),
             };
-        // Others may work beside the holder of a part.
+        // Only exclusive holders write, because shared holders run concurrently.
         let is_whole = share.units == share.limit;
         while clock::now() < end {
             let key = guard.key().as_str();
             let seen = is_whole.then(|| self.numbers.get(key));
-            // sleep: a hold takes time; that is the subject.
+            // sleep: simulates work under the lock.
             tokio::time::sleep(LOOK).await;
             if let Some(seen) = seen {
-                // The lock may be lost by now, because no process can check it at the very moment
-                // of a write.
+                // The lock may already be lost, because checking and writing cannot be atomic.
                 let (key, number, deadline) = (key.to_owned(), seen + 1, guard.deadline());
                 let at = clock::now();
                 self.numbers.add(&Addition { key, number, at, fence, held, deadline });

@@ -35,7 +35,7 @@ pub(super) struct Workload {
     began: Moment,
     /// Part of each key that has a record, so that records of an earlier run cannot interfere.
     run: String,
-    /// Each round has its own key for long TTLs, because a killed holder blocks it for long.
+    /// Each round uses a new key for long TTLs, because a killed holder blocks it for a long time.
     round: AtomicU32,
     /// Each freeze has its own key, because a late `unfreeze` would lift a later freeze.
     freezes: AtomicU32,
@@ -206,7 +206,7 @@ impl Workload {
         caller.call(Call::Unfreeze, &key, json!({})).await;
     }
 
-    /// Is a member of a partition group for a while, as `docs/pool.md` describes.
+    /// Joins a partition group for a while, as described in `docs/pool.md`.
     async fn own_partitions(&self, caller: &Caller) {
         let id = format!("{:032x}", u128::from_le_bytes(random_bytes()));
         let (mut owned, mut state) = (Vec::<Hold>::new(), Value::from(""));

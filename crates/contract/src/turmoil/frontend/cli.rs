@@ -1,6 +1,6 @@
-//! Uses the CLI through a gateway. Jobs, idempotency keys and every other lock run a command, and
-//! the remaining locks use `acquire`, `renew` and `release`. The faults hit the gateway, which
-//! receives the rest of the workload directly.
+//! Drives the CLI through a gateway. Jobs, idempotency keys and half of the locks run a command,
+//! and the remaining locks use `acquire`, `renew` and `release`. Faults are injected into the
+//! gateway, which receives the rest of the workload directly.
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -24,7 +24,8 @@ use super::{
 };
 use crate::turmoil::mix::LONG_TTL;
 
-/// The latency for jobs. Hosts that wait for a job only get in each other's way on a slow network.
+/// Added latency for jobs. Hosts waiting for a job only interfere with each other on a slow
+/// network.
 const JOB_LATENCY: Duration = Duration::from_millis(200);
 /// The commands need a POSIX shell, which Windows and some container images lack.
 static HAS_SHELL: LazyLock<bool> = LazyLock::new(|| Path::new("/bin/sh").exists());
@@ -36,15 +37,15 @@ struct Cli {
     /// The variables to set, or to remove if they have no value.
     env: Vec<(OsString, Option<OsString>)>,
     claims: AtomicU64,
-    /// The running commands, by the number in the `handle` of their lease.
+    /// The running commands, keyed by the number in their lease's `handle`.
     commands: Mutex<HashMap<u64, Arc<Running>>>,
 }
 
 struct Running {
     shell: tokio::sync::Mutex<Shell>,
     purpose: Purpose,
-    /// The CLI stops its command one grace period before the lease expires. A shell that is alive
-    /// therefore holds the lock for that long, and half of it allows for the delay of the signal.
+    /// The CLI stops its command one grace period before the lease expires, so a live shell holds
+    /// the lock for that long. This is half the grace period, to allow for signal delay.
     valid_for: Duration,
 }
 
@@ -77,7 +78,7 @@ pub(super) fn start(launch: Launch) -> Started {
     Started { child, reader, frontend }
 }
 
-/// Interprets the exit status of a CLI that was granted nothing.
+/// Interprets the CLI's exit status when nothing was granted.
 fn denial(status: ExitStatus, errors: &str) -> Result<(), Problem> {
     match status.code() {
         Some(75 | 99 | 124) => Ok(()),

@@ -1,4 +1,4 @@
-//! Drives the engine of the language clients through `leasehold pipe` (`docs/pipe.md`).
+//! Drives the language clients' engine through `leasehold pipe` (`docs/pipe.md`).
 
 use std::collections::HashMap;
 use std::process::Stdio;
@@ -50,7 +50,7 @@ async fn write(mut input: ChildStdin, mut queued: mpsc::UnboundedReceiver<String
     }
 }
 
-/// Cancels a request whose caller gives up.
+/// Cancels the request if dropped before the response arrives.
 struct Pending<'a> {
     engine: &'a Engine,
     id: u64,
@@ -107,7 +107,7 @@ impl Engine {
                 Some(caller) => caller.send(line).err(),
                 None => Some(line),
             };
-            // The protocol requires a client to release a grant that crosses its cancellation.
+            // The protocol requires a client to release a grant that races with its cancellation.
             let holds = unclaimed.as_ref().and_then(|line| line["value"]["holds"].as_array());
             for hold in holds.into_iter().flatten() {
                 self.send(self.id(), "release", json!({ "hold": hold["hold"] }));

@@ -22,8 +22,8 @@ use serde_json::{Value, json};
 use tokio::process::Child;
 use tokio::task::JoinHandle;
 
-/// The processes of a run, repeated as often as needed. `None` is a worker of the Rust library,
-/// which drives itself.
+/// The process types in a run, repeated as needed. `None` is a Rust library worker, which drives
+/// itself.
 pub(super) const LINEUP: [Option<Role>; 7] = [
     None,
     Some(Role { name: "engine", start: engine::start, prefers_previous: false }),
@@ -50,7 +50,7 @@ pub(super) struct Launch {
     /// The `leasehold` binary, without arguments.
     pub(super) command: Command,
     pub(super) store: String,
-    /// The name under which the store shows the locks of this process.
+    /// The owner name that the store shows for this process's locks.
     pub(super) owner: String,
     pub(super) linger: Duration,
     pub(super) seed: u64,
@@ -60,7 +60,7 @@ pub(super) struct Launch {
 
 pub(super) struct Started {
     pub(super) child: Child,
-    /// Finishes when the output of the process is closed.
+    /// Finishes when the process's output is closed.
     pub(super) reader: JoinHandle<()>,
     pub(super) frontend: Arc<dyn Frontend>,
 }
@@ -142,7 +142,7 @@ impl Claim {
 pub(super) enum Claimed {
     /// One lease for each key.
     Granted(Vec<Lease>),
-    /// The work was done before. An idempotency key comes with its stored result.
+    /// The work is already done. For an idempotency key, this holds the stored result.
     Done(Option<String>),
     Denied,
 }
@@ -187,7 +187,7 @@ pub(super) enum Outcome {
 /// A failed request.
 #[derive(Debug, Clone)]
 pub(super) struct Problem {
-    /// The fragment of the problem type, such as `held`.
+    /// The URL fragment of the problem type, such as `held`.
     pub(super) kind: String,
     pub(super) detail: String,
 }

@@ -1,7 +1,7 @@
-//! A relay that makes a gateway look like one on another machine.
+//! A relay that makes a gateway appear to run on another machine.
 //!
-//! All processes of a run share one clock. A gateway's clock only reaches its clients as the
-//! `waited_ms` of a grant, so scaling that field has the effect of a clock with another rate.
+//! All processes in a run share one clock. Clients only see a gateway's clock through a grant's
+//! `waited_ms`, so scaling that field simulates clock drift.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpListener as StdListener};
@@ -14,7 +14,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-/// Passes one request on each connection. Dropping it closes all connections.
+/// Forwards one request per connection. Dropping it closes all connections.
 pub(super) struct Relay {
     pub(super) port: u16,
     _accepting: JoinSet<()>,
@@ -69,7 +69,7 @@ impl Route {
             }
         }
         if !self.latency.is_zero() {
-            // sleep: this is the latency.
+            // sleep: simulates latency.
             tokio::time::sleep(self.latency).await;
         }
         let body = body.to_string();

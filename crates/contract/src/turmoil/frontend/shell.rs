@@ -61,7 +61,7 @@ impl Shell {
         false
     }
 
-    /// Sends a script that ends the shell, and returns the CLI's exit code.
+    /// Sends a script that exits the shell, and returns the CLI's exit code.
     pub(super) async fn end(&mut self, script: &str) -> Option<i32> {
         self.send(script).await;
         self.cli.wait().await.ok()?.code()
