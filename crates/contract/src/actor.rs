@@ -1,4 +1,5 @@
-//! One participant of a case: a session on a handle, which the case drives call by call.
+//! Shared test helpers, including [`Actor`]: a store session that a case drives one request at a
+//! time.
 
 use std::collections::HashMap;
 use std::io::Write;
@@ -18,46 +19,46 @@ use tokio::task::JoinHandle;
 
 use crate::{Bench, Chaos};
 
-/// A TTL that is longer than any case, so that the session needs no renewals.
+/// A TTL that outlasts any case, so the session needs no renewals.
 pub(crate) const PATIENT: Duration = Duration::from_mins(15);
 
-/// How long a case waits for an event that must happen. This is far more than a loaded machine
-/// needs. It only turns a hang into a failure.
+/// Timeout for an event that must happen. It is far longer than a loaded machine needs, and only
+/// serves to turn a hang into a failure.
 pub(crate) const SOON: Duration = Duration::from_mins(1);
 
-/// A TTL that a case waits out. It is long enough for some calls on a loaded machine.
+/// A TTL short enough to wait out, but long enough for a few requests on a loaded machine.
 pub(crate) fn brief(store: &dyn Store) -> Duration {
     let shortest = store.guarantees().min_ttl;
     (shortest * 2).clamp(Duration::from_secs(1), Duration::from_secs(2)).max(shortest)
 }
 
-/// A TTL of so many seconds, which a machine that stalls for a moment renews in time. Some stores
-/// need a longer one.
+/// A TTL that can be renewed in time despite a brief stall: `seconds`, or more if the store needs
+/// it.
 pub(crate) fn lease(store: &dyn Store, seconds: u64) -> Duration {
     Duration::from_secs(seconds).max(brief(store))
 }
 
-/// `future`, which must end soon.
+/// Awaits `future`, and panics if it takes longer than [`SOON`].
 pub(crate) async fn soon<F: IntoFuture>(what: &str, future: F) -> F::Output {
     let outcome = tokio::time::timeout(SOON, future).await;
     outcome.unwrap_or_else(|_| panic!("{what}: not within {SOON:?}"))
 }
 
-/// The numbers of `most` rounds. A slow server gets only the rounds of one minute, but at least a
-/// quarter of them, because the limit of a case is meant for a store that hangs.
+/// Yields up to `most` round numbers. Stops after a minute, once at least a quarter are done, so
+/// that a slow server does not hit the case timeout, which is meant to catch hangs.
 pub(crate) fn rounds(most: usize) -> impl Iterator<Item = usize> {
     let until = clock::now() + Duration::from_mins(1);
     (0..most).take_while(move |round| *round < most / 4 || clock::now() < until)
 }
 
-/// The pause before a store is asked again. A register may confirm each read by a write, so a loop
-/// without a pause would starve the other clients of the key.
+/// Sleeps between polls. A register may confirm each read with a write, so a tight loop would
+/// starve the key's other clients.
 pub(crate) async fn poll_pause() {
-    // sleep: the time until the next request.
+    // sleep: the polling interval.
     tokio::time::sleep(Duration::from_millis(5)).await;
 }
 
-/// Waits until `is_so` answers yes. Nothing tells of such an event, so it is asked again and again.
+/// Polls until `is_so` returns `true`, for events that have no notification.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut is_so: impl FnMut() -> F) {
     let looking = async {
         while !is_so().await {
@@ -70,16 +71,16 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut is_so: impl 
 /// Sleeps until `moment` has passed on the library's clock.
 pub(crate) async fn sleep_until(moment: Moment) {
     while clock::now() < moment {
-        // sleep: time itself is the subject.
+        // sleep: the passage of time is under test.
         tokio::time::sleep(moment.since(clock::now())).await;
     }
 }
 
-/// Writes a line that the parent of this process reads.
+/// Prints a line for the parent process.
 pub(crate) fn say(line: &str) {
     let mut out = std::io::stdout().lock();
     if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {
-        // The parent was interrupted, and reads no more.
+        // The parent was interrupted and has stopped reading.
         std::process::exit(1);
     }
 }
@@ -90,7 +91,7 @@ pub(crate) fn random_bytes() -> [u8; 16] {
     bytes
 }
 
-/// Like [`tokio::spawn`], which would be compiled anew for the future of each caller.
+/// Like [`tokio::spawn`], but boxes the future to avoid compiling a copy per caller.
 pub(crate) fn spawn<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
@@ -101,7 +102,7 @@ pub(crate) fn key(text: &str) -> Key {
     Key::new(text).expect("a valid key")
 }
 
-/// Takes the hold of a key from its holder, as an operator does.
+/// Revokes the key's first holder, as an operator would.
 pub(crate) async fn revoke_holder(store: &dyn Store, key_text: &str) {
     let line = store.inspect(&key(key_text)).await.expect("answers");
     let held = line.holders.first().and_then(|holder| holder.claim).expect("somebody holds");
@@ -113,7 +114,7 @@ pub(crate) fn claim(key_text: &str) -> Claim {
     Claim::exclusive(ClaimId::from_random(random_bytes()), key(key_text), note("from the suite"))
 }
 
-/// A new claim of `units` of `limit`.
+/// A new claim for `units` out of `limit` permits.
 pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     let positive = |n| NonZeroU32::new(n).expect("above zero");
     Claim::counting(
@@ -126,12 +127,12 @@ pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     .expect("fits")
 }
 
-/// Whether a test runner printed this line before it started the worker.
+/// Whether the line is test runner output that precedes the worker's own.
 pub(crate) fn is_of_test_runner(line: &str) -> bool {
     matches!(line, "" | "running 1 test")
 }
 
-/// Checks the time that is left of a living hold. A store that does not know it must not guess.
+/// Checks the remaining lease of a live hold. A store that does not know it must not guess.
 pub(crate) fn assert_left(
     store: &dyn Store,
     left: Option<Duration>,
@@ -154,8 +155,8 @@ pub(crate) fn assert_at(error: &Error, store: &dyn Store) {
     assert!(names.into_iter().any(|name| error.store() == Some(&name)), "{error}");
 }
 
-/// Waits in vain for a lock that another client holds. If a wait ends before the store has
-/// answered, nothing is known of the lock, and a longer wait follows.
+/// Checks that waiting for a held lock times out. If the wait expires before the store responds,
+/// the lock's state is unknown, so this retries with a longer wait.
 pub(crate) async fn assert_times_out(lock: &Lock) {
     let mut wait = Duration::from_millis(50);
     loop {
@@ -168,27 +169,26 @@ pub(crate) async fn assert_times_out(lock: &Lock) {
     }
 }
 
-/// A client on a handle.
 pub(crate) fn client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     Client::builder().shared_store(store).ttl(ttl).build().expect("a client")
 }
 
-/// A client on a handle that the case can disturb.
+/// A client, and the wrapper that injects faults into its requests.
 pub(crate) fn troubled(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
     let chaos = Chaos::new(bench.handle());
-    // A background write of the history could take a fault that is meant for another request.
+    // A background history write could consume a fault meant for another request.
     let builder = Client::builder().store(chaos.clone()).ttl(ttl).history(false);
     (chaos, builder.build().expect("a client"))
 }
 
-/// A client that is told of a loss half a TTL before its deadline. This leaves time for a machine
-/// that stalls between the signal and the reading of the clock.
+/// A client that signals a loss half a TTL before the deadline, in case the machine stalls between
+/// the signal and reading the clock.
 pub(crate) fn careful_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).grace(ttl / 2);
     builder.build().expect("a client")
 }
 
-/// A client whose holds outlive it, if their guards are detached.
+/// A client whose locks outlive it once their guards are detached.
 pub(crate) fn detached_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).detached(true);
     builder.build().expect("a client")
@@ -198,33 +198,33 @@ pub(crate) fn terms(ttl: Duration, owner: &str) -> Terms {
     Terms { ttl, owner: note(owner), detached: false }
 }
 
-/// A session on a handle.
+/// A store handle with an open session.
 #[derive(Debug)]
 pub(crate) struct Actor {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) session: SessionId,
     ttl: Duration,
-    /// When the request for the session was sent.
+    /// When the request to open the session was sent.
     pub(crate) opened: Moment,
-    /// The last answers to the claims that wait.
+    /// The latest response for each waiting claim.
     waiting: Mutex<HashMap<ClaimId, Waiting>>,
 }
 
 impl Actor {
-    /// A session that is longer than any case, on a handle of its own.
+    /// Opens a session that outlasts any case, on a new handle.
     pub(crate) async fn patient(bench: &dyn Bench) -> Self {
         Self::open(bench.handle(), PATIENT).await
     }
 
-    /// A session that lapses soon without renewals, on a handle of its own.
+    /// Opens a session that expires soon unless renewed, on a new handle.
     pub(crate) async fn brief(bench: &dyn Bench) -> Self {
         let store = bench.handle();
         let ttl = brief(&*store);
         Self::open(store, ttl).await
     }
 
-    /// A session of this TTL with a hold on a free key. Nobody renews it. If the machine stalls so
-    /// that the session ends before the grant, another session takes its place.
+    /// Acquires a free key in a session that is never renewed. Retries with a new session if a
+    /// stall makes it expire before the grant.
     pub(crate) async fn lapsing(
         bench: &dyn Bench,
         ttl: Duration,
@@ -238,7 +238,7 @@ impl Actor {
                 stalled |= clock::now().since(actor.opened) >= ttl / 4;
                 match place {
                     Ok(Place::Held(fence)) => return (actor, hold, fence),
-                    // The claim of the earlier session may hold.
+                    // The previous attempt's claim may still hold the key.
                     Ok(Place::Refused(_)) if stalled => {}
                     Err(error) if stalled && error.is_transient() => {}
                     other => panic!("{:?} is free, and yet: {other:?}", hold.key),
@@ -248,7 +248,7 @@ impl Actor {
         soon("a short hold", holding).await
     }
 
-    /// A session that is longer than any case, and that other handles may use, too.
+    /// Opens a session that outlasts any case and that other handles may also use.
     pub(crate) async fn detached(bench: &dyn Bench) -> Self {
         Self::begin(bench.handle(), &Terms { detached: true, ..terms(PATIENT, "an actor") }).await
     }
@@ -272,13 +272,13 @@ impl Actor {
         Self { ttl: terms.ttl, opened, ..Self::of(store, session) }
     }
 
-    /// The actor of a session that is already open.
+    /// Wraps a session that is already open.
     pub(crate) fn of(store: Arc<dyn Store>, session: SessionId) -> Self {
         Self { store, session, ttl: PATIENT, opened: clock::now(), waiting: Mutex::default() }
     }
 
-    /// Sends an idempotent request. Some stores wait for an answer only for a part of the TTL. If a
-    /// short TTL leaves a busy server too little time, the request is sent again.
+    /// Sends an idempotent request, and retries it on timeout. Some stores time out after a
+    /// fraction of the TTL, which can be too short for a busy server.
     async fn ask<T, F>(&self, what: &str, request: impl Fn() -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,
@@ -305,7 +305,7 @@ impl Actor {
         place
     }
 
-    /// Waits for a message to a claim that waits, or until the claim should ask again.
+    /// Waits until a waiting claim is notified or is due to poll again.
     pub(crate) async fn woken(&self, claim: &Claim) -> Option<Fence> {
         soon("woken", self.woken_at_last(claim)).await
     }
@@ -316,7 +316,7 @@ impl Actor {
         self.store.woken(&self.session, claim, waiting).await.expect("a hint")
     }
 
-    /// Enters all claims in one step; `None` if this store enters them one by one.
+    /// Enters all claims in one step. Returns `None` if the store enters them one by one.
     pub(crate) async fn enters_all(&self, claims: &[Claim]) -> Result<Option<Together>> {
         let entering = self.store.enter_all(&self.session, claims);
         let together = soon("enter all", entering).await?;
@@ -329,7 +329,7 @@ impl Actor {
         self.enter(claim, Enter::Try).await.expect("the store answers a try")
     }
 
-    /// A try that must be granted.
+    /// Tries to acquire, and panics unless the claim is granted.
     pub(crate) async fn holds(&self, claim: &Claim) -> Fence {
         match self.tries(claim).await {
             Place::Held(fence) => fence,
@@ -337,7 +337,7 @@ impl Actor {
         }
     }
 
-    /// A try that must be refused.
+    /// Tries to acquire, and panics unless the claim is rejected.
     pub(crate) async fn refused(&self, claim: &Claim) -> Ahead {
         match self.tries(claim).await {
             Place::Refused(ahead) => ahead,
@@ -345,7 +345,7 @@ impl Actor {
         }
     }
 
-    /// An enter that must stand in line.
+    /// Enters the claim, and panics unless it has to wait.
     pub(crate) async fn waits(&self, claim: &Claim) -> Ahead {
         match self.enter(claim, Enter::Wait).await.expect("the store answers an enter") {
             Place::Waiting(waiting) => waiting.ahead,
@@ -353,12 +353,12 @@ impl Actor {
         }
     }
 
-    /// Waits until the claim holds, as a client does: it waits for a hint and then asks.
+    /// Waits for the grant as a client does, by repeating the request after each wake-up.
     pub(crate) async fn until_held(&self, claim: &Claim) -> Fence {
         soon(&format!("a grant of {:?}", claim.key), self.held_at_last(claim)).await
     }
 
-    /// The same without a time limit.
+    /// Like [`Self::until_held`], but without a timeout.
     pub(crate) async fn held_at_last(&self, claim: &Claim) -> Fence {
         loop {
             match self.enter(claim, Enter::Wait).await.expect("answers") {
@@ -369,7 +369,7 @@ impl Actor {
         }
     }
 
-    /// Tries again and again, without a place in line, until the claim holds.
+    /// Polls until the key is acquired, without joining the queue.
     pub(crate) async fn until_free(&self, key_text: &str) -> (Claim, Fence) {
         let attempts = async {
             loop {
@@ -377,7 +377,7 @@ impl Actor {
                 if let Place::Held(fence) = self.tries(&attempt).await {
                     return (attempt, fence);
                 }
-                // sleep: a store without a line is asked again.
+                // sleep: the polling interval, which also works for stores without a queue.
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
@@ -400,7 +400,7 @@ impl Actor {
         soon("inspect", self.store.inspect(&key(key_text))).await.expect("the store answers")
     }
 
-    /// The claims that hold `key_text`, and those that wait, first come first.
+    /// The key's holders and waiters, in arrival order.
     pub(crate) async fn line(&self, key_text: &str) -> (Vec<ClaimId>, Vec<ClaimId>) {
         let line = self.inspect(key_text).await;
         let ids = |side: Vec<leasehold_core::Party>| {
@@ -414,7 +414,7 @@ impl Actor {
     }
 }
 
-/// Whether a renewal says that the claim is lost.
+/// Whether a renewal reports the claim as lost.
 pub(crate) fn is_lost(renewed: &Renewed, claim: &Claim) -> bool {
     match renewed {
         Renewed::Ended => true,
@@ -422,13 +422,12 @@ pub(crate) fn is_lost(renewed: &Renewed, claim: &Claim) -> bool {
     }
 }
 
-/// Renews `roll` at a quarter of `ttl` for as long as it is polled. Panics if a claim is lost
-/// although every renewal was in time. Returns if a renewal was late because the machine stalled:
-/// that proves nothing.
+/// Renews `roll` every quarter of `ttl`, and panics if a claim is lost despite timely renewals.
+/// Returns if a stall delayed a renewal, because a loss would then prove nothing.
 pub(crate) async fn keep_renewed(actor: &Actor, roll: &[Claim], ttl: Duration) {
     let mut acknowledged = actor.opened;
     loop {
-        // sleep: renews at a fraction of the TTL, as a session would.
+        // sleep: the renewal interval.
         tokio::time::sleep(ttl / 4).await;
         let sent = clock::now();
         let renewed = actor.renew(roll).await;

@@ -1,4 +1,4 @@
-//! The parts that a store brings to the suite: handles, and ways to disturb its service.
+//! The traits that connect a store to the suite and let cases inject faults into its service.
 
 use std::fmt;
 use std::process::Command;
@@ -10,129 +10,136 @@ use leasehold::store::Store;
 use leasehold_core::Key;
 use leasehold_proxy::Proxy;
 
-/// A fresh, empty lock service for one case. Dropping it ends the service and its processes.
+/// A test fixture that provides a fresh, empty lock service for one case.
+///
+/// Dropping it stops the service and its processes.
 pub trait Bench: fmt::Debug + Send + Sync {
-    /// A new handle to the service, as another process would make it. A handle with connections has
-    /// its own. Does no IO; called within the runtime of the case.
+    /// Creates a handle to the service, as a separate process would.
+    ///
+    /// Handles do not share connections. This is called inside the case's runtime and does no I/O.
     fn handle(&self) -> Arc<dyn Store>;
 
-    /// Ends every hold on `key` without leasehold, as an administrator does with the service's own
-    /// tools.
+    /// Removes every hold on `key` without going through leasehold, as an administrator would with
+    /// the service's own tools.
     fn sever<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, ()>;
 
-    /// How far exclusion reaches.
+    /// Returns whether locks coordinate one process or several.
     fn reach(&self) -> Reach;
 
-    /// A command that runs [`worker::main`](crate::worker::main) on this store. If exclusion
-    /// [reaches](Bench::reach) beyond the process, the worker uses this very service.
+    /// Returns a command that runs [`worker::main`](crate::worker::main) on this store.
+    ///
+    /// If locks [work across processes](Bench::reach), the worker uses this bench's service.
     fn worker(&self) -> Command;
 
-    /// The command of [`Bench::worker`] in all surroundings that matter to the store, for example
-    /// for several users, or in a container. The turmoil mixes them.
+    /// Returns a variant of [`Bench::worker`] for each environment that matters to the store, such
+    /// as another user or a container. The [randomized checker](crate::turmoil) mixes them.
     fn workers(&self) -> Vec<Command> {
         vec![self.worker()]
     }
 
-    /// The server behind the store, if there is a server that can be stopped.
+    /// Returns the store's server, if it has one that can be stopped.
     fn server(&self) -> Option<&dyn Server>;
 
-    /// Disturbs the service in a way of its own, in place of the faults of [`Bench::server`]. The
-    /// rules must hold all the same. `None` if there is no such way.
+    /// Injects a store-specific fault instead of the [`Bench::server`] faults. The rules must still
+    /// hold. Returns `None` if the bench has no such fault.
     fn disturb(&self) -> Option<BoxFuture<'_, ()>> {
         None
     }
 
-    /// Learns that the service granted nothing for at least this time, and said that it was in
-    /// quarantine after a crash. That breaks no rule.
+    /// Called when the service granted no locks for at least `time` and reported that it was in
+    /// quarantine after a crash. This is not a rule violation.
     fn was_in_quarantine(&self, time: Duration) {
         let _ = time;
     }
 
-    /// Whether the store confirms each read by a write. A client can then lose every race for a
-    /// second, so its rate limiter may take contention for an outage.
+    /// Returns whether the store confirms each read with a write. If so, a client can lose every
+    /// race for a second, and its rate limiter may mistake the contention for an outage.
     fn confirms_reads(&self) -> bool {
         false
     }
 
-    /// A new way to the service for one worker, over a network of its own that can be disturbed.
-    /// `None` for a store without a network (a file), and for clients that find their servers by
-    /// themselves.
+    /// Creates a separate network path to the service for one worker, with fault injection.
+    ///
+    /// Returns `None` if the store has no network, such as a file, or if its clients discover the
+    /// servers themselves.
     fn link(&self) -> Option<Box<dyn Link>>;
 
-    /// A password that a client needs to reach the service. No case may find it in any output.
+    /// Returns the password that clients need for the service. It must not appear in any output.
     fn secret(&self) -> Option<&str>;
 }
 
-/// How far a store's exclusion reaches.
+/// The scope in which a store provides mutual exclusion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// Only within the process: another process has a service of its own.
+    /// A single process. Every other process gets a separate service.
     Process,
-    /// Between processes too.
+    /// Multiple processes.
     Processes,
 }
 
-/// A server that a case can stop without its cooperation. Each method returns when its work is
-/// done, and may block the thread until then.
+/// A server that a case can forcibly pause or kill.
+///
+/// Each method returns once it has taken effect, and may block the thread until then.
 pub trait Server: fmt::Debug + Send + Sync {
-    /// Stops it with `SIGSTOP`: its connections stay open, and it does not answer.
+    /// Pauses the server with `SIGSTOP`. Its connections stay open, but it does not respond.
     fn freeze(&self);
-    /// Lets it go on, with `SIGCONT`.
+    /// Resumes the server with `SIGCONT`.
     fn thaw(&self);
-    /// Kills it and its connections, with `SIGKILL`.
+    /// Kills the server with `SIGKILL`, which closes its connections.
     fn kill(&self);
-    /// Starts it again at the same address, with the data that it kept.
+    /// Restarts the server at the same address, with whatever data it persisted.
     fn start(&self);
 
-    /// Takes the room for new data from the server, like a full memory or a full disk, or gives it
-    /// back. Returns `false` if the bench cannot do this.
+    /// Makes the server run out of memory or disk space for new data, or undoes that if `is_full`
+    /// is `false`. Returns `false` if the bench does not support this.
     fn fill(&self, is_full: bool) -> bool {
         let _ = is_full;
         false
     }
 
-    /// Sets the wall clock of the server ahead by this many seconds, or behind. Returns `false` if
-    /// the bench cannot do this.
+    /// Sets the server's wall clock `ahead` seconds fast, or slow if the value is negative. Returns
+    /// `false` if the bench does not support this.
     fn set_clock(&self, ahead: i64) -> bool {
         let _ = ahead;
         false
     }
 }
 
-/// The behaviour of a simulated network.
+/// The condition of a simulated network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weather {
-    /// It lets everything pass.
+    /// Delivers all traffic.
     Clear,
-    /// It holds everything back and delivers it when the weather clears, also requests that were
-    /// given up long ago.
+    /// Buffers all traffic and delivers it once the network is clear again, including requests that
+    /// were abandoned long ago.
     Held,
-    /// It swallows everything.
+    /// Drops all traffic.
     Swallowed,
-    /// It delivers requests and loses the answers.
+    /// Delivers requests but drops responses.
     Mute,
-    /// It delays answers by this time.
+    /// Delays responses by the given duration.
     Slow(Duration),
 }
 
-/// The way of one worker to the service.
+/// One worker's network path to the service, with one *wire* per server.
 pub trait Link: fmt::Debug + Send + Sync {
-    /// The command of [`Bench::worker`], over this link.
+    /// Returns the [`Bench::worker`] command, routed through this link.
     fn worker(&self) -> Command;
-    /// The number of servers behind the link. Each server has its own wire.
+    /// Returns the number of wires, which is the number of servers.
     fn wires(&self) -> usize;
-    /// Changes the weather on one wire.
+    /// Sets the network condition of one wire.
     fn set(&self, wire: usize, weather: Weather);
-    /// Resets all connections that are open on one wire.
+    /// Resets all open connections on one wire.
     fn cut(&self, wire: usize);
 
-    /// The store URL that leads over this link. Without it, engines and gateways bypass the link.
+    /// Returns a store URL that connects through this link. Without one, engines and gateways
+    /// bypass the link.
     fn url(&self) -> Option<&str> {
         None
     }
 
-    /// A [handle](Bench::handle) over this link, and the proxy of each wire. The cases about late
-    /// requests, lost answers and far clients need them.
+    /// Returns a [handle](Bench::handle) that connects through this link, and each wire's proxy.
+    /// The cases for late requests, lost responses and high-latency clients require this.
     fn proxied_handle(&self) -> Option<(Arc<dyn Store>, &[Proxy])> {
         None
     }

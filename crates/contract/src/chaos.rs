@@ -1,4 +1,4 @@
-//! A store that misbehaves on command: it makes the same calls, but loses, freezes or delays them.
+//! A store wrapper that injects faults on demand by dropping, hanging or delaying calls.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -18,7 +18,7 @@ use tokio::sync::watch;
 
 use crate::network::Network;
 
-/// A method of the contract that does IO.
+/// A store method that does I/O.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "each is the method of the same name")]
 pub enum Call {
@@ -30,13 +30,13 @@ pub enum Call {
     Changed,
     Disturbed,
     Leave,
-    /// Also `shorten`.
+    /// Also covers `shorten`.
     Amend,
     Reserve,
     Read,
     Write,
     Take,
-    /// Also `revoke_waiter`.
+    /// Also covers `revoke_waiter`.
     Revoke,
     Inspect,
     Keys,
@@ -44,41 +44,41 @@ pub enum Call {
 }
 
 impl Call {
-    /// Whether the contract makes a late copy of the request harmless, also after its answer.
+    /// Whether the contract makes a late duplicate harmless, even after the original's response.
     ///
-    /// - A copy of `open` makes a session that nobody uses, and that lapses.
-    /// - A copy of `reserve` skips fences, and a copy of `take` loses permits.
-    /// - A copy of `enter` or `enter_all` may arrive after the claim was left, and nobody would
-    ///   leave it again. A store whose requests may arrive twice has to protect itself. The store
-    ///   in memory does not.
-    /// - A copy of `write` or `amend` may undo a later change by the same holder.
-    /// - The other requests change nothing, so a copy would test nothing. A copy of `changed` or
-    ///   `disturbed` would take the message away from its reader.
+    /// - A duplicate `open` creates an unused session, which expires.
+    /// - A duplicate `reserve` skips fencing tokens, and a duplicate `take` wastes permits.
+    /// - A duplicate `enter` or `enter_all` may arrive after the release, and would never be
+    ///   released. Stores whose requests can arrive twice must guard against this. The in-memory
+    ///   store does not.
+    /// - A duplicate `write` or `amend` may undo a later change by the same holder.
+    /// - The other requests are read-only, so duplicating them tests nothing. A duplicate `changed`
+    ///   or `disturbed` would steal the notification from its reader.
     const fn may_repeat(self) -> bool {
         use Call::{Close, Leave, Open, Renew, Reserve, Revoke, Take};
         matches!(self, Open | Renew | Close | Leave | Reserve | Take | Revoke)
     }
 }
 
-/// A fault of a call.
+/// A fault to inject into a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// The request never reaches the store, and the call never ends.
+    /// The request never reaches the store, and the call hangs forever.
     Freeze,
-    /// The request never reaches the store, and the call fails as if no server listened.
+    /// The request never reaches the store, and the call fails as if the connection was refused.
     Fail,
     /// The request never reaches the store, and the call fails with an unknown outcome.
     DropRequest,
-    /// The store carries out the request. The call then fails with an unknown outcome.
+    /// The store executes the request, but the call fails with an unknown outcome.
     DropReply,
-    /// The store carries out the request. The answer is delayed until [`Chaos::let_go`].
+    /// The store executes the request, but the response is delayed until [`Chaos::let_go`].
     HoldReply,
-    /// The request is delayed until [`Chaos::let_go`] and carried out then, even if its caller
-    /// gives up.
+    /// The request is delayed until [`Chaos::let_go`], and is then executed even if the caller has
+    /// cancelled it.
     HoldRequest,
 }
 
-/// A handle to a store that can make every call fail. Clones share their settings.
+/// A store handle that injects faults into calls. Clones share their settings.
 #[derive(Clone)]
 pub struct Chaos {
     store: Arc<dyn Store>,
@@ -88,11 +88,11 @@ pub struct Chaos {
 
 struct Shared {
     switches: Mutex<Switches>,
-    /// Counts [`Chaos::let_go`]. A delayed message waits for the next number.
+    /// Incremented by [`Chaos::let_go`]. Delayed messages wait for the next increment.
     gate: watch::Sender<u64>,
-    /// Counts the calls that arrived, so that a case can wait for them.
+    /// Counts received calls, so that a case can wait for them.
     arrived: watch::Sender<u64>,
-    /// Counts the requests with a delay, or with a delayed answer, that were carried out.
+    /// Counts executed requests whose request or response was delayed.
     landed: watch::Sender<usize>,
 }
 
@@ -104,19 +104,19 @@ struct Switches {
     log: Vec<Sent>,
 }
 
-/// A call that arrived.
+/// An entry in the call log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sent {
-    /// The method.
+    /// The method that was called.
     pub call: Call,
-    /// When it arrived.
+    /// When the call was received.
     pub at: Moment,
-    /// Its fault, if it had one.
+    /// The injected fault, if any.
     pub fault: Option<Fault>,
 }
 
 impl Chaos {
-    /// Wraps a handle, without faults.
+    /// Wraps a handle. No faults are injected until you configure them.
     #[must_use]
     pub fn new(store: Arc<dyn Store>) -> Self {
         let shared = Shared {
@@ -128,30 +128,30 @@ impl Chaos {
         Self { store, network: None, shared: Arc::new(shared) }
     }
 
-    /// Wraps a handle that is used over a simulated network.
+    /// Wraps a handle and routes its calls through a simulated network.
     #[must_use]
     pub fn over(store: Arc<dyn Store>, network: Network) -> Self {
         Self { network: Some(network), ..Self::new(store) }
     }
 
-    /// Every later call of this method has `fault`.
+    /// Injects `fault` into every subsequent call of this method.
     pub fn always(&self, call: Call, fault: Fault) {
         self.switches().always.insert(call, fault);
     }
 
-    /// Every later call has `fault`.
+    /// Injects `fault` into every subsequent call.
     pub fn all(&self, fault: Fault) {
         let mut switches = self.switches();
         switches.always.clear();
         switches.all = Some(fault);
     }
 
-    /// The next call of this method has `fault`.
+    /// Injects `fault` into the next call of this method.
     pub fn once(&self, call: Call, fault: Fault) {
         self.switches().once.insert(call, fault);
     }
 
-    /// Later calls have no fault. A frozen call stays frozen.
+    /// Stops injecting faults. Calls that already hang keep hanging.
     pub fn heal(&self) {
         let mut switches = self.switches();
         switches.all = None;
@@ -159,32 +159,32 @@ impl Chaos {
         switches.once.clear();
     }
 
-    /// Delivers the messages that are delayed now.
+    /// Delivers all currently delayed requests and responses.
     pub fn let_go(&self) {
         self.shared.gate.send_modify(|gate| *gate += 1);
     }
 
-    /// The calls that arrived, in order.
+    /// Returns the calls received so far, in order.
     #[must_use]
     pub fn log(&self) -> Vec<Sent> {
         self.switches().log.clone()
     }
 
-    /// How many calls of this method arrived.
+    /// Returns how often this method was called.
     #[must_use]
     pub fn count(&self, call: Call) -> usize {
         self.switches().log.iter().filter(|sent| sent.call == call).count()
     }
 
-    /// Resolves when at least `count` calls of this method have arrived. Cancel safe.
+    /// Waits until this method has been called at least `count` times. Cancel safe.
     pub async fn arrived(&self, call: Call, count: usize) {
         let mut arrivals = self.shared.arrived.subscribe();
         // The sender lives as long as `self`.
         let _ = arrivals.wait_for(|_| self.count(call) >= count).await;
     }
 
-    /// Resolves when the store has carried out at least `count` requests that were delayed, or
-    /// whose answers are delayed. Cancel safe.
+    /// Waits until the store has executed at least `count` calls whose request or response was
+    /// delayed. Cancel safe.
     pub async fn landed(&self, count: usize) {
         let mut landings = self.shared.landed.subscribe();
         let _ = landings.wait_for(|landed| *landed >= count).await;
@@ -198,7 +198,7 @@ impl Chaos {
         let mut switches = self.switches();
         let often = switches.always.get(&call).copied().or(switches.all);
         let fault = switches.once.remove(&call).or(often);
-        // A simulation makes millions of calls.
+        // Simulations make millions of calls, too many to log.
         if self.network.is_none() {
             switches.log.push(Sent { call, at: clock::now(), fault });
         }
@@ -208,12 +208,12 @@ impl Chaos {
     }
 
     async fn gate_opens(mut gate: watch::Receiver<u64>) {
-        // The sender lives longer, because the caller holds a clone.
+        // The sender outlives this wait, because the caller holds a clone.
         let _ = gate.changed().await;
     }
 
-    /// Carries out a call with its fault. `request` sends the call, and is not used if the call
-    /// never leaves.
+    /// Executes a call with its configured fault. `request` is not invoked if the fault prevents
+    /// sending.
     async fn through<T: Send + 'static, F>(
         &self,
         call: Call,
@@ -276,7 +276,7 @@ impl Store for Chaos {
         self.store.guarantees()
     }
 
-    /// The shards have the same faults.
+    /// The shards share this handle's faults.
     fn shards(&self) -> Vec<Arc<dyn Store>> {
         let shards = self.store.shards().into_iter();
         shards.map(|store| Arc::new(Self { store, ..self.clone() }) as _).collect()
@@ -343,12 +343,12 @@ impl Store for Chaos {
             Ok(())
         });
         if told.await.is_err() {
-            // A lost hint does not fail. It never comes.
+            // A lost notification never arrives, rather than causing an error.
             std::future::pending::<()>().await;
         }
     }
 
-    /// Never fails, because it concerns only this process.
+    /// No faults are injected, because this call is local to the process.
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
         self.store.lifeline().await
     }
@@ -395,7 +395,7 @@ impl Store for Chaos {
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
         let (key, record) = (key.clone(), record.clone());
-        // The condition is borrowed, but a delayed request outlives its caller.
+        // Clone the borrowed condition, because a delayed request can outlive its caller.
         let held = match provided {
             Provided::Unchanged(version) => Err(version),
             Provided::Held(session, claim) => Ok((session.clone(), claim.clone())),

@@ -1,16 +1,16 @@
-//! The faults that every store has to face, and a check that a store answers each of them.
+//! The catalog of faults that every store must address, and a check that none is missing.
 //!
-//! The answers are the rows of a text, by convention `tests/faults.txt`. A fault may have several
-//! rows, and `#` begins a line of comment.
+//! A store documents its coverage in a text file, by convention `tests/faults.txt`. Each row starts
+//! with a fault's name, and a fault may have several rows. Lines starting with `#` are comments.
 //!
 //! ```text
 //! lost-data      fences_grow_through_a_restart_that_forgets_everything
-//! blocked-row    cannot: the server carries out one request after the other
+//! blocked-row    cannot: the server executes requests one at a time
 //! slewing-clock  untested: no test changes the rate of the server's clock
 //! ```
 //!
-//! A row names a test that injects the fault, or says why the fault cannot happen, or admits that
-//! a test is missing. A fault with [cases](StoreFault::cases) needs no row.
+//! A row names a test that injects the fault, explains why the fault cannot occur, or marks it as
+//! untested. A fault that the suite's own [cases](StoreFault::cases) cover needs no row.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,15 +18,15 @@ use std::{fs, io};
 
 use crate::cases::NAMES;
 
-/// A kind of fault of a server, or of the way to it.
+/// A kind of server or network fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StoreFault {
-    /// The first word of its rows.
+    /// The fault's identifier, which is the first word of its rows.
     pub name: &'static str,
-    /// The event, as a sentence.
+    /// A one-sentence description.
     pub meaning: &'static str,
-    /// The cases of the suite that inject it on every store.
+    /// The suite's cases that inject this fault on every store.
     pub cases: &'static [&'static str],
 }
 
@@ -34,7 +34,7 @@ const fn own(name: &'static str, meaning: &'static str) -> StoreFault {
     StoreFault { name, meaning, cases: &[] }
 }
 
-/// All faults.
+/// The faults that every store must address.
 pub const CATALOGUE: &[StoreFault] = &[
     own("demoted-server", "A server loses its role or its quorum, and its connections stay open."),
     own("stale-read", "A read is answered from an older copy of the data."),
@@ -76,13 +76,14 @@ pub const CATALOGUE: &[StoreFault] = &[
     own("silent-member", "One of several servers keeps its connections and answers nothing."),
 ];
 
-/// Checks the rows of a store. `tests` has the names of its tests: see [`tests_in`]. Returns the
-/// rows that say `untested:`.
+/// Checks that a store's `rows` address every fault, and returns those marked `untested:`.
+///
+/// `tests` contains the names of the store's tests, as returned by [`tests_in`].
 ///
 /// # Errors
 ///
-/// A line for each fault without a row, and for each row that names an unknown fault or test, or
-/// lacks its reason.
+/// Returns a message with one line for each missing row, and for each row that names an unknown
+/// fault or test or gives no reason.
 pub fn check<'a>(rows: &'a str, tests: &BTreeSet<String>) -> Result<Vec<&'a str>, String> {
     let (mut answered, mut untested, mut wrong) = (BTreeSet::new(), Vec::new(), Vec::new());
     for (number, row) in (1..).zip(rows.lines().map(str::trim)) {
@@ -110,11 +111,12 @@ pub fn check<'a>(rows: &'a str, tests: &BTreeSet<String>) -> Result<Vec<&'a str>
     if wrong.is_empty() { Ok(untested) } else { Err(wrong.join("\n")) }
 }
 
-/// The names of the functions with `#[test]` or `#[tokio::test]` in the Rust files below a folder.
+/// Returns the names of all `#[test]` and `#[tokio::test]` functions in the Rust files under
+/// `folder`, including subdirectories.
 ///
 /// # Errors
 ///
-/// If a folder or a file cannot be read.
+/// Fails if a directory or file cannot be read.
 pub fn tests_in(folder: &Path) -> io::Result<BTreeSet<String>> {
     let mut tests = BTreeSet::new();
     for entry in fs::read_dir(folder)? {

@@ -1,4 +1,5 @@
-//! Checks whether a history of holds, recorded by the holders themselves, obeys the rule.
+//! Checks a history of holds, as recorded by the holders, for mutual exclusion and increasing
+//! fencing tokens.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -6,28 +7,28 @@ use std::fmt;
 use leasehold_core::line::Share;
 use leasehold_core::{Fence, Key, Moment};
 
-/// One hold as its holder saw it, on a clock that all holders share.
+/// One hold as observed by its holder, timed with a clock that all holders share.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Held {
-    /// The key.
+    /// The locked key.
     pub key: Key,
-    /// The share of the key: [`Share::MUTEX`] for a mutex.
+    /// How much of the key was held. This is [`Share::MUTEX`] for a mutex.
     pub share: Share,
-    /// Its fence.
+    /// The hold's fencing token.
     pub fence: Fence,
-    /// A moment at which the claim certainly held already: read *after* the grant was known.
+    /// A time when the lock was certainly already held, read *after* learning of the grant.
     pub from: Moment,
-    /// A moment at which the claim certainly still held: read *before* the release was sent, and
-    /// before the deadline.
+    /// A time when the lock was certainly still held, read *before* sending the release and before
+    /// the deadline.
     pub to: Moment,
 }
 
-/// Two holds that break the rule.
+/// Two holds that violate mutual exclusion or fencing token order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Violation {
-    /// Both held at the same moment, and with the other holders there were too many units.
+    /// The holds overlap, and together with any other holders they exceed the key's limit.
     Overlap(Held, Held),
-    /// The holds exclude each other, and the later fence is not greater.
+    /// The holds are mutually exclusive, but the later one does not have a greater fencing token.
     Fence(Held, Held),
 }
 
@@ -49,18 +50,18 @@ impl fmt::Display for Violation {
 
 impl std::error::Error for Violation {}
 
-/// Checks a history in O(n log n) for any number of keys and holders, unless many holds overlap.
+/// Checks that a history of holds is linearizable.
 ///
-/// This is a check for linearizability. In general, such a check has to search the order of the
-/// operations. Here the holds and their fences show the order. A test compares the result with a
-/// search.
+/// A general linearizability checker has to search the possible orders of operations. Here the
+/// holds and their fencing tokens reveal the order, so the check takes O(n log n) for any number of
+/// keys and holders, unless many holds overlap. A test compares it with an exhaustive search.
 ///
 /// # Errors
 ///
-/// Returns the first two holds of one key that break the rule. Either their units did not fit at
-/// one moment, or they exclude each other and their fences are not in the order of time.
+/// Returns the first two conflicting holds on one key. Either they exceed the limit at some point,
+/// or they are mutually exclusive and their fencing tokens are out of order.
 pub fn check(mut history: Vec<Held>) -> Result<(), Violation> {
-    // Holds that began at the same moment may have begun in any order.
+    // Holds with equal start times may have been granted in any order.
     history.sort_by_key(|held| (held.from, held.fence));
     let mut keys: HashMap<&Key, Past<'_>> = HashMap::new();
     for held in &history {
@@ -69,12 +70,12 @@ pub fn check(mut history: Vec<Held>) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The earlier holds of a key.
+/// The holds seen so far on one key.
 #[derive(Default)]
 struct Past<'a> {
-    /// The claims that still hold.
+    /// Those that are still active.
     holders: Vec<&'a Held>,
-    /// The hold with the greatest fence, for each kind of share.
+    /// For each kind of share, the hold with the highest fencing token.
     greatest: Vec<&'a Held>,
 }
 
@@ -105,7 +106,7 @@ impl<'a> Past<'a> {
 }
 
 impl Held {
-    /// Whether the two holds alone have too many units.
+    /// Whether these two holds alone exceed the limit.
     fn excludes(&self, other: &Self) -> bool {
         let units = u64::from(self.share.units) + u64::from(other.share.units);
         units > u64::from(self.share.limit.min(other.share.limit))
@@ -186,7 +187,7 @@ mod tests {
         assert!(matches!(check(history), Err(Violation::Fence(..))));
     }
 
-    /// A hold, with the moments at which the claim was requested and its release was answered.
+    /// A hold, plus when it was requested and when its release was acknowledged.
     #[derive(Debug)]
     struct Told {
         held: Held,
@@ -194,7 +195,7 @@ mod tests {
         left: u64,
     }
 
-    /// Whether the rule allows another grant after the operations that are `done`.
+    /// Whether `new` may be granted after the operations in the bit set `done`.
     fn admits(told: &[Told], done: u32, new: &Held) -> bool {
         let (mut units, mut limit) = (u64::from(new.share.units), new.share.limit);
         for (hold, Told { held, .. }) in told.iter().enumerate() {
@@ -210,16 +211,16 @@ mod tests {
         units <= u64::from(limit)
     }
 
-    /// Whether the rule allows any order of all grants and releases. Each of them takes effect
-    /// between its request and its answer.
+    /// Searches for a valid order of all grants and releases, where each takes effect between its
+    /// request and its response.
     fn is_linearizable(told: &[Told]) -> bool {
-        // The grant of each hold and then its release, with the moments of request and answer.
+        // Request and response times for each hold's grant, followed by its release.
         let mut operations = Vec::new();
         for Told { held, wanted, left } in told {
             operations.push((*wanted, held.from.as_nanos()));
             operations.push((held.to.as_nanos(), *left));
         }
-        // Each state has a bit for each operation that took effect.
+        // A state is a bit set of the operations that took effect.
         let (mut seen, mut ahead) = (HashSet::new(), vec![0_u32]);
         while let Some(done) = ahead.pop() {
             let rest: Vec<usize> =
@@ -252,7 +253,7 @@ mod tests {
                 let (mut at, mut moments) = (random.bits() % 16, [0; 4]);
                 for (number, moment) in (0..).zip(&mut moments) {
                     at += random.bits() % 4;
-                    // All moments of a history are different.
+                    // Makes all timestamps distinct.
                     *moment = at * 16 + hold * 4 + number;
                 }
                 let [wanted, from, to, left] = moments;

@@ -1,4 +1,4 @@
-//! A way to the servers for one worker: a proxy before each server.
+//! A worker's network path to the service, with a proxy in front of each server.
 
 use std::fmt;
 use std::process::Command;
@@ -11,7 +11,7 @@ use crate::{Link, Weather};
 
 type MakeHandle = Box<dyn Fn() -> Arc<dyn Store> + Send + Sync>;
 
-/// A link through proxies.
+/// A [`Link`] that injects faults through TCP proxies.
 pub struct Proxied {
     each: Vec<Proxy>,
     worker: Box<dyn Fn() -> Command + Send + Sync>,
@@ -20,20 +20,20 @@ pub struct Proxied {
 }
 
 impl Proxied {
-    /// A link through these proxies. `worker` is the command of
-    /// [`Bench::worker`](crate::Bench::worker) for the ports of the proxies.
+    /// Creates a link with one proxy per server. `worker` returns the
+    /// [`Bench::worker`](crate::Bench::worker) command, configured with the proxies' ports.
     pub fn new(each: Vec<Proxy>, worker: impl Fn() -> Command + Send + Sync + 'static) -> Self {
         Self { each, worker: Box::new(worker), handle: None, url: None }
     }
 
-    /// Gives the link a [handle](Link::proxied_handle). `handle` connects to the ports of the
-    /// proxies.
+    /// Sets the function that creates the link's [handles](Link::proxied_handle). They must connect
+    /// to the proxies' ports.
     #[must_use]
     pub fn with_handle(self, handle: impl Fn() -> Arc<dyn Store> + Send + Sync + 'static) -> Self {
         Self { handle: Some(Box::new(handle)), ..self }
     }
 
-    /// Gives the link a [URL](Link::url), which names the ports of the proxies.
+    /// Sets the link's [URL](Link::url), which must point to the proxies' ports.
     #[must_use]
     pub fn with_url(self, url: impl Into<String>) -> Self {
         Self { url: Some(url.into()), ..self }

@@ -1,4 +1,5 @@
-//! The needs of the cases. A store that lacks something refuses by name, and without an effect.
+//! The prerequisites of cases. A store must reject an unsupported feature with an error that names
+//! the store and the key, and without side effects.
 
 use std::cell::Cell;
 use std::future::{Ready, ready};
@@ -12,7 +13,7 @@ use leasehold_core::{Enter, Left, Provided, Record};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, client, key, note, share};
 
-/// What a case may need of a store or of its bench.
+/// A store or bench capability that a case may require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Need {
     Counting,
@@ -33,7 +34,7 @@ pub(crate) enum Need {
 }
 
 impl Need {
-    /// Why a case with this need is not applicable.
+    /// Why a case is not applicable without this capability.
     pub(crate) fn reason(self) -> &'static str {
         match self {
             Self::Counting => "the store has no shared locks",
@@ -59,15 +60,15 @@ tokio::task_local! {
     static UNMET: Cell<Option<Need>>;
 }
 
-/// Marks the running case as not applicable. Call it in the task of the case itself.
+/// Marks the running case as not applicable. Must be called from the case's own task.
 pub(crate) fn lacks(need: Need) {
     if UNMET.try_with(|unmet| unmet.set(Some(need))).is_err() {
-        // Somebody has called `Case::run`, which has no result.
+        // `Case::run` was called directly, and cannot return a verdict.
         println!("not applicable: {}", need.reason());
     }
 }
 
-/// Runs a case, and returns what it has lacked.
+/// Runs a case and returns its unmet prerequisite, if any.
 pub(crate) async fn unmet_in(case: impl Future<Output = ()>) -> Option<Need> {
     let noted = async {
         case.await;
@@ -76,12 +77,13 @@ pub(crate) async fn unmet_in(case: impl Future<Output = ()>) -> Option<Need> {
     UNMET.scope(Cell::new(None), noted).await
 }
 
-/// Every store can run the case.
+/// The prerequisite of cases that every store can run.
 pub(crate) fn nothing(_: &dyn Bench) -> Ready<bool> {
     ready(true)
 }
 
-/// Whether the store keeps records. If not, checks that it refuses them, and jobs and limiters.
+/// Whether the store supports records. If not, checks that it rejects them and the features built
+/// on them.
 pub(crate) async fn records(bench: &dyn Bench) -> bool {
     let store = bench.handle();
     if store.guarantees().has(Property::Records) {
@@ -100,8 +102,8 @@ pub(crate) async fn records(bench: &dyn Bench) -> bool {
     false
 }
 
-/// Whether the store has limits above 1, and holds that change in place. If not, checks that it
-/// refuses them.
+/// Whether the store supports limits above 1 and amending holds. If not, checks that it rejects
+/// both.
 pub(crate) async fn counting(bench: &dyn Bench) -> bool {
     let store = bench.handle();
     if store.guarantees().has(Property::Counting) {
@@ -126,7 +128,7 @@ pub(crate) async fn counting(bench: &dyn Bench) -> bool {
     false
 }
 
-/// Checks the refusal of a request about the key `k`.
+/// Checks that a request for the key `k` was rejected as unsupported.
 fn assert_refused<T>(store: &dyn Store, outcome: Result<T>) {
     let Err(error) = outcome else { panic!("a store that lacks an ability says so at once") };
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unsupported, Effect::None), "{error}");

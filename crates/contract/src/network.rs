@@ -1,4 +1,5 @@
-//! A simulated network. The store is on another runtime, with a clock of its own.
+//! A simulated network between a client and a store that runs on a separate runtime with its own
+//! clock.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -8,11 +9,12 @@ use leasehold_core::backoff::Random;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// A request without an answer fails after this time, as in the stores with a server.
+/// Timeout for a request that gets no response, like that of real networked stores.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The network between one client and the store. Messages take different times, so they overtake
-/// each other. Clones share their settings.
+/// A simulated network between one client and the store.
+///
+/// Latency varies, so messages can be reordered. Clones share their settings.
 #[derive(Debug, Clone)]
 pub struct Network {
     server: Handle,
@@ -24,14 +26,14 @@ struct NetworkState {
     random: Random,
     slowest: Duration,
     lost: f64,
-    /// The part of the requests that are carried out twice.
+    /// The fraction of requests that are duplicated.
     repeated: f64,
-    /// How much later the copy of a request is carried out, at most.
+    /// The maximum delay of a duplicate.
     latest: Duration,
 }
 
 impl Network {
-    /// A network without losses and delays. The store works on `server`.
+    /// Creates a network without loss or latency. Requests execute on the `server` runtime.
     #[must_use]
     pub fn new(server: Handle, seed: u64) -> Self {
         let state = NetworkState {
@@ -44,21 +46,23 @@ impl Network {
         Self { server, state: Arc::new(Mutex::new(state)) }
     }
 
-    /// From now on, this part of the requests is carried out a second time, up to `latest` after
-    /// the first time. Nobody gets the answer to the copy. This concerns only requests whose copies
-    /// have to be harmless: not those that claim a key, write a record or change a hold.
+    /// Executes the fraction `part` of subsequent requests a second time, up to `latest` after the
+    /// first, and discards the second response.
+    ///
+    /// This applies only to requests whose duplicates must be harmless. It excludes those that
+    /// claim a key, write a record or amend a hold.
     pub fn repeat(&self, part: f64, latest: Duration) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         (state.repeated, state.latest) = (part, latest);
     }
 
-    /// From now on, each message takes up to `slowest`, and this part of all messages is lost.
+    /// Delays each subsequent message by up to `slowest`, and drops the fraction `lost` of them.
     pub fn set(&self, slowest: Duration, lost: f64) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         (state.slowest, state.lost) = (slowest, lost);
     }
 
-    /// The time that the next message takes; `None` if it is lost.
+    /// The next message's latency, or `None` if it is dropped.
     fn message(&self) -> Option<Duration> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (lost, slowest) = (state.lost, state.slowest);
@@ -66,7 +70,7 @@ impl Network {
         arrives.then(|| slowest.mul_f64(state.random.fraction()))
     }
 
-    /// How much later than the next request its copy is carried out; `None` if there is no copy.
+    /// The delay of the next request's duplicate, or `None` if it is not duplicated.
     pub(crate) fn copy(&self) -> Option<Duration> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (repeated, latest) = (state.repeated, state.latest);
@@ -74,11 +78,12 @@ impl Network {
         repeats.then(|| latest.mul_f64(state.random.fraction()))
     }
 
-    /// Sends a request and waits for the answer. If a message is lost, the request fails after a
-    /// while. The store carries out a request that has arrived, even if nobody waits for the answer
-    /// any more. It then carries out the `copy` after the given time.
+    /// Sends a request and waits for the response, timing out if either is dropped. The store
+    /// executes a delivered request even if the caller is gone, and then executes `copy` after its
+    /// delay.
     ///
-    /// Both are not so if the request itself only `waits` for news. Lost news never come.
+    /// If `waits` is set, the request only waits for a notification. It is then cancelled with its
+    /// caller, and hangs instead of timing out.
     pub(crate) async fn carry<T: Send + 'static, F>(
         &self,
         request: F,
@@ -92,7 +97,7 @@ impl Network {
         if let Some(there) = self.message() {
             let network = self.clone();
             self.server.spawn(async move {
-                // sleep: the message is on its way.
+                // sleep: request latency.
                 tokio::time::sleep(there).await;
                 let reply = tokio::select! {
                     biased;
@@ -101,13 +106,13 @@ impl Network {
                 };
                 if let Some((later, copy)) = copy {
                     network.server.spawn(async move {
-                        // sleep: the copy is on its way.
+                        // sleep: the duplicate's delay.
                         tokio::time::sleep(later).await;
                         let _dropped = copy.await;
                     });
                 }
                 if let Some(back) = network.message() {
-                    // sleep: the message is on its way.
+                    // sleep: response latency.
                     tokio::time::sleep(back).await;
                     let _ = answer.send(reply);
                 }
@@ -119,7 +124,7 @@ impl Network {
             Ok(reply) => reply,
             Err(_lost) if waits => std::future::pending().await,
             Err(_lost) => {
-                // sleep: this is the time-out of the store.
+                // sleep: the store's request timeout.
                 tokio::time::sleep(TIMEOUT).await;
                 let detail = format!("no answer within {TIMEOUT:?}");
                 let error = Error::new(ErrorKind::Unavailable, "reach the store", detail);

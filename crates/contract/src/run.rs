@@ -1,4 +1,4 @@
-//! Runs a case on a store, and makes tests of the cases.
+//! Runs cases against a store, and generates a test for each case.
 
 use std::fs::File;
 use std::io::Write as _;
@@ -14,11 +14,11 @@ use crate::{Bench, CASES, turmoil};
 const ESSENTIAL: &str = include_str!("../essential-cases.txt");
 const OF_THE_CLIENT: &str = include_str!("../client-cases.txt");
 
-/// A case that takes longer hangs. With the rounds of the turmoil, the case ends a minute before a
-/// test runner would end it without a reason (`.config/nextest.toml`).
+/// The base timeout for a case. With the extra time per checker round, it fires a minute before the
+/// test runner would kill the case without explanation (`.config/nextest.toml`).
 const LIMIT: Duration = Duration::from_mins(3);
 
-/// The cases that stop the [server](Bench::server), and so disturb other cases on it.
+/// Cases that stop the [server](Bench::server), which would disrupt concurrent cases.
 const STOP_THE_SERVER: [&str; 8] = [
     "a_closed_limiter_allows_nothing_while_the_store_is_away",
     "a_hold_outlives_a_crash_of_the_server_where_that_is_promised",
@@ -30,14 +30,14 @@ const STOP_THE_SERVER: [&str; 8] = [
     "rule_9_no_token_and_no_password_is_ever_shown",
 ];
 
-/// Runs the case of this name on a fresh bench, on two threads.
+/// Runs the named case against a fresh bench, on a runtime with two worker threads.
 ///
-/// A case that needs what the store lacks does not fail. It is reported on standard error as not
-/// applicable, with the reason.
+/// If the case requires a feature that the store lacks, it does not fail. It is reported on
+/// standard error as not applicable, with the reason.
 ///
 /// # Panics
 ///
-/// If the store breaks the promise, if the case does not end, and if there is no such case.
+/// Panics if the store fails the case, the case times out, or no case has this name.
 pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
     let outcome = outcome_of(name, bench);
     report(&name_of_test(), name, &outcome);
@@ -46,7 +46,7 @@ pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
     }
 }
 
-/// The panic of a case that has failed, or the need of a case that is not applicable.
+/// `Err` holds a failed case's panic, and `Ok(Some(_))` an unmet prerequisite.
 type Outcome = thread::Result<Option<Need>>;
 
 fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
@@ -58,14 +58,14 @@ fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     let whole = async {
         let case = case_named(name);
         let bench = bench().await;
-        // A caller that asks for more rounds gets more time.
+        // Extra rounds get extra time.
         let limit = LIMIT + Duration::from_secs(30) * turmoil::rounds();
         let limit = limit + progress_time().unwrap_or_default().saturating_sub(LIMIT / 2);
         let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;
         ended.unwrap_or_else(|_| panic!("{name} does not end: given up after {limit:?}"))
     };
     let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(whole)));
-    // A task that spins would delay an orderly end for ever and hide the failure of the case.
+    // A spinning task would block a graceful shutdown forever and hide the failure.
     runtime.shutdown_timeout(Duration::from_secs(5));
     outcome
 }
@@ -75,7 +75,7 @@ fn name_of_test() -> String {
     std::env::var("NEXTEST_TEST_NAME").unwrap_or_else(of_thread)
 }
 
-/// Reports the verdict of a case, and returns it. Rust's test runners know only passed and failed.
+/// Reports and returns a case's verdict, because Rust's test runners have no "not applicable".
 fn report(test: &str, case: &str, outcome: &Outcome) -> &'static str {
     let (verdict, reason) = match outcome {
         Ok(None) => ("passed", ""),
@@ -88,7 +88,7 @@ fn report(test: &str, case: &str, outcome: &Outcome) -> &'static str {
     }
     if let Some(path) = std::env::var_os("LEASEHOLD_CASE_REPORT") {
         let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();
-        // Many processes append to the file, so each line is one write.
+        // One write per line, because many processes append to the file.
         let line = format!("{package}\t{test}\t{case}\t{verdict}\t{reason}\n");
         let file = File::options().create(true).append(true).open(path);
         let written = file.and_then(|mut file| file.write_all(line.as_bytes()));
@@ -97,23 +97,25 @@ fn report(test: &str, case: &str, outcome: &Outcome) -> &'static str {
     verdict
 }
 
-/// This is not generic, so the cases are compiled in this crate, and not for each store.
+/// Not generic, so that the cases are compiled once in this crate rather than per store.
 fn case_named(name: &str) -> &'static Case {
     let case = CASES.iter().find(|case| case.name == name);
     case.unwrap_or_else(|| panic!("the suite has no case called {name}"))
 }
 
-/// Runs many cases in one test, for a server that is slow to start. `bench` gives each case an
-/// empty part of this server, such as a table or a namespace.
+/// Runs many cases in a single test, for servers that are slow to start.
 ///
-/// Up to `at_once` cases run at the same time. The cases that stop the server run last, and alone.
-/// If the variable `LEASEHOLD_CASES` has parts of names with commas between them, only those of
-/// `cases` run that contain one of the parts.
+/// `bench` gives each case an empty area of the shared server, such as a table or a namespace. Up
+/// to `at_once` cases run concurrently. Cases that stop the server run last, one at a time.
+///
+/// To filter `cases`, set `LEASEHOLD_CASES` to a comma-separated list of substrings. A case runs if
+/// its name contains any of them.
 ///
 /// # Panics
 ///
-/// After all cases have run, if some of them failed. The message names them. Before any case runs,
-/// if a part of `LEASEHOLD_CASES` matches no case of the suite, or if it leaves none of `cases`.
+/// If any cases fail, panics with their names after all cases have run. Panics before running
+/// anything if a substring in `LEASEHOLD_CASES` matches no case in the suite, or if the filter
+/// excludes all of `cases`.
 pub fn run_each<B: Bench>(
     cases: impl IntoIterator<Item = &'static str>,
     at_once: usize,
@@ -154,14 +156,14 @@ fn choose(mut cases: Vec<&'static str>, parts: &str) -> Vec<&'static str> {
     cases
 }
 
-/// The names of the cases that together cover each use, each request of the contract, each safety
-/// rule, and each fault of a server or a link.
+/// Returns the names of a subset of cases that covers every use case, store request, safety rule,
+/// and server or link fault.
 pub fn essential_cases() -> impl Iterator<Item = &'static str> {
     NAMES.iter().copied().filter(|name| is_listed(ESSENTIAL, name))
 }
 
-/// The names of the cases that are about the store. The other cases are about the client, and send
-/// no kind of request that these do not send.
+/// Returns the names of the cases that test the store. The remaining cases test the client, and
+/// send no additional kinds of request.
 pub fn store_cases() -> impl Iterator<Item = &'static str> {
     NAMES.iter().copied().filter(|name| !is_listed(OF_THE_CLIENT, name))
 }
@@ -170,11 +172,12 @@ fn is_listed(list: &str, name: &str) -> bool {
     list.lines().any(|line| line.strip_suffix('*').map_or(line == name, |it| name.starts_with(it)))
 }
 
-/// Makes a test of every case for one store, in a module of this name.
+/// Generates a module named `$store` with one test per case.
 ///
-/// `$bench` is an async function without arguments that returns a fresh [`Bench`](crate::Bench).
+/// `$bench` is an async function that takes no arguments and returns a fresh
+/// [`Bench`](crate::Bench).
 ///
-/// The documentation of the [crate](crate) has an example.
+/// See the [crate documentation](crate) for an example.
 #[macro_export]
 macro_rules! suite {
     ($store:ident, $bench:expr) => {
@@ -190,7 +193,8 @@ macro_rules! __suite {
             #[allow(unused_imports)]
             use super::*;
 
-            // A closure would have another type in each test, and `run` would be compiled for each.
+            // A closure would have a distinct type in each test, so `run` would be compiled once
+            // per test.
             fn __run(case: &str) {
                 $crate::run(case, $bench);
             }

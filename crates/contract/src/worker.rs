@@ -1,22 +1,23 @@
-//! The other process of a case: it locks, reports, and may be stopped or killed.
+//! The child process for multi-process cases. It takes locks, reports what it observes, and may be
+//! paused or killed.
 //!
 //! ```text
-//! worker URL hold KEY TTL-IN-MS     prints `held FENCE`; then answers each line on its standard
-//!                                   input with `good` or `lost`; at the end of the input it exits
-//!                                   without a release, so it never outlives its parent
-//! worker URL contend KEY TURNS FILE adds 1 to the number in FILE under the lock, TURNS times, and
-//!                                   prints `FENCE FROM TO` for each, in nanoseconds
+//! worker URL hold KEY TTL-IN-MS
+//!     Acquires KEY and prints `held FENCE`, then responds to each input line with `good` or
+//!     `lost`. Exits without releasing when its input closes, so it never outlives its parent.
+//! worker URL contend KEY TURNS FILE
+//!     Increments the number in FILE under the lock, TURNS times. Prints `FENCE FROM TO` for each
+//!     hold, with times in nanoseconds.
 //! worker URL admit KEY RATE BURST TIME-IN-MS
-//!                                   asks for a permit again and again, for that time; then prints
-//!                                   `FROM TO` for each call that was allowed, in nanoseconds
+//!     Requests permits for the given time, then prints `FROM TO` in nanoseconds for each call
+//!     that was allowed.
 //! worker URL toil TTL-IN-MS SEED FILE [LINGER-IN-MS]
-//!                                   locks this and that until its standard input ends, and prints
-//!                                   what it sees, a line each time. Under its locks it adds to the
-//!                                   numbers in FILE
+//!     Takes random locks until its input closes, and prints a line for each step. Increments the
+//!     counters in FILE under those locks.
 //! worker URL churn TTL-IN-MS RATE KEYS
-//!                                   takes RATE locks a second until it is killed, on so many KEYS
-//!                                   in turn; prints `held TASKS` for each lock, `lost TASKS` for a
-//!                                   loss: the number of tasks in the process
+//!     Takes RATE locks per second, cycling through KEYS keys, until it is killed. Prints
+//!     `held TASKS` for each lock and `lost TASKS` for each loss, where TASKS is the number of
+//!     live tasks in the process.
 //! ```
 
 use std::io::BufRead;
@@ -32,31 +33,32 @@ use tokio::runtime::Handle;
 use crate::actor::{PATIENT, client, is_of_test_runner, say};
 use crate::turmoil::toil;
 
-/// How many locks a churning process can have at the same time.
+/// The maximum number of concurrent locks in `churn`.
 const LANES: u64 = 32;
 
-/// Runs the worker with the arguments of this process: see [`run`].
+/// Calls [`run`] with this process's command-line arguments.
 ///
 /// # Panics
 ///
-/// As [`run`].
+/// Panics under the same conditions as [`run`].
 #[must_use]
 pub fn main(connect: impl Fn(&str) -> Result<Arc<dyn Store>>) -> ExitCode {
     let args: Vec<String> = std::env::args().skip(1).collect();
     run(&args, connect)
 }
 
-/// Runs the worker with these arguments. `connect` makes the store from the first one, a URL.
+/// Runs the worker. `connect` creates the store from the URL in the first argument.
 ///
 /// # Panics
 ///
-/// If the arguments have none of these forms, and if the store breaks an expectation.
+/// Panics if the arguments match none of the [documented commands](self), or if the store behaves
+/// unexpectedly.
 #[must_use]
 pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) -> ExitCode {
-    // A stopped worker also ends with its parent.
+    // Exit with the parent, even while paused.
     leasehold_system::control::end_with_parent();
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    // The work runs on a thread of the runtime, because this thread reads the standard input.
+    // This thread blocks on standard input, so background work needs a runtime thread.
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         .enable_all()
@@ -104,30 +106,32 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
     }
 }
 
-/// Only a test program that was started as a worker has this variable.
+/// Set only when a test binary is started as a worker.
 const IS_WORKER: &str = "LEASEHOLD_CONTRACT_WORKER";
 
-/// The command for [`Bench::worker`](crate::Bench::worker) that starts this test program again, as
-/// a worker on the store of `url`. The root of the program must call [`worker!`](crate::worker!).
+/// Returns a command that re-executes the current test binary as a worker for the store at `url`.
+///
+/// Use it to implement [`Bench::worker`](crate::Bench::worker). The binary must invoke
+/// [`worker!`](crate::worker!) at its crate root.
 ///
 /// # Panics
 ///
-/// If the process cannot find its own program.
+/// Panics if the path of the current executable cannot be determined.
 #[must_use]
 pub fn command(url: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
     command.env(IS_WORKER, "yes").arg("the_test_program_is_a_worker");
-    // The test runner takes the arguments after `--` for names of tests, and has no such tests.
+    // The test runner treats arguments after `--` as test names, which match nothing.
     command.args(["--exact", "--nocapture", "--quiet", "--test-threads=1", "--", url]);
     command
 }
 
-/// The body of the test that [`worker!`](crate::worker!) makes.
+/// The body of the test that [`worker!`](crate::worker!) generates.
 #[doc(hidden)]
 pub fn in_test(connect: impl Fn(&str) -> Result<Arc<dyn Store>>) {
     if std::env::var_os(IS_WORKER).is_some() {
         let args: Vec<_> = std::env::args().skip_while(|word| word != "--").skip(1).collect();
-        // The test runner would print its summary after the lines of the worker.
+        // Exit before the test runner appends its summary to the worker's output.
         std::process::exit(i32::from(run(&args, connect) != ExitCode::SUCCESS));
     }
     let output = command("memory:").args(["hold", "k", "30000"]).output().expect("it starts");
@@ -136,8 +140,10 @@ pub fn in_test(connect: impl Fn(&str) -> Result<Arc<dyn Store>>) {
     assert!(first.is_some_and(|line| line.starts_with("held ")), "{output:?}");
 }
 
-/// Lets [`worker::command`](crate::worker::command) start this test program as a worker. Call it
-/// once, in the root of the program. `$connect` makes the store of a URL, and knows `memory:`.
+/// Lets [`worker::command`](crate::worker::command) start this test binary as a worker.
+///
+/// Invoke it once, at the crate root. `$connect` creates a store from a URL, and must support
+/// `memory:`.
 #[macro_export]
 macro_rules! worker {
     ($connect:expr) => {
@@ -193,12 +199,12 @@ async fn admit(limiter: &Limiter, time: Duration) -> Result<()> {
         if from >= end {
             break;
         }
-        // The case is not about a store that is slow for a moment.
+        // Transient store errors are irrelevant to this case.
         let Ok(decision) = limiter.try_acquire(1).await else { continue };
         if decision.allowed {
             calls.push((from, clock::now()));
         } else {
-            // sleep: all processes together would otherwise take the whole machine.
+            // sleep: otherwise the workers would saturate the machine.
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     }
@@ -208,7 +214,7 @@ async fn admit(limiter: &Limiter, time: Duration) -> Result<()> {
     Ok(())
 }
 
-/// One hold in a hundred is longer than its TTL, so that it is renewed.
+/// About one hold in a hundred outlasts its TTL, to exercise renewal.
 async fn churn(client: &Client, rate: u32, keys: u64) -> Result<()> {
     let ttl = client.timing().ttl();
     let tell = |word: &str| {
@@ -221,12 +227,12 @@ async fn churn(client: &Client, rate: u32, keys: u64) -> Result<()> {
             let number = turn * LANES + lane;
             let guard = mutex(client, &format!("churn/{}", number % keys))?.lock().await?;
             tell("held");
-            // A multiple of 100 would come only in some of the lanes, which would fall behind.
+            // Multiples of 100 would occur only in some lanes, which would fall behind.
             if number.is_multiple_of(101) {
-                // sleep: the renewals are the subject.
+                // sleep: forces renewals.
                 tokio::time::sleep(ttl * 4 / 3).await;
             }
-            // Without an answer, the hold ends with its lease.
+            // If the release fails, the lease expires on its own.
             if matches!(guard.release().await, Ok(Released::Lost)) {
                 tell("lost");
             }

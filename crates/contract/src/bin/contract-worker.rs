@@ -1,4 +1,4 @@
-//! The other process in the suite's cases about processes: see `leasehold_contract::worker`.
+//! The child process for multi-process cases. See `leasehold_contract::worker`.
 
 use std::process::ExitCode;
 
