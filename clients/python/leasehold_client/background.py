@@ -1,8 +1,8 @@
-"""The one thread that makes the requests to gateways, and renews their holds.
+"""The background thread that sends all gateway requests and renews holds.
 
-An exception of a signal handler can strike a caller between any two instructions, for example
-after it has read a grant from a socket. It never strikes this thread. So a caller only hands an
-`Errand` over, and waits.
+A signal handler can raise an exception in a caller between any two instructions, for example just
+after a grant was read from a socket. That never happens on this thread, so callers only submit an
+`Errand` and wait for it.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from .logs import IN_BACKGROUND, log_bug
 from .steps import LOOK, Abandoned, Cancel, Pending, Signal, Steps, Wait, raise_if
 from .system import Bell, now, poll_sockets, process_id
 
-BRIEF = 0.002  # seconds between two looks of a caller that nothing can wake
-SETTLING = 1.0  # seconds: how long `Cancelled` and `close` wait for the background
-MOST_READY = 256  # errands in one turn, so that a crowd delays no renewal
+BRIEF = 0.002  # seconds between polls when nothing can wake the caller
+SETTLING = 1.0  # seconds that `Cancelled` and `close` wait for background cleanup
+MOST_READY = 256  # errands per turn, so that a backlog cannot delay renewals
 
 
 class Errand(Pending):
-    """Steps for the background. They begin when somebody waits for them.
+    """Steps that run on the background thread, starting when a caller first waits for them.
 
-    If the errand is abandoned, its steps get `Abandoned`, and `undo` gets a result that they have
-    already. An errand that `lasts` goes on instead, and the end of the program waits for it.
+    Abandoning an errand raises `Abandoned` in its steps, or passes their result to `undo` if they
+    have finished. An errand with `lasts` keeps running instead, and program exit waits for it.
     """
 
     _is_begun = _is_abandoned = _has_heard = _is_running = False
@@ -49,7 +49,7 @@ class Errand(Pending):
         self._steps, self._undo, self._lasts, self._host = steps, undo, lasts, background()
         self._pending: Pending | None = None
         self.done = Signal()
-        #: Set when an errand that was abandoned has nothing left to do.
+        #: Set when an abandoned errand has finished its cleanup.
         self._settled = Signal()
 
     @property
@@ -60,7 +60,7 @@ class Errand(Pending):
         self._host.wake(self)
 
     def begin(self) -> bool:
-        """Returns whether the background has a thread."""
+        """Starts the errand, and returns whether a background thread will run it."""
         if not self._is_begun:
             self._is_begun = True
             self.wake()
@@ -72,7 +72,7 @@ class Errand(Pending):
         self._is_abandoned = not self._lasts
         if not self.done.is_set or (self._undo is not None and self._error is None):
             self.wake()
-            with contextlib.suppress(RuntimeError):  # without a thread, the TTL tidies up
+            with contextlib.suppress(RuntimeError):  # without a thread, the TTL cleans up
                 self._host.start()
         else:
             self._settled.is_set = True
@@ -116,7 +116,7 @@ class Errand(Pending):
         return self._outcome() if self.done.is_set else ...
 
     def advance(self) -> Pending | None:
-        """Goes on in the background. Returns what the steps wait for, or None at their end."""
+        """Runs the steps until they block. Returns what they wait for, or None when done."""
         self._is_running = True
         try:
             if not self.done.is_set or self._pending is not None:
@@ -165,7 +165,7 @@ class Errand(Pending):
 
 
 class Background:
-    """Drives many errands at the same time. None of them blocks, so none delays a loss signal.
+    """An event loop for errands. Errands never block, so they cannot delay a loss notification.
 
     Other threads only append to `_ready`. They take no lock, which an exception could leave locked.
     """
@@ -173,14 +173,14 @@ class Background:
     def __init__(self) -> None:
         self.process = process_id()
         self._ready: collections.deque[Errand] = collections.deque()
-        #: The errands that wait, each with its entry in `_timers`: a moment, a number, and itself.
+        #: Maps each waiting errand to its `_timers` entry: [due time, sequence number, errand].
         self._waiting: dict[Errand, list[Any]] = {}
         self._timers: list[list[Any]] = []
         self._numbers = itertools.count()
         self._sockets: dict[Errand, Pending] = {}
-        #: The errands that the end of the program waits for.
+        #: The errands that program exit waits for.
         self._chores: set[Errand] = set()
-        # A finalizer may call the client in the middle of a turn, and then makes turns itself.
+        # Reentrant, because a finalizer may call the client mid-turn and then run turns itself.
         self._turning = threading.RLock()
         self._turner: int | None = None
         self._threads: dict[str, threading.Thread] = {}
@@ -189,7 +189,7 @@ class Background:
         self._dismissals: list[Signal] = []
 
     def add(self, steps: Steps[Any], lasts: bool = False) -> Errand:
-        """Begins steps that no caller waits for."""
+        """Starts steps that no caller waits for."""
         errand = Errand(steps, lasts=lasts)
         errand.wake()
         return errand
@@ -209,8 +209,8 @@ class Background:
         return bool(self._threads) and not sys.is_finalizing()
 
     def start(self) -> bool:
-        """Returns whether another thread makes the turns. Python 3.12 starts none once the main
-        thread has ended, and no Python runs one while it finalizes."""
+        """Returns whether another thread runs the loop. Python 3.12 cannot start a thread after the
+        main thread exits, and no version runs threads during finalization."""
         if self._turner == threading.get_ident() or sys.is_finalizing():
             return False
         if not self._threads:
@@ -223,15 +223,15 @@ class Background:
         return True
 
     def stand_in(self) -> None:
-        """Does the work that is due, if there is no thread for it."""
+        """Runs due work on the calling thread if there is no background thread."""
         if not self._has_thread():
-            for _ in range(3):  # an errand begins, and begins another one
+            for _ in range(3):  # one errand may start another
                 self.turn(0.0)
             while self._sockets:
                 self.turn(0.01)
 
     def finish(self, seconds: float) -> bool:
-        """Waits for the chores, until none has ended for so long. Returns whether all have."""
+        """Waits for the chores, giving up after `seconds` without progress. True if all finish."""
         until, fewest = now() + seconds, math.inf
         while (self._ready or self._chores) and now() < until:
             if self._has_thread():
@@ -243,7 +243,7 @@ class Background:
         return not self._chores
 
     def dismiss(self) -> Steps[None]:
-        """Lets the thread end once it has no errand. Joins the thread if it ends at once."""
+        """Lets the thread exit once it is idle, and joins it if it exits immediately."""
         thread, heard = self._threads.get("own"), Signal()
         if thread is not None and self._has_thread() and self._turner != threading.get_ident():
             self._dismissals.append(heard)
@@ -253,10 +253,10 @@ class Background:
                 thread.join(SETTLING)
 
     def _serve(self) -> None:
-        # The thread names itself, because its starter may be interrupted.
+        # The thread registers itself, because the code that starts it may be interrupted.
         own = threading.current_thread()
         while self._threads.setdefault("own", own) is own:
-            if process_id() != self.process:  # under gevent, this goes on in a forked child
+            if process_id() != self.process:  # under gevent, this loop survives a fork
                 return
             self.turn(LOOK)
             if self._ready:
@@ -272,7 +272,7 @@ class Background:
                 return
 
     def turn(self, longest: float) -> None:
-        # While Python finalizes, the thread is gone, and may have kept the lock.
+        # During finalization the thread is gone, and may have died holding the lock.
         with contextlib.nullcontext() if sys.is_finalizing() else self._turning:
             outer, self._turner = self._turner, threading.get_ident()
             was_on, IN_BACKGROUND.is_on = getattr(IN_BACKGROUND, "is_on", False), True
@@ -289,9 +289,9 @@ class Background:
                 self._turner, IN_BACKGROUND.is_on = outer, was_on
 
     def _poll(self, longest: float) -> list[Errand]:
-        """Waits, and returns the errands whose socket is ready or whose moment has come."""
+        """Waits, and returns the errands whose socket is ready or whose timer is due."""
         if self._bell is None and self._threads:
-            with contextlib.suppress(OSError):  # no descriptor is left
+            with contextlib.suppress(OSError):  # out of file descriptors
                 self._bell = Bell(__import__("socket"))
         bell, timers = self._bell, self._timers
         sockets = list(self._sockets.items())
@@ -313,7 +313,7 @@ class Background:
         return due
 
     def _advance(self, errand: Errand, is_first: bool = False) -> None:
-        """The first ready errand becomes a chore before it leaves the queue, for `finish`."""
+        """Adds a chore to `_chores` before dequeuing it, so that `finish` cannot miss it."""
         if errand.is_chore:
             self._chores.add(errand)
         if is_first:
@@ -339,6 +339,5 @@ BACKGROUNDS: dict[int, Background] = {}
 
 
 def background() -> Background:
-    """The background of this process."""
     process = process_id()
     return BACKGROUNDS.get(process) or BACKGROUNDS.setdefault(process, Background())

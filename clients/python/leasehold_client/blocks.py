@@ -1,4 +1,4 @@
-"""Blocks under a hold, and the callers that they belong to."""
+"""The context managers and event streams that the client returns."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ Entered = TypeVar("Entered", bound="Held | None")
 
 
 class Block(Generic[Entered]):
-    """A hold for a `with` or an `async with` block.
+    """Holds a lock for one `with` or `async with` block.
 
-    In asyncio, a task that is cancelled while it waits leaves nothing behind. The loss of the hold
-    cancels the block, which then ends with Lost.
+    With asyncio, a task that is cancelled while waiting leaves the queue and holds nothing. Losing
+    the lock cancels the block, which then raises Lost.
     """
 
     _held: Entered | None = None
@@ -36,7 +36,8 @@ class Block(Generic[Entered]):
         self._maker = running_task()
 
     def _begin(self) -> Steps[Entered]:
-        # Of two threads with the same block, the first to leave would release the other's hold.
+        # Single use: if two threads shared a block, the first to exit would release the other's
+        # hold.
         try:
             take, arguments = self._unused.pop()
         except IndexError:
@@ -102,7 +103,7 @@ def refuse_cancel(options: Any) -> None:
 
 
 class Stream(Iterator[KeyEvent], AsyncIterator[KeyEvent]):
-    """Events for `for` and for `async for`."""
+    """An iterator of events that supports both `for` and `async for`."""
 
     def __init__(self, follow: Callable[[], Feed], cancel: Cancel | None) -> None:
         self._follow, self._cancel = follow, cancel
@@ -131,5 +132,5 @@ class Stream(Iterator[KeyEvent], AsyncIterator[KeyEvent]):
             raise StopAsyncIteration from None
 
     def close(self) -> None:
-        """Ends the stream, and its connection."""
+        """Closes the stream and its connection."""
         self._feed, self._is_closed = None, True

@@ -1,4 +1,4 @@
-"""The steps behind the methods of a client: they check the options, and choose the way."""
+"""The steps behind each client method: validate the options, then call the transport (`Way`)."""
 
 from __future__ import annotations
 
@@ -50,11 +50,11 @@ from .wishes import (
 if TYPE_CHECKING:
     import ssl
 
-STOPPING = 3.0  # seconds: how long `close` waits for the end of the blocks
+STOPPING = 3.0  # seconds that `close` waits for blocks to exit
 
 
 class Calls:
-    """The settings of a client, and its way in each process."""
+    """A client's settings, and its transport in each process."""
 
     def __init__(
         self,
@@ -85,10 +85,10 @@ class Calls:
         self.options = StoreOptions(
             demand, history, linger or 0.0, response_timeout, credentials, command, keys
         )
-        #: Tells pickled clients apart, because two copies of a callback need not be equal.
+        #: Identifies a pickled client, because two copies of a callback may not compare equal.
         self.identity = None if credentials is None else os.urandom(16)
         scheme, colon, rest = addresses[0].strip().partition(":")
-        # `host:7600` is the address of a gateway that lacks its scheme.
+        # `host:7600` is a gateway address with a missing scheme, not a store URL.
         is_url = bool(colon) and scheme[:1].isalpha() and not rest.partition("/")[0].isdigit()
         self._is_store = len(addresses) == 1 and is_url and scheme.lower() not in ("http", "https")
         self._ways: dict[int, Way] = {}
@@ -100,7 +100,7 @@ class Calls:
         if not self._is_store:
             from .http.transport import GatewayWay, checked_tls
 
-            # A finalizer that needs a lock can import nothing.
+            # Import now, because a finalizer that takes a lock cannot import modules.
             settings = (addresses, token, checked_tls(addresses, token, tls), response_timeout)
             self._open_gateways: Callable[[], Way] = lambda: GatewayWay(*settings)
             if demand is not None:
@@ -128,10 +128,10 @@ class Calls:
         self.way()
 
     def way(self) -> Way:
-        """A forked child gets a new way, and so a session and connections of its own."""
+        """Returns this process's transport. A forked child gets its own session and connections."""
         way = self._ways.get(process_id()) or self._ways.setdefault(process_id(), self._open())
         if way.has_ended:
-            # A finalizer may still need a lock, and a daemon thread must not get one.
+            # During exit, a finalizer may still take a lock, but a daemon thread must not.
             this_process().stop_if_ending()
             way = self._ways[process_id()] = self._open()
         return way
@@ -151,7 +151,7 @@ class Calls:
     def ready(
         self, key: str, wish: LockWish, wait: float | None, cancel: Cancel | None
     ) -> tuple[Way, LockWish]:
-        """Checks a claim. Its wish gets the holds of the blocks that wait for this call."""
+        """Validates a request, and adds the enclosing holds that wait for this call to `wish`."""
         check_call(key, wait)
         if cancel is not None:
             raise_if(cancel)
@@ -190,7 +190,7 @@ class Calls:
         try:
             return (yield from self.acquire(key, **{"wait": 0, **options}))
         except NotAcquired as error:
-            if type(error) is not NotAcquired:  # the caller waits for itself
+            if type(error) is not NotAcquired:  # the caller is waiting for itself
                 raise
             return None
 
@@ -219,7 +219,7 @@ class Calls:
         named = listed_keys(keys)
         wait, cancel = options.pop("wait", None), options.pop("cancel", None)
         check_call(named[0], wait)
-        # An outer block may hold a member, because the wait can end with another member.
+        # No nesting check: if an outer block holds one member, another may become free.
         way, _ = self.ready(named[0], LockWish(), 0, cancel)
         terms = terms_from(options)
         claim = way.acquire_any(named, acquire_any_fields(**options), terms, wait)
@@ -295,7 +295,7 @@ class Calls:
         return decision_of(said)
 
     def about(self, key: str) -> Way:
-        """The way for a call that only has a key."""
+        """Validates the key and returns the transport."""
         check_call(key)
         return self.way()
 
@@ -308,9 +308,9 @@ class Calls:
         return self.about(key).freeze(key, {"reason": reason, "for_ms": duration})
 
     def close(self, is_blocking: bool) -> Steps[None]:
-        """A blocking caller does the work itself, because the hub of gevent can start no thread."""
+        """A blocking caller runs the shutdown itself, because gevent's hub cannot start threads."""
         way = self.way()
-        way.end_waits()  # first, or a waiter would get a key that is released here
+        way.end_waits()  # first, or a waiter would acquire a key released below
         holds = [it for it in list(this_process().holds.values()) if it._way is way]
         closers: list[Closer] = []
         rest = Errand(end_client(way, holds, closers), lasts=True)
@@ -332,13 +332,13 @@ class Calls:
 
 
 def terms_from(options: dict[str, Any]) -> Terms:
-    """Takes the terms of a hold out of the options."""
+    """Removes the hold's terms from `options` and returns them."""
     ttl, owner = float(options.pop("ttl", DEFAULT_TTL)), options.pop("owner", None) or None
     return Terms(ttl, owner, options.pop("max_hold", None), bool(options.pop("detached", False)))
 
 
 def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]:
-    """`closers` is empty until somebody waits for the end."""
+    """Revokes and releases the holds. `closers` is empty until a caller waits for the close."""
     until = now() + STOPPING
     for hold in holds:
         hold._recall()

@@ -1,7 +1,7 @@
-"""The way of a grant to the caller's code.
+"""Delivers a granted lock to the caller without leaking it.
 
-Only a call that raises an exception releases its grant. Once the call has returned, code of the
-user may have the hold, so the hold stays.
+A grant is released only if the call raises. Once the call has returned, application code may be
+using the hold, so it stays held.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ Taken = TypeVar("Taken", bound="Held | None")
 
 
 class Claim:
-    """Answers for a grant from the beginning of a call. The outermost function of the call makes
-    the claim, and abandons it after any exception."""
+    """Owns a grant from the start of a call. The call's outermost function creates the claim, and
+    abandons it after any exception."""
 
     held: Any = None
     _pending = Pending()
 
     def take(self, steps: Steps[Taken], cancel: Cancel | None) -> Taken:
-        self._pending = next(steps)  # the request begins only when somebody waits for it
+        self._pending = next(steps)  # the request is not sent until it is waited for
         held: Taken = run(steps, cancel, self._pending)
         self.held = held
         if held is not None:
@@ -46,8 +46,9 @@ class Claim:
         return held
 
     def _refuse_after_close(self) -> None:
-        """A way cannot end a wait whose grant has arrived. `close` counts before it lists the
-        holds, and this follows `_keep`. So one of them finds the hold, also between threads."""
+        """Catches a `close` that came too late for the transport to abort the wait. `close`
+        increments its counter before listing the holds, and this check follows `_keep`, so one of
+        the two always finds the hold, even across threads."""
         if self.held._way.closings != self._pending.closings:
             raise closed_during_wait()
 
@@ -59,7 +60,7 @@ class Claim:
 
 
 def take_hold(steps: Steps[Taken], cancel: Cancel | None) -> Taken:
-    """Takes a hold without a block. A method of the client returns the result."""
+    """Acquires a hold for a client method that returns it without a block."""
     claim = Claim()
     try:
         held = claim.take(steps, cancel_of_call(2, cancel))
@@ -72,7 +73,7 @@ def take_hold(steps: Steps[Taken], cancel: Cancel | None) -> Taken:
 
 
 async def take_hold_async(steps: Steps[Taken]) -> Taken:
-    """`take_hold` for asyncio."""
+    """Async version of `take_hold`."""
     claim, task = Claim(), need_asyncio()
     try:
         held = await claim.take_async(steps, task)

@@ -1,4 +1,4 @@
-"""The client: one API for gateways and for stores."""
+"""The public client, with the same API for stores and gateways."""
 
 from __future__ import annotations
 
@@ -31,30 +31,26 @@ if TYPE_CHECKING:
 
     from .work import JobDecorator
 
-#: The clients that came through pickle. A pool sends the same client with each piece of work.
+#: Reused by unpickled clients, because a process pool sends the same client with every task.
 UNPICKLED: dict[object, Calls] = {}
 
 
 class Client(Recipes):
-    """A client of a store, or of one or more gateways of the same store. Threads may share it, it
-    works in a forked child, and it can be pickled.
+    """Takes distributed locks in a store, either directly or through that store's gateways.
 
-    The URL of a store, such as redis://localhost, needs the native package. `demand` then names the
-    properties that the store must have, as in "line,survives-crash". Job runs are recorded in the
-    history by default: `history=True` also records locks, and `history=False` records nothing.
-    With `linger`, the client keeps a released lock for so many seconds, so that its next lock needs
-    no request, and others wait longer.
+    Pass one store URL, such as "redis://localhost" (requires the native package), or gateway
+    addresses. A client is thread-safe, works after a fork and can be pickled. Leaving its `with` or
+    `async with` block closes it. All durations are in seconds.
 
-    After the end of a limited wait, a call raises Unavailable once the store or a gateway has been
-    silent for `response_timeout` seconds: by default 1, and 3 until its first answer.
-
-    `credentials` is a function, plain or async, that returns the store's present password or
-    `Credentials`. `credentials_command` is a program with its arguments, which prints them.
-    `metric_keys` names the keys with series of their own, as in ["migrate", "jobs/*"].
-
-    The end of a `with` or `async with` block closes the client.
-
-    For addresses with https, `tls` can have an authority or a certificate of your own.
+        tls      an SSL context with your own CA or certificate, for https gateways
+        demand   properties that the store must have, such as "line,survives-crash"
+        history  True records locks and job runs, and False nothing. Default: job runs only
+        linger   keeps a released lock this long, so relocking needs no request. Others wait longer
+        response_timeout  once `wait` has elapsed, how long the store or gateway may be silent
+                 before a call raises Unavailable. Default: 1, or 3 until its first response
+        credentials  a sync or async function that returns the current password or `Credentials`
+        credentials_command  a command and its arguments, which prints the credentials
+        metric_keys  the keys that get their own metric series, such as ["migrate", "jobs/*"]
     """
 
     def __init__(
@@ -98,10 +94,10 @@ class Client(Recipes):
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
     ) -> Client:
-        """A client of the store that `leasehold run` uses: the embedded store of this user, unless
-        LEASEHOLD_STORE or the configuration file names another. Needs the native package."""
+        """Creates a client for the store that `leasehold run` uses: the one in LEASEHOLD_STORE or
+        the configuration file, or else this user's embedded store. Requires the native package."""
         options: dict[str, Any] = {"demand": demand, "history": history, "linger": linger}
-        newer = {  # a subclass may not know them
+        newer = {  # a subclass may not accept these
             "response_timeout": response_timeout,
             "credentials": credentials,
             "credentials_command": credentials_command,
@@ -111,11 +107,11 @@ class Client(Recipes):
         return cls(ConfiguredUrl(default_store()), **options)
 
     def __getstate__(self) -> dict[str, Any]:
-        """The settings, with the password or the token. Holds stay in their process."""
+        """Pickles the settings, including the password or token, but not the holds."""
         calls = self._calls
         if calls.tls is not None:
             raise TypeError("cannot pickle an SSLContext. Create the client in the worker.")
-        # A worker with an earlier release does not know the last options.
+        # Omit unset trailing options, which a worker on an older release does not accept.
         settings = [calls.addresses, calls.token, None, *calls.options]
         while settings[-1] is None:
             settings.pop()
@@ -144,29 +140,31 @@ class Client(Recipes):
         await self.close_async()
 
     def close(self) -> None:
-        """Ends the holds of this client. A call that still waits raises Invalid, and holds nothing.
-        A later call connects again.
+        """Releases this client's locks. Waiting calls raise Invalid, and later calls reconnect.
 
-        The holds are lost first, so their blocks are cancelled or get Lost. Blocks of other threads
-        and tasks have three seconds to end, and a job that finishes in this time is recorded. Then
-        all holds are released."""
+        The holds are first marked as lost, so their blocks are cancelled or get Lost. Blocks in
+        other threads and tasks then have three seconds to exit before all locks are released. A job
+        that finishes within that time is recorded.
+        """
         run(self._calls.close(True))
         log_writer().finish(1.0)
 
     @eager
     def close_async(self) -> Steps[None]:
-        """`close` for asyncio. It begins with this call, and not with its `await`."""
+        """Async version of `close`. It starts when called, not when awaited."""
         return self._calls.close(False)
 
     def lock(
         self, key: str, *, reentrant: bool = False, **options: Unpack[LockOptions]
     ) -> Block[Held]:
-        """Holds the lock for a `with` block. The options are those of `acquire`.
+        """Holds a lock for the duration of a `with` or `async with` block.
 
-        Raises Lost at the end of the block if the lock was lost meanwhile.
+            with client.lock("invoices/42", wait=10) as held:
+                send(invoice, fence=held.fence)
 
-        With `reentrant=True`, nested blocks that also pass it share the hold, if they use the same
-        client, key and thread or task. Only the outermost block releases the lock.
+        Has the options and errors of `acquire`, and raises Lost on exit if the lock was lost.
+        Nested blocks that all pass `reentrant=True` share one hold if they use the same client, key
+        and thread or task. Only the outermost block releases the lock.
         """
         if reentrant:
             return ReentrantBlock(self._calls, self._calls.acquire, key, options)
@@ -175,7 +173,7 @@ class Client(Recipes):
     def try_lock(
         self, key: str, *, reentrant: bool = False, **options: Unpack[LockOptions]
     ) -> Block[Held | None]:
-        """Like `lock`, but the block gets None if the lock is not free. `wait` is 0 by default."""
+        """Like `lock`, but yields None if the lock is busy. `wait` defaults to 0."""
         if reentrant:
             return ReentrantBlock(self._calls, self._calls.try_acquire, key, options)
         return Block(self._calls.try_acquire, (key,), options)
@@ -189,12 +187,12 @@ class Client(Recipes):
         note: str | None = None,
         max_hold: float | None = None,
     ) -> Mutex:
-        """An object with the methods of `threading.Lock`. The options are those of `acquire`."""
+        """Returns a lock with the interface of `threading.Lock`. See `acquire` for the options."""
         options = {"ttl": ttl, "owner": owner, "note": note, "max_hold": max_hold}
         return Mutex(self._calls, key, options)
 
     def lock_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> Block[HeldAll]:
-        """Holds several locks for a `with` block: all or none, in any order without a deadlock."""
+        """Holds all of these locks, or none, for a `with` block. Any key order is deadlock-free."""
         return Block(self._calls.acquire_all, (keys,), options)
 
     def locked(
@@ -204,8 +202,8 @@ class Client(Recipes):
         reentrant: bool = False,
         **options: Unpack[LockOptions],
     ) -> Callable[[Function], Function]:
-        """A decorator: each call holds the lock. `key` may be a function of the same arguments."""
-        # A subclass may override `lock` without this option.
+        """Decorates a function to run under `lock`. `key` may be a function of its arguments."""
+        # A subclass's `lock` may not accept `reentrant`.
         passed: Any = {**options, "reentrant": True} if reentrant else options
 
         def call(key: str, work: Callable[[], Any]) -> Any:
@@ -239,18 +237,18 @@ class Client(Recipes):
         detached: bool = False,
         fail_on_deadlock: bool = False,
     ) -> Held:
-        """Takes the lock, and returns a `Held`. Its `release` or a `with` block must end it.
+        """Acquires a lock and returns a `Held`, which you must `release` or use in a `with` block.
 
-        ttl     seconds that the lock lasts after its last renewal: how long a crash blocks others
-        wait    seconds to wait; 0 tries once, None waits for ever, also through trouble
-        owner   the name of the holder, and `note` a text beside it, for others to read
-        cancel  an event that ends the wait with Cancelled. It does not end a hold
-        shared  holds the key together with others that say this
-        slots   lets so many hold the key at a time, of which this holder takes `units`
-        max_hold  seconds after which the lock is lost, so that a program that hangs frees it
-        detached  allows `Held.detach`, which hands the hold to another worker
-        fail_on_deadlock  lets a wait that is part of a deadlock raise Deadlock, and not only warn
-        `LockOptions` describes the others.
+        Raises NotAcquired if the lock stays busy for `wait`, Unavailable if the store is
+        unreachable, and Nested if it would wait for an enclosing block. See also `LockOptions`.
+
+            ttl       seconds the lock lasts after its last renewal: how long a crash blocks others
+            wait      seconds to wait. 0 tries once, and None waits forever, even through outages
+            owner     the holder's name, which others see along with `note`
+            cancel    an event that aborts the wait with Cancelled. It does not release a held lock
+            max_hold  seconds after which the lock is lost, so that a hung program frees it
+            detached  allows `Held.detach`, which hands the lock to another worker
+            fail_on_deadlock  if the wait is part of a deadlock, raise Deadlock instead of warning
         """
         steps = self._calls.acquire(
             key,
@@ -274,90 +272,91 @@ class Client(Recipes):
         return take_hold(steps, cancel)
 
     async def acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held:
-        """`acquire` for asyncio."""
+        """Async version of `acquire`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.acquire(key, **options))
 
     def try_acquire(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
-        """Like `acquire`, but returns None if the lock is not free. `wait` is 0 by default. Trouble
-        with the store is still an exception."""
+        """Like `acquire`, but returns None if the lock is busy. `wait` defaults to 0. Store
+        failures still raise an exception."""
         return take_hold(self._calls.try_acquire(key, **options), options.get("cancel"))
 
     async def try_acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
-        """`try_acquire` for asyncio."""
+        """Async version of `try_acquire`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.try_acquire(key, **options))
 
     def acquire_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> HeldAll:
-        """Takes several locks, all or none. The options are those of `acquire`."""
+        """Acquires several locks, either all or none. See `acquire` for the options and errors."""
         return take_hold(self._calls.acquire_all(keys, **options), options.get("cancel"))
 
     async def acquire_all_async(
         self, keys: Iterable[str], **options: Unpack[LockOptions]
     ) -> HeldAll:
-        """`acquire_all` for asyncio."""
+        """Async version of `acquire_all`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.acquire_all(keys, **options))
 
     def adopt(self, key: str, token: str) -> Held:
-        """Goes on with the hold of a token from `Held.detach`. Raises Lost if it has ended."""
+        """Takes over a lock, using a token from `Held.detach`. Raises Lost if the hold is gone."""
         return take_hold(self._calls.adopt(key, token), None)
 
     async def adopt_async(self, key: str, token: str) -> Held:
-        """`adopt` for asyncio."""
+        """Async version of `adopt`."""
         return await take_hold_async(self._calls.adopt(key, token))
 
     def is_locked(self, key: str) -> bool:
-        """Whether anybody holds the key. The answer may be old at once, so only show it."""
+        """Returns whether the key is held. Use it only for display, as it may be outdated."""
         return run(self._calls.is_locked(key))
 
     async def is_locked_async(self, key: str) -> bool:
-        """`is_locked` for asyncio."""
+        """Async version of `is_locked`."""
         return await run_async(self._calls.is_locked(key))
 
     def inspect(self, key: str) -> Line:
-        """Who holds the key: a dict with `holders`, `waiters` and `record`."""
+        """Returns the key's current state, as a dict with `holders`, `waiters` and `record`."""
         return cast("Line", run(self._calls.about(key).inspect(key)))
 
     async def inspect_async(self, key: str) -> Line:
-        """`inspect` for asyncio."""
+        """Async version of `inspect`."""
         return cast("Line", await run_async(self._calls.about(key).inspect(key)))
 
     def history(self, key: str, *, at: float | None = None, since: float | None = None) -> History:
-        """The last holds and runs of a lock, a job or an election: a dict with `holds` and `runs`,
-        the oldest first. `at` leaves those that went on at this time, and `since` also the later
-        ones. Both are times as from `time.time()`."""
+        """Returns the recent `holds` and `runs` of a lock, job or election, oldest first. `at`
+        selects those active at that Unix time, and `since` includes later ones too."""
         return cast("History", run(self._calls.history(key, at, since)))
 
     async def history_async(
         self, key: str, *, at: float | None = None, since: float | None = None
     ) -> History:
-        """`history` for asyncio."""
+        """Async version of `history`."""
         return cast("History", await run_async(self._calls.history(key, at, since)))
 
     def break_lock(self, key: str, *, fence: int | None = None, reason: str = "") -> list[Party]:
-        """Ends the hold with this fence, or all holds, by force. Returns their holders. The history
-        of the key gets the `reason`."""
+        """Force-releases the hold with this fencing token, or all holds, and returns the holders.
+        `reason` is recorded in the key's history."""
         steps = self._calls.about(key).break_holds(key, fence, reason or "")
         return cast("list[Party]", run(steps))
 
     async def break_lock_async(
         self, key: str, *, fence: int | None = None, reason: str = ""
     ) -> list[Party]:
-        """`break_lock` for asyncio."""
+        """Async version of `break_lock`."""
         steps = self._calls.about(key).break_holds(key, fence, reason or "")
         return cast("list[Party]", await run_async(steps))
 
     def events(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
-        """Yields the present holders and waiters and then every change, until `cancel` is set:
-        dicts with `event`, `owner`, `note` and `fence`. After a broken connection it begins anew.
-        """
+        """Yields the current holders and waiters, then every change until `cancel` is set. Events
+        are dicts with `event`, `owner`, `note` and `fence`. A reconnect restarts the stream."""
         return Stream(lambda: self._calls.about(key).follow(key, False), cancel)
 
     def lead(self, key: str, note: str = "", **options: Unpack[HoldOptions]) -> Block[Leader]:
-        """Leads for a `with` block. The options are those of `campaign`.
+        """Waits to be elected, then leads for the duration of a `with` block.
 
-        Raises Lost at the end of the block if another may lead already.
+            with client.lead("scheduler", "10.0.0.7:8080") as leader:
+                serve(leader)
+
+        See `campaign` for the options. Raises Lost on exit if another client may already lead.
         """
         return Block(self._calls.campaign, (key, note), options)
 
@@ -375,7 +374,8 @@ class Client(Recipes):
         # BEGIN options of campaign, which tools/generate.py writes
         # END options of campaign
     ) -> Leader:
-        """Becomes the leader, and returns a `Leader` that must resign. `note` is its address."""
+        """Waits to be elected, and returns a `Leader` that you must release. `note` publishes the
+        leader's address. See `acquire` for the other options and the errors."""
         steps = self._calls.campaign(
             key,
             note,
@@ -393,42 +393,46 @@ class Client(Recipes):
     async def campaign_async(
         self, key: str, note: str = "", **options: Unpack[HoldOptions]
     ) -> Leader:
-        """`campaign` for asyncio."""
+        """Async version of `campaign`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.campaign(key, note, **options))
 
     def leader(self, key: str) -> Party | None:
-        """The present leader: a dict with `fence` (its term), `owner` and `note`, or None."""
+        """Returns the leader as a dict with `fence` (its term), `owner` and `note`, or None."""
         return cast("Party | None", run(self._calls.about(key).leader(key)))
 
     async def leader_async(self, key: str) -> Party | None:
-        """`leader` for asyncio."""
+        """Async version of `leader`."""
         return cast("Party | None", await run_async(self._calls.about(key).leader(key)))
 
     def observe(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
-        """Yields the present leader and then every change, until `cancel` is set: dicts with
-        `event` (`leads`, `vacant`, `missed` or `trouble`), and `fence`, `owner` and `note` of a
-        leader."""
+        """Yields the current leader, then every change until `cancel` is set. Events are dicts with
+        `event` (`leads`, `vacant`, `missed` or `trouble`) and a leader's `fence`, `owner` and
+        `note`."""
         return Stream(lambda: self._calls.about(key).follow(key, True), cancel)
 
     def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
-        """Runs a `with` block as a job, with a `Turn`, or with None if the caller skips the work.
-        The options are those of `begin`, and so are the errors. An exception in the
-        block is a failure. A block cannot run twice: for `retries`, use `run_job`."""
+        """Runs a `with` block as a job. Yields a `Turn`, or None if the caller should skip the
+        work. An exception fails the run. See `begin` for the options and errors. A block cannot run
+        twice, so use `run_job` for `retries`."""
         return Block(self._calls.begin, (key,), options)
 
     def run_job(
         self, key: str, work: Callable[[Turn], object], **options: Unpack[JobOptions]
     ) -> bool:
-        """Calls `work(turn)` if the job is due, and again after an exception while `retries` allows
-        it. Returns whether the work was done here. The options are those of `begin`, and so are the
-        errors. The last exception of `work` comes out."""
+        """Calls `work(turn)` if the job is due, and returns whether this call did the work.
+
+            client.run_job("report", write_report, every=3600, retries=2)
+
+        Raises the last exception from `work` once `retries` is exhausted. See `begin` for the
+        options and the other errors.
+        """
         return bool(run_work(self._calls, key, work, options))
 
     async def run_job_async(
         self, key: str, work: Callable[[Turn], Awaitable[object]], **options: Unpack[JobOptions]
     ) -> bool:
-        """`run_job` for asyncio."""
+        """Async version of `run_job`."""
         return bool(await run_work_async(self._calls, key, work, options))
 
     def migrate(
@@ -438,11 +442,13 @@ class Client(Recipes):
         work: Callable[[Turn], object],
         **options: Unpack[MigrationOptions],
     ) -> bool:
-        """Returns only when the version is done: by `work(turn)`, or by another client that this
-        call has waited for. The result says whether the work was done here.
+        """Runs `work(turn)` once for a version, or waits for the client that is running it.
 
-        The options are those of `begin`, but `wait` is None by default. If another client still
-        runs the job at its end, this raises NotAcquired. The other errors are those of `run_job`.
+            client.migrate("schema", "v42", alter_tables)
+
+        Returns only when the version is done, with True if this call did the work. Has the options
+        and errors of `run_job`, but `wait` defaults to None. Raises NotAcquired if another client
+        is still running the job after `wait`.
         """
         return bool(run_work(self._calls, key, work, for_migration(version, options)))
 
@@ -453,12 +459,12 @@ class Client(Recipes):
         work: Callable[[Turn], Awaitable[object]],
         **options: Unpack[MigrationOptions],
     ) -> bool:
-        """`migrate` for asyncio."""
+        """Async version of `migrate`."""
         return bool(await run_work_async(self._calls, key, work, for_migration(version, options)))
 
     def once(self, key: str | Callable[..., str], **options: Unpack[JobOptions]) -> JobDecorator:
-        """A decorator: a call runs the function as in `run_job`, and returns None if it skips the
-        work, also while another client runs it. `key` may be a function of the same arguments."""
+        """Decorates a function to run as in `run_job`. A skipped call returns None, even if another
+        client is still running the job. `key` may be a function of the call's arguments."""
 
         def call(key: str, work: Callable[[], Any]) -> Any:
             return next(iter(run_work(self._calls, key, lambda _: work(), options)), None)
@@ -491,31 +497,21 @@ class Client(Recipes):
         max_hold: float | None = None,
         on_skip: Callable[[Skip], object] | None = None,
     ) -> Turn | None:
-        """Begins a job. Returns a `Turn`, or None if the caller skips the work: it is done, another
-        client runs it, or its period is paused or too soon. To rely on a version, use `migrate`.
+        """Starts a job run and returns its `Turn`, or None if the job is done, running elsewhere,
+        paused or too soon after its last run. If your code depends on a version being done, use
+        `migrate`.
 
-        Raises JobFailed if the job failed and is not repeated. Raises JobMissed if it was missed,
-        or if its `version` is paused or too soon. Raises Nested inside a block that holds the key.
+        At most one run succeeds per period (`every` or `cron`) or `version`, as long as the store
+        keeps the job's record. Raises JobFailed if the job failed and has no retries left,
+        JobMissed if it was missed or its `version` is paused or too soon, and Nested inside a block
+        that holds the key. `JobOptions` describes the scheduling and alarm options.
 
-        every    seconds of a period, `cron` (with `zone`) the times, or `version` a name: at most
-                 one run succeeds in each period or for each version, while the store keeps the
-                 record of the job
-        retries  how often a run is repeated in its period after a failure. The next call of a
-                 client repeats it, and waits for the end of a pause (1 to 30 seconds)
-        no_later_than
-                 seconds after which a period that has had no run is missed. Default: no limit, so a
-                 first call at noon runs the job of the night. `leasehold once --cron` has 300
-        too_long_after
-                 seconds after which monitors report a run as too long. The run goes on
-        alarm_after
-                 seconds without a success after which monitors raise an alarm, and not before
-        on_skip  is called with a `Skip`, which says why, before the call returns None
-        wait     seconds to wait while another client runs the job; None waits for ever, also
-                 through trouble
-        cancel   an event that ends the wait with Cancelled. If it is set while the work runs, the
-                 run is neither a failure nor a success, and the next client runs the job. Work that
-                 has finished all the same calls `turn.succeed()`
-        The others are as in `leasehold once --help`.
+            retries  retries per period. The next call runs the retry after a 1 to 30 second backoff
+            no_later_than  unlimited by default, whereas `leasehold once --cron` uses 300 seconds
+            on_skip  called with a `Skip` that gives the reason, before None is returned
+            wait     seconds to wait for another client's run. None waits forever, even in outages
+            cancel   an event that aborts the wait with Cancelled. If set during the work, the job
+                     stays due for the next client, unless the work calls `turn.succeed()`
         """
         steps = self._calls.begin(
             key,
@@ -540,17 +536,16 @@ class Client(Recipes):
         return take_hold(steps, cancel)
 
     async def begin_async(self, key: str, **options: Unpack[JobOptions]) -> Turn | None:
-        """`begin` for asyncio."""
+        """Async version of `begin`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.begin(key, **options))
 
     def jobs(self, prefix: str = "") -> list[JobStatus]:
-        """The jobs whose keys begin with `prefix`, each with its last run, its `health` and its
-        earlier `runs`."""
+        """Lists the jobs whose keys start with `prefix`, with last run, `health` and `runs`."""
         return cast("list[JobStatus]", run(self._calls.about(prefix).jobs(prefix)))
 
     async def jobs_async(self, prefix: str = "") -> list[JobStatus]:
-        """`jobs` for asyncio."""
+        """Async version of `jobs`."""
         return cast("list[JobStatus]", await run_async(self._calls.about(prefix).jobs(prefix)))
 
     def take(
@@ -564,14 +559,18 @@ class Client(Recipes):
         cancel: threading.Event | None = None,
         away: Literal["open", "closed"] = "closed",
     ) -> bool:
-        """Takes permits of a rate that all callers of the key share. Returns whether they were
-        there.
+        """Takes permits from a shared rate limit, and returns whether they were granted.
 
-        rate     such as "100/s", "5/min" or "10/500ms". All users of the key give the same
-        permits  are taken together or not at all
-        burst    how many permits there are after an idle time; by default those of one period
-        wait     seconds to wait for the permits; None waits for ever, also through trouble
-        away     "open" lets this process keep to the rate alone while the store is away
+            if client.take("api/search", "100/s"):
+                search()
+
+        Raises Invalid if the rate is malformed. The arguments are:
+
+            rate     such as "100/s", "5/min" or "10/500ms". All callers must pass the same rate
+            permits  how many to take, either all or none
+            burst    the permits available after an idle period. Default: one period's worth
+            wait     seconds to wait for the permits. None waits forever, even through outages
+            away     in an outage, "closed" raises Unavailable and "open" limits this process alone
         """
         return self.decide(
             key, rate, permits, burst=burst, wait=wait, cancel=cancel, away=away
@@ -580,18 +579,18 @@ class Client(Recipes):
     async def take_async(
         self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
     ) -> bool:
-        """`take` for asyncio."""
+        """Async version of `take`."""
         return (await self.decide_async(key, rate, permits, **options)).allowed
 
     def decide(
         self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
     ) -> Decision:
-        """Like `take`, and the answer also says when to ask again: `retry_after`."""
+        """Like `take`, but returns a `Decision`, whose `retry_after` says when to retry."""
         return run(self._calls.decide(key, rate, permits, **options), options.get("cancel"))
 
     async def decide_async(
         self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
     ) -> Decision:
-        """`decide` for asyncio."""
+        """Async version of `decide`."""
         refuse_cancel(options)
         return await run_async(self._calls.decide(key, rate, permits, **options))

@@ -1,7 +1,7 @@
-"""Carries out steps in a thread or in a task.
+"""Runs steps on a thread or in an asyncio task.
 
-If the caller is interrupted, its exception comes out at once, and what it waited for is abandoned.
-The engine or the background then withdraws a claim, or finishes the end of a hold.
+If the caller is interrupted, the exception propagates immediately and the pending operation is
+abandoned. The engine or background thread then withdraws the request or completes the release.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def run(
     steps: Steps[Result], cancel: Cancel | None = None, pending: Pending | None = None
 ) -> Result:
-    """`pending` is what the steps wait for, if they have begun."""
+    """Runs steps to completion. If they have already started, `pending` is what they wait for."""
     try:
         pending = pending or next(steps)
         while True:
@@ -41,7 +41,7 @@ def run(
 
 
 def need_asyncio() -> Any:
-    """The task that runs. Nothing else could be cancelled at the loss of a hold."""
+    """Returns the current asyncio task, which is needed to cancel a block if its lock is lost."""
     if (task := running_task()) is None:
         raise Unsupported(
             "leasehold's async methods require an asyncio task. With trio, call the blocking "
@@ -54,7 +54,7 @@ def need_asyncio() -> Any:
 async def run_async(
     steps: Steps[Result], task: Any = None, pending: Pending | None = None
 ) -> Result:
-    """A caller that knows its `task` saves a system call."""
+    """Async version of `run`. Passing `task` saves a system call."""
     try:
         loop = (task or need_asyncio()).get_loop()
         pending = pending or next(steps)
@@ -76,14 +76,16 @@ async def run_async(
 def abandon(steps: Steps[Any], pending: Pending | None) -> None:
     if pending is not None:
         pending.abandon()
-    steps.close()  # a traceback may keep them for long
+    steps.close()  # a traceback could keep them alive for a long time
 
 
 class EagerMethod:
-    """A coroutine function whose steps begin with the call. asyncio never starts the coroutine of
-    a task that is cancelled early, so `async def` could not end a hold.
+    """A coroutine function whose steps start when it is called.
 
-    It passes for a function from `async def`, because frameworks and mocks look for one."""
+    `async def` cannot reliably release a hold, because asyncio never starts the coroutine of a task
+    that is cancelled early. This class mimics an `async def` function, because frameworks and mocks
+    check for one.
+    """
 
     __code__ = run_async.__code__
     __defaults__ = __kwdefaults__ = None
@@ -110,10 +112,10 @@ class EagerMethod:
         return run_async(started(self._make(*arguments, **options)))
 
     def lazily(self, *arguments: Any) -> Coroutine[Any, Any, Any]:
-        """For a caller that awaits the result at once."""
+        """Skips the eager start, for a caller that awaits the result immediately."""
         return run_async(self._make(*arguments))
 
 
 def eager(make: Callable[Passed, Steps[Result]]) -> Callable[Passed, Coroutine[Any, Any, Result]]:
-    """A decorator for the async methods that end holds."""
+    """Decorates an async method that finishes a hold, so that it starts when called."""
     return cast("Callable[Passed, Coroutine[Any, Any, Result]]", EagerMethod(make))

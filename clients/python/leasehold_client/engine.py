@@ -1,4 +1,4 @@
-"""The native way: the Rust library opens the store. The package `leasehold_native` has it."""
+"""The native transport, which connects to the store through the Rust library `leasehold_native`."""
 
 from __future__ import annotations
 
@@ -42,17 +42,17 @@ if TYPE_CHECKING:
 
 NUMBERS = itertools.count()
 CENTURY = 100 * 365 * 86_400  # seconds
-#: An event loop is busy if one ring has woken so many calls. It then leaves its locks and releases
-#: to the thread of the engine, which begins those of one turn together.
+#: An event loop is considered busy once a single wakeup resumes this many calls. It then delegates
+#: acquires and releases to the engine's thread, which starts each iteration's calls as a batch.
 CROWD = 4
-#: The requests in JSON whose answer may be a hold.
+#: The JSON requests that may return a hold.
 CLAIMING = ("acquire_any", "adopt", "begin")
-#: Empty while the metrics are off. Each engine calls these before its first request.
+#: Hooks that each engine calls before its first request. Empty while metrics are disabled.
 METRIC_STARTS: set[Callable[[], object]] = set()
 
 
 def native_module() -> Any:
-    """The extension module of this process."""
+    """Loads this process's extension module, or raises Unsupported."""
     try:
         import leasehold_native
     except ModuleNotFoundError as error:
@@ -78,7 +78,7 @@ def native_module() -> Any:
             f"leasehold-native {module.VERSION} does not match the client version {__version__}. "
             f"Run pip install 'leasehold-client[native]=={__version__}' and restart the program."
         )
-    # Each interpreter of a process has its own client, and they may share the extension module.
+    # Each interpreter has its own copy of the client, but they may share the extension module.
     leasehold_native.error_of = error_of
     process = this_process()
     if process.ending_thread is None:
@@ -94,7 +94,7 @@ def native_module() -> Any:
 
 
 def default_store() -> str:
-    """The URL of the store in which `leasehold run` locks."""
+    """Returns the URL of the store that `leasehold run` uses."""
     url, warnings = native_module().default_store()
     for warning in warnings:
         logger().warning("%s", warning)
@@ -102,7 +102,7 @@ def default_store() -> str:
 
 
 def tell(call: Callable[[], object]) -> None:
-    """Runs on a thread of the engine."""
+    """Runs a callback from an engine thread, in a green thread if threading is patched."""
     spawn = SPAWNERS.get(process_id())
     if spawn is None:
         call()
@@ -115,9 +115,11 @@ def tell_line(line: tuple[int, str]) -> None:
 
 
 class Relay:
-    """Brings the losses and the log lines of the engine into a sub-interpreter. The threads of the
-    engine belong to the main interpreter, whose caches know other types under the same numbers. So
-    they only call `put`, which runs no code of Python."""
+    """Forwards loss notifications and log lines from the engine to a sub-interpreter.
+
+    Engine threads belong to the main interpreter, whose caches use the same numbers for different
+    types. They therefore only call `put`, which runs no Python code.
+    """
 
     def __init__(self) -> None:
         import queue
@@ -127,7 +129,8 @@ class Relay:
         self._thread = threading.Thread(target=self._serve, name="leasehold-relay", daemon=True)
 
     def start(self) -> None:
-        """The first request calls this. uWSGI forks before it, and no thread survives a fork."""
+        """Starts the thread at the first request, because uWSGI forks earlier and threads do not
+        survive a fork."""
         if self._thread.ident is None:
             with contextlib.suppress(RuntimeError):  # `check` does not depend on it
                 self._thread.start()
@@ -145,30 +148,30 @@ class Relay:
             self._thread.join(1.0)
 
 
-#: For each copy of the extension module in a sub-interpreter.
+#: One relay for each copy of the extension module in a sub-interpreter.
 RELAYS: dict[Any, Relay] = {}
 
 
 class Ringing:
-    """The bell of an event loop, and the calls that wait in this loop."""
+    """An event loop's wakeup descriptor (bell), and the calls waiting in that loop."""
 
     def __init__(self, module: Any) -> None:
         self.bell: _native.Bell = module.Bell()
-        self.waiting: dict[int, Any] = {}  # futures of asyncio or of a hub
+        self.waiting: dict[int, Any] = {}  # asyncio or hub futures
         self.stop: Callable[[], object] = int
-        #: How many calls the last rings have woken. It falls to a half with each smaller ring.
+        #: How many calls recent wakeups resumed. It decays by half with each smaller wakeup.
         self.crowd = 0
         self._sends = False
 
     def ring(self) -> None:
         numbers = self.bell.take()
-        if numbers is None:  # the bell belongs to the parent of this process
+        if numbers is None:  # the bell belongs to the parent process
             self.stop()
         self.crowd = max(len(numbers or ()), min(self.crowd // 2, 2 * CROWD))
         self._wake(numbers or ())
 
     def send_soon(self, loop: Any) -> None:
-        """Lets the delegated calls begin when the tasks that are ready have run."""
+        """Submits the delegated calls after the currently ready tasks have run."""
         if not self._sends:
             loop.call_soon(self._send)
             self._sends = True
@@ -187,7 +190,7 @@ class Ringing:
                 woken.set_result(None)
 
     async def receive(self, loop: Any) -> None:
-        """The proactor loop of Windows cannot wait until a socket is ready. It can only read."""
+        """Reads from the bell, because Windows' proactor loop cannot wait for socket readiness."""
         import socket
 
         with contextlib.suppress(OSError):
@@ -195,14 +198,14 @@ class Ringing:
                 reader.setblocking(False)
                 while await loop.sock_recv(reader, 64):
                     self.ring()
-        # A firewall may reset any connection. The calls then poll again, with a new bell.
+        # A firewall may reset any connection. The calls then poll again with a new bell.
         RINGING.pop(loop, None)
         loop.call_later(PIECE, self._wake, self.waiting.keys())
 
 
 def without_task(work: Coroutine[Any, Any, None]) -> None:
-    """Runs a coroutine until its loop is closed. The program would see a task, and might cancel it
-    or wait for it."""
+    """Runs a coroutine until its loop closes, without a task that the application could cancel or
+    wait for."""
 
     def go_on(awaited: Any) -> None:
         if not awaited.cancelled():
@@ -223,12 +226,12 @@ def ringing_of(loop: Any, module: Any) -> Ringing:
     return ringing
 
 
-#: For each event loop of asyncio and each hub, its bell in each process.
+#: For each asyncio loop or green hub, its `Ringing` for each copy of the extension module.
 RINGING: weakref.WeakKeyDictionary[Any, dict[Any, Ringing]] = weakref.WeakKeyDictionary()
 
 
 class EngineCall(Pending):
-    """A request to the engine. The thread that waits for it also polls it."""
+    """A request to the engine, polled by the thread that waits for it."""
 
     supplier: Supplier | None = None
 
@@ -244,7 +247,7 @@ class EngineCall(Pending):
             raise closed_during_wait() from None
 
     def abandon(self) -> None:
-        """A hold that an exception cuts off before `_result` is dropped, and so released."""
+        """Releases any granted hold. One that never reached `_result` is released when dropped."""
         self._call.abandon()
         result, self._result = self._result, None
         for hold in result if type(result) is list else [result]:
@@ -266,7 +269,7 @@ class EngineCall(Pending):
                 return self._result
             raise_if(cancel)
             self.raise_if_closed()
-            # Only the main thread handles signals, and thousands of others may wait.
+            # Only the main thread handles signals, so the others (maybe thousands) poll less often.
             if cancel is None and threading.current_thread() is not threading.main_thread():
                 piece = LOOK
 
@@ -285,8 +288,8 @@ class EngineCall(Pending):
                 ringing = ringing_of(loop, self._module)
         finally:
             ringing.waiting.pop(number, None)
-        # Only a release returns True. It may have woken the next task, which then runs a turn of
-        # the loop sooner.
+        # Only a release returns True. It may have unblocked the next task, and waking that task now
+        # saves one loop iteration.
         if self._result is True and ringing.waiting and ringing.crowd < CROWD:
             ringing.ring()
         return self._result
@@ -321,8 +324,8 @@ class EngineCall(Pending):
 
 
 def as_json(request: Answer) -> str:
-    """The engine then refuses surrogates, as in the calls without JSON."""
-    import json  # a program that only locks does not wait for this import
+    """Leaves non-ASCII unescaped, so that the engine rejects surrogates as in non-JSON calls."""
+    import json  # lazy, because plain locks do not need it
 
     try:
         return json.dumps(request, ensure_ascii=False, default=operator.index)
@@ -331,7 +334,7 @@ def as_json(request: Answer) -> str:
 
 
 def for_engine(wish: LockWish) -> tuple[str | None, list[_native.Hold]]:
-    """The fields of the wish, and the engine's own objects for the holds around it."""
+    """Returns the request's fields as JSON, and the engine's objects for the enclosing holds."""
     fields = {**wish.fields, "on_deadlock": "fail"} if wish.fail_on_deadlock else wish.fields
     request = as_json(in_millis(fields, whole_ms)) if fields else None
     return request, [grip._hold for _, grip in wish.within] if wish.within else []
@@ -342,18 +345,18 @@ def bad_option(error: Exception) -> Invalid:
 
 
 def whole_ms(time: float | None) -> int | None:
-    """Rounds down as the library does, so that both find the same periods of a job."""
+    """Rounds down like the Rust library, so that both compute the same job periods."""
     if time is None:
         return None
     try:
-        seconds = math.fsum([time])  # `float` would take a string, too
+        seconds = math.fsum([time])  # unlike `float`, this rejects strings
     except (OverflowError, TypeError) as error:
         raise bad_option(error) from None
     return round(min(max(0, seconds), CENTURY) * 1e9) // 10**6
 
 
 class EngineWay:
-    """A store that this process has opened."""
+    """The transport for a store that this process has opened directly."""
 
     has_ended = False
     closings = 0
@@ -363,18 +366,19 @@ class EngineWay:
         self.relay = RELAYS.get(self.module)
         self._options = options._replace(linger=0.0) if may_be_terminated() else options
         self._url, self._is_configured, self.credentials = url, is_configured, options.credentials
-        #: `close` replaces it, so a racing call pairs no engine with the supplier of another.
+        #: `close` swaps the whole dict, so a racing call cannot mix one engine with another's
+        #: supplier.
         self._engines: dict[str, Any] = {}
         try:
             self.name = self.opened.url_for_others(url)
         except Invalid as error:
             raise ValueError(str(error)) from None
-        if self.name != url:  # the path of a file may be relative
+        if self.name != url:  # a file path may be relative
             self._url = self.name + "".join(url.partition("?")[1:])
 
     @property
     def opened(self) -> _native.Engine:
-        """`close` drops it, and so ends its connections."""
+        """The engine, opened on demand. `close` drops it, which closes its connections."""
         engine: _native.Engine | None = self._engines.get("open")
         if engine is None:
             demand, history, *times, _, command, keys = self._options
@@ -386,7 +390,8 @@ class EngineWay:
 
     @property
     def engine(self) -> _native.Engine:
-        """For a request. Threads begin only now, because a server may fork after `Client()`."""
+        """The engine, ready for requests. Threads start only now, because a server may fork after
+        `Client()`."""
         engines = self._engines
         engine: _native.Engine | None = engines.get("working")
         if engine is None:
@@ -401,7 +406,7 @@ class EngineWay:
     def call(
         self, make: Callable[..., _native.Call], *arguments: Any, waits: bool = False
     ) -> Steps[Any]:
-        """`end_waits` ends a call that `waits`."""
+        """Runs an engine call. With `waits`, `end_waits` can abort it."""
         if self.relay is not None:
             self.relay.start()
         try:
@@ -415,18 +420,18 @@ class EngineWay:
             result = yield pending
         except Error as error:
             this_process().stop_if_ending()
-            pending.raise_if_closed()  # the library's error would ask for a new client
+            pending.raise_if_closed()  # the library's error would say to create a new client
             if type(error) is not NotAcquired:
                 raise
             if isinstance(arguments[0], str):
-                # A claim has its key first, and its wait last.
+                # An acquire's first argument is its key, and its last is its wait.
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
-            # Only the engine knows which of several keys the holder has.
+            # Only the engine knows which of the keys is held.
             raise NotAcquired(f"{error}{held_by(error.answer)}", 409, error.answer) from None
         return EngineGrip(self, result) if type(result) is self.module.Hold else result
 
     def _ask(self, op: str, key: Any, wait: float | None = None, **fields: Any) -> Steps[Any]:
-        """Makes a request in the JSON of `leasehold pipe`. `key` may be a list of keys."""
+        """Sends a request in the JSON format of `leasehold pipe`. `key` may be a list of keys."""
 
         def make(key: Any, wait: float | None) -> _native.Call:
             request = {"op": op, "keys" if isinstance(key, list) else "key": key, "wait_ms": wait}
@@ -509,10 +514,10 @@ class EngineWay:
         return EngineFeed(self, self.engine.follow(key, is_office))
 
     def end_waits(self) -> None:
-        """A thread sees the count after its piece, or when `close` ends its session. A task has
-        no pieces, so all tasks poll again."""
+        """Aborts all waits. Threads notice at their next poll, or when `close` closes their
+        session. Tasks do not poll periodically, so they are all woken."""
         self.closings += 1
-        for reference in RINGING.keyrefs():  # a copy, because other threads add their loops
+        for reference in RINGING.keyrefs():  # a copy, because other threads may add loops
             loop = reference()
             if hasattr(loop, "call_soon_threadsafe"):
                 if (ringing := RINGING.get(loop, {}).get(self.module)) is not None:
@@ -524,10 +529,10 @@ class EngineWay:
             self.opened.refuse_claims()
 
     def close(self) -> Steps[None]:
-        # Otherwise it would start the thread.
+        # Skip an unused engine, because closing it would start its thread.
         if self._engines and self.module.works_in() == os.getpid():
             yield from self.call(self.opened.close)
-            if not self.has_ended and not self.name.startswith("memory:"):  # its data would end
+            if not self.has_ended and not self.name.startswith("memory:"):  # keep its data
                 closed, self._engines = self._engines, {}
                 if "supplier" in closed:
                     closed["supplier"].stop()
@@ -575,7 +580,7 @@ class EngineGrip:
         except Invalid:
             yield from self.release()
             raise
-        except Error as error:  # another client may do the work, too
+        except Error as error:  # another client may repeat the work
             raise Lost(str(error), error.status, error.answer) from None
 
     def proclaim(self, note: str) -> Steps[None]:

@@ -1,4 +1,4 @@
-"""The exceptions, and the problem of a gateway or of the engine that each stands for."""
+"""The exception classes, and their mapping from gateway and engine problems."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ Answer = dict[str, Any]
 
 
 def logger() -> logging.Logger:
-    """Importing `logging` takes longer than the first lock, and most programs log nothing here."""
+    """Imports `logging` lazily, because it takes longer than the first lock and is rarely needed.
+    """
     import logging
 
     return logging.getLogger("leasehold")
@@ -20,16 +21,16 @@ def logger() -> logging.Logger:
 class Error(Exception):
     """A request failed. The message says what to do."""
 
-    #: The name of the problem of a fenced transaction, such as "blocked" or "open".
+    #: For a fenced transaction, the name of the problem, such as "blocked" or "open".
     problem: str | None = None
 
     def __init__(
         self, message: str, status: int | None = None, answer: Answer | None = None
     ) -> None:
         super().__init__(message)
-        #: The status of the answer; None if there was none.
+        #: The response's HTTP status, or None if there was no response.
         self.status = status
-        #: The problem, as the gateway describes it.
+        #: The problem details, in the gateway's format.
         self.answer: Answer = answer or {}
 
     def _is(self, problem: str) -> bool:
@@ -56,7 +57,7 @@ class InProgress(NotAcquired):
 
 
 class _NestedInProgress(Nested, InProgress):
-    """Work waits for its own id. Programs for 0.2.1 catch InProgress, and later ones Nested."""
+    """Work waits for its own id. Code written for 0.2.1 catches InProgress, later code Nested."""
 
 
 class PayloadMismatch(Error):
@@ -112,7 +113,7 @@ class NoResult(Invalid):
     Acknowledge the message."""
 
     problem = "no-result"
-    #: The value of the work, for the caller that has done the work. It stays in its process.
+    #: The work's return value, set only for the caller that ran it. It is not pickled.
     value: Any = None
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -156,18 +157,18 @@ KINDS: dict[str, type[Error]] = {
     "unauthenticated": Denied,
     "forbidden": Denied,
 }
-AWAY = (500, 502, 503, 504)  # the gateway, its store or a proxy is in trouble
+AWAY = (500, 502, 503, 504)  # the gateway, its store or a proxy is unavailable
 
 
 def refuse_inner_no_result(key: str, error: BaseException | None) -> None:
-    """The caller would take the NoResult of an inner id for the sign that its work is done."""
+    """Replaces a nested call's NoResult, which the caller would read as its own work being done."""
     if isinstance(error, NoResult):
         said = f"the work for {key!r} is not done, because a nested call raised NoResult"
         raise Invalid(f"{said}. Catch NoResult inside the work.", 422) from error
 
 
 def error_of(answer: Answer, status: int | None = None) -> Error:
-    """The exception for the body of a problem."""
+    """Builds the exception for a problem response."""
     status = status or answer["status"]
     other = Unavailable if status in AWAY else Error
     kind = KINDS.get(str(answer.get("type")).rpartition("#")[2], other)
@@ -186,13 +187,13 @@ def holder_in(answer: Answer) -> Answer:
 
 
 def held_by(answer: Answer, what: str = "it") -> str:
-    """The end of a message, which names the holder if the store knows the holder."""
+    """Returns a message suffix that names the holder, if the store knows it."""
     by, note = holder_in(answer).get("owner"), holder_in(answer).get("note")
     return f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
 
 
 def not_acquired(key: str | list[str], wait: float | None, answer: Answer) -> NotAcquired:
-    """Says that a lock, or any member of a pool, was not granted."""
+    """Builds the error for a lock or pool that was not acquired."""
     by = held_by(answer, repr(key[0]) if isinstance(key, list) else "it")
     within = f"was not granted within {wait:g} s" if wait and wait > 0 else "is not free"
     if isinstance(key, list):

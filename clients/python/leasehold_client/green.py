@@ -1,4 +1,4 @@
-"""The event loops of gevent and eventlet, for waits that they would not notice."""
+"""Integration with gevent and eventlet, so that native waits do not block their event loops."""
 
 from __future__ import annotations
 
@@ -12,20 +12,21 @@ from .system import Bell, process_id
 
 
 class Hub(Protocol):
-    """The event loop of the green threads of one thread."""
+    """The event loop that runs one OS thread's green threads."""
 
-    #: The hub of the library.
+    #: The underlying gevent or eventlet hub.
     own: Any
 
     def on_readable(self, fd: int, call: Callable[[], object]) -> Callable[[], object]:
-        """Calls in the loop, until the returned function is called."""
+        """Runs `call` in the loop whenever `fd` is readable. Returns a function to stop watching.
+        """
 
     def future(self) -> Any:
-        """It has `done`, `set_result` and `wait(seconds)`."""
+        """Returns an object with `done`, `set_result` and `wait(seconds)`."""
 
 
-#: For each process whose locks of `threading` are green: runs a function in a new green thread.
-#: A thread of the engine may call it. Such a thread must not use a green lock itself.
+#: For each process with monkey-patched `threading` locks, a function that spawns a green thread.
+#: Engine threads call it, because they must not use green locks themselves.
 SPAWNERS: dict[int, Callable[[Callable[[], object]], object]] = {}
 
 
@@ -76,7 +77,8 @@ class EventletHub:
         return lambda: self.own.remove(listener)
 
     def _spawner(self) -> Callable[[Callable[[], object]], object]:
-        """No method of this hub is safe on another thread, so a bell wakes it."""
+        """Returns a spawn function that wakes the hub with a bell, as the hub is not thread-safe.
+        """
         calls: collections.deque[Callable[[], object]] = collections.deque()
         bell, process = Bell(self._eventlet.patcher.original("socket")), process_id()
 
@@ -97,8 +99,8 @@ class EventletHub:
 
 
 def green_hub() -> Hub | None:
-    """The hub, if the caller has to let other green threads run. A signal handler may run in the
-    hub itself, which cannot switch."""
+    """Returns the hub if the caller must yield to other green threads. Returns None inside the hub
+    itself, where a signal handler may run but cannot switch."""
     if (gevent := sys.modules.get("gevent")) is not None:
         current, monkey = gevent.getcurrent(), sys.modules.get("gevent.monkey")
         is_patched = monkey is not None and monkey.is_module_patched("socket")
@@ -113,7 +115,7 @@ def green_hub() -> Hub | None:
 
 
 def hub_beside_threads() -> Hub | None:
-    """The hub, if a wait for a lock of `threading` would block it."""
+    """Returns the hub if waiting on a `threading` lock would block it."""
     if "gevent" not in sys.modules and "eventlet" not in sys.modules:
         return None
     return green_hub() if type(threading.Lock()).__module__ == "_thread" else None

@@ -1,4 +1,4 @@
-"""Holds: a lock, several locks, and an office."""
+"""The objects that represent a held lock, a set of locks, or leadership."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Hold = TypeVar("Hold", bound="Held")
 
 
 class FenceAttribute:
-    """Reading the fencing token is a use of the hold. Unlike a property, this can be assigned."""
+    """Marks the hold as used when `fence` is read. Unlike a property, it allows assignment."""
 
     def __get__(self, held: Held | None, owner: type | None = None) -> int:
         if held is None:
@@ -34,28 +34,34 @@ class FenceAttribute:
 
 
 class Held:
-    """A lock that is held. It is renewed until it is released or lost, or the program ends."""
+    """An acquired lock. It is renewed until it is released or lost, or the program exits.
 
-    #: The fencing token: greater for each later holder. Send it to what the lock protects.
+        with client.acquire("invoices/42") as held:
+            for page in pages:
+                held.check()  # raises Lost
+                send(page, fence=held.fence)
+    """
+
+    #: The fencing token, which is higher for each later holder. Send it to the protected resource.
     fence = cast("int", FenceAttribute())
-    #: In a fenced transaction, the connection or the session for the work.
+    #: In a fenced transaction, the connection or session that the work must use.
     connection: Any = None
 
     _lost: threading.Event | None = None
     _is_released = False
-    #: Whether the end of its client, or of the program, has taken the hold away.
+    #: Whether the hold was revoked because the client closed or the program is exiting.
     _is_recalled = False
-    #: Whether the work may know of a loss, and so may have returned early.
+    #: Whether the work may have noticed a loss, and therefore returned early.
     _may_have_heard = False
-    #: Whether somebody has cancelled the task of its block, which may have caught this.
+    #: Whether other code cancelled the block's task. The block may have caught the cancellation.
     _was_cancelled = False
-    #: The thread or task whose block has the hold.
+    #: The thread or task that runs the hold's block.
     _runner: weakref.ref[Any] | None = None
-    #: Calls back if the `with` statement ends before the hold.
+    #: Keeps alive the callback that fires if the `with` statement exits without releasing.
     _statement: object = None
     _is_unused = False
     _is_detached = False
-    #: Whether its end is independent of a commit.
+    #: False if the release is tied to a transaction's commit.
     _is_plain = True
     _idempotency_key: str | None = None
     _interruption: Interruption | None = None
@@ -113,20 +119,23 @@ class Held:
 
     @property
     def lost(self) -> threading.Event:
-        """Set when the lock is lost, before the lease runs out. If an operator broke the lock, or
-        the store forgot it, others may have it up to a renewal (a third of the TTL) earlier."""
+        """An event that is set when the lock is lost, before the lease expires.
+
+        If an operator broke the lock or the store lost it, another client may acquire it up to one
+        renewal interval (a third of the TTL) before this event is set.
+        """
         self._may_have_heard = True
         lost: threading.Event = self._lost or vars(self).setdefault("_lost", LossEvent(self))
         if not self._is_over():
             self._grip.watch(self._lose)
-        # The thread that sets it may not have run since a pause, and a forked child has none.
+        # The thread that sets the event may not have run since a pause, or not exist after a fork.
         if self._is_lost():
             lost.set()
         return lost
 
     def remaining(self) -> float:
-        """The seconds until the loss, if no renewal succeeds; 0 if the lock is lost or released,
-        and in a forked child."""
+        """Returns the seconds until the lock is lost unless a renewal succeeds. Returns 0 if it is
+        already lost or released, and in a forked child."""
         self._note_use()
         if self._is_recalled:
             self._may_have_heard = True
@@ -134,9 +143,9 @@ class Held:
         return 0.0 if self._is_over() else self._grip.remaining()
 
     def check(self) -> None:
-        """Raises Lost unless the lock is still held. Cheap: it asks nobody but the clock.
+        """Raises Lost unless the lock is still held. It reads the clock and makes no request.
 
-        In a forked child it always raises Lost, because the child learns of no loss or release.
+        In a forked child it always raises Lost, because the child would not see a loss or release.
         """
         self._note_use()
         if process_id() != self._process:
@@ -153,12 +162,12 @@ class Held:
             self._interruption.add(running_task())
 
     def release(self) -> bool:
-        """Releases the lock, or gives a job back. Returns whether it was still ours.
+        """Releases the lock, and returns whether it was still held. A released job stays due.
 
-        If an answer is lost, the deadline of the lease decides. Then the result is also True for a
-        lock that an operator broke, or that the store forgot, since the last renewal.
+        If the response is lost, the result is based on the lease deadline. It can then be True even
+        if an operator broke the lock, or the store lost it, since the last renewal.
 
-        In a forked child this does nothing, because the lock belongs to the parent.
+        Does nothing in a forked child, because the lock belongs to the parent.
         """
         try:
             return run(self._release())
@@ -168,26 +177,29 @@ class Held:
 
     @eager
     def release_async(self) -> Steps[bool]:
-        """`release` for asyncio. The release begins with this call, and not with its `await`."""
+        """Async version of `release`. It starts when called, not when awaited."""
         return self._release()
 
     def detach(self) -> str:
-        """Stops the renewals of a hold that was taken with `detached=True`, and returns a secret
-        token. One worker passes it to `Client.adopt` within `remaining()` seconds."""
+        """Stops renewing the lock, and returns a secret token for handing it to another worker.
+
+        One worker must pass the token to `Client.adopt` within `remaining()` seconds. Raises Lost
+        if the lock is no longer held, and Invalid unless it was acquired with `detached=True`.
+        """
         self.check()
         if not self._is_detached:
             raise Invalid(f"cannot detach {self.key!r}. Acquire it with `detached=True`.")
         return run(self._end_by(self._grip.detach()))
 
     def _is_over(self) -> bool:
-        """Whether there is nothing to end: it was released, or belongs to the parent of a fork."""
+        """Whether the hold was already released, or belongs to the parent of a fork."""
         return self._is_released or process_id() != self._process
 
     def _is_lost(self) -> bool:
         return self._is_recalled or (self.remaining() <= 0.0 and not self._is_released)
 
     def _keep(self) -> None:
-        """Lets the process keep the hold, whether or not the program refers to it."""
+        """Registers the hold with the process, so that it outlives the application's references."""
         if not self._is_over():
             self._keeper.keep(self)
             self._keeper.stop_if_ending()
@@ -212,7 +224,7 @@ class Held:
         self._note_use()
 
     def _end_by(self, steps: Steps[Result]) -> Steps[Result]:
-        """Each end of the hold passes here, so that an exception cannot leave it half done."""
+        """Wraps every way to finish a hold, so that an exception cannot leave it half released."""
         try:
             self._forget()
             if "django.db" in sys.modules and self._is_plain and not self._is_detached:
@@ -225,7 +237,7 @@ class Held:
             raise
 
     def _abandon(self, _reference: object = None) -> None:
-        """Releases without a wait, unless another end has begun."""
+        """Starts a release without waiting for it, unless the hold is already being finished."""
         if process_id() == self._process and not sys.is_finalizing():
             self._forget()
             started(self._grip.release())
@@ -238,12 +250,12 @@ class Held:
                 call_soon(interruption.loop, interruption.interrupt)
 
     def _recall(self) -> None:
-        """Signals the loss of a hold that is about to be released for its holder."""
+        """Reports the hold as lost, because shutdown is about to release it."""
         if self._is_over():
             return
         self._is_recalled = True
         self._lose()
-        # A task of this loop must not take another step first.
+        # Cancel now, before a task on this loop can take another step.
         interruption, task = self._interruption, running_task()
         if interruption is not None and task is not None and task.get_loop() is interruption.loop:
             interruption.interrupt_unless(task)
@@ -252,7 +264,8 @@ class Held:
         return Lost(f"the lock on {self.key!r} was lost: the client or program is shutting down")
 
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
-        """Begins a block. A later `close` finds the block, and an earlier one keeps it out."""
+        """Enters a block. A later `close` will find it, and an earlier one makes this raise Lost.
+        """
         note_block(self, runner, options)
         if self._is_recalled:
             interruption, self._runner = self._interruption, None
@@ -271,11 +284,11 @@ class Held:
         return (yield from self._end_by(self._grip.release())) and not self._is_recalled
 
     def _leave(self, error: BaseException | None) -> Steps[None]:
-        """Ends the hold after its block."""
+        """Finishes the hold when its block exits."""
         try:
             yield from self._finish(error)
         except (Error, Cancelled):
-            # The end of the program may overtake the release of a daemon thread.
+            # Program exit may race with a daemon thread's release.
             self._keeper.stop_if_ending()
             raise
         except BaseException:
@@ -285,7 +298,7 @@ class Held:
             self._runner = None
 
     def _leave_task(self, error: BaseException | None) -> Steps[None]:
-        """Ends the hold after its `async with` block."""
+        """Finishes the hold when its `async with` block exits."""
         interruption, self._interruption = self._interruption, None
         self._may_have_heard |= interruption is not None and interruption.has_cancelled
         is_lost = interruption is not None and interruption.end(error)
@@ -307,7 +320,14 @@ class Held:
 
 
 def current_hold() -> Held:
-    """The hold of the innermost block or decorator around the code that runs."""
+    """Returns the hold of the innermost enclosing block or decorated function.
+
+        @client.locked("invoices/42")
+        def send_invoice():
+            send(invoice, fence=current_hold().fence)
+
+    Raises RuntimeError if there is no enclosing block.
+    """
     if not (blocks := open_blocks()):
         raise RuntimeError("`current_hold()` must be called inside a lock's block or decorator")
     held: Held = blocks[-1][1]
@@ -315,8 +335,8 @@ def current_hold() -> Held:
 
 
 class UnusedHold:
-    """Stands for a hold in its process, and warns when the program drops the hold. The lock stays,
-    because a program need not keep the result of `acquire` while it works."""
+    """Replaces a hold in the process registry, to warn if the application drops it unused. The lock
+    stays held, because an application may discard the result of `acquire` and keep working."""
 
     def __init__(self, held: Held) -> None:
         self._way, self._grip, self._keeper = held._way, held._grip, held._keeper
@@ -342,14 +362,14 @@ class UnusedHold:
             held._recall()
 
     def _release(self) -> Steps[bool]:
-        held, self._held = self._held(), lambda: None  # this ends the watch
+        held, self._held = self._held(), lambda: None  # cancels the warning
         self._keeper.holds.pop(self._grip, None)
         return (yield from self._grip.release() if held is None else held._release())
 
 
 class LossEvent(threading.Event):
-    """`is_set` also reads the clock. A green thread sets the event, and it cannot run beside a
-    green thread that computes."""
+    """An event whose `is_set` also checks the clock, because the green thread that sets it cannot
+    run while another green thread is computing."""
 
     def __init__(self, held: Held) -> None:
         super().__init__()
@@ -362,8 +382,11 @@ class LossEvent(threading.Event):
 
 
 class Interruption:
-    """Cancels the task of a block at the loss. That task may have only entered the block, as under
-    `wait_for`. Then the task that made the block is cancelled, and those that called `check`."""
+    """Cancels a block's task when the lock is lost.
+
+    The task that entered the block may already be done, as under `wait_for`. In that case, the task
+    that created the block and the tasks that called `check` are cancelled instead.
+    """
 
     def __init__(self, task: Any, maker: Any) -> None:
         self.loop, self._task, self._before = task.get_loop(), task, cancels_of(task)
@@ -384,7 +407,7 @@ class Interruption:
             self._users.add(task)
 
     def interrupt_unless(self, running: Any) -> None:
-        """A task that runs can be cancelled only at its next `await`, perhaps after its block."""
+        """Skips a running task, because its next `await` may come after the block has exited."""
         if running is not self._task and running not in (self._users or ()):
             self.interrupt()
 
@@ -396,7 +419,7 @@ class Interruption:
                 task.cancel()
 
     def end(self, error: BaseException | None) -> bool:
-        """Whether the loss, and nothing else, has cancelled the task that leaves the block."""
+        """Returns whether the loss was the only reason that the exiting task was cancelled."""
         cancelled, self._cancelled = self._cancelled, {}
         if not cancelled or (task := running_task()) not in cancelled:
             return False
@@ -412,8 +435,8 @@ def cancels_of(task: Any) -> int:
 
 
 class HeldAll(Held):
-    """Several locks. If one of them is lost, all count as lost. `key` and `fence` are those of the
-    first key."""
+    """Several locks that are held together. If one is lost, all are treated as lost. `key` and
+    `fence` refer to the first key."""
 
     def __init__(self, way: Way, keys: list[str], grips: list[Grip]) -> None:
         #: The fencing token of each key.
@@ -453,14 +476,15 @@ class Grips(Grip):
 
 
 class Leader(Held):
-    """The leadership of an election. `fence` is the term: a follower refuses a smaller one."""
+    """The leadership of an election. `fence` is the term, and followers should reject lower ones.
+    """
 
     def proclaim(self, note: str) -> None:
-        """Changes the note. Followers see it at once."""
+        """Updates the leader's note, which followers see at once. Raises Lost if not leading."""
         self.check()
         run(self._grip.proclaim(note))
 
     async def proclaim_async(self, note: str) -> None:
-        """`proclaim` for asyncio."""
+        """Async version of `proclaim`."""
         self.check()
         await run_async(self._grip.proclaim(note))

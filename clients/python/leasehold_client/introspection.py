@@ -1,7 +1,7 @@
-"""All that depends on the internals of Python. Each part keeps a promise of a release.
+"""Everything that relies on Python internals. Each part preserves a released guarantee.
 
-Only the end of a `with` statement can release a hold, so only known interpreters are watched for
-it. The other parts can at worst end a wait, or miss what they look for.
+Only the `with` statement watcher can release a hold, so it is limited to known interpreters. At
+worst, the other parts abort a wait or fail to detect something.
 """
 
 from __future__ import annotations
@@ -22,33 +22,34 @@ ExitMethod = TypeVar("ExitMethod", bound=Callable[..., Any])
 
 #: Add a version when tests/interrupts.py and tests/arrivals.py pass on it.
 IS_KNOWN_PYTHON = sys.implementation.name == "cpython" and sys.version_info < (3, 16)
-#: The instructions that begin a statement. Other code may drop `__exit__` while its work goes on.
+#: The opcodes that start a `with` statement. Other code may drop `__exit__` while still working.
 WITH_NAMES = ("SETUP_WITH", "BEFORE_WITH", "BEFORE_ASYNC_WITH", "LOAD_SPECIAL")
 WITH_OPCODES = {opcode.opmap.get(name) for name in WITH_NAMES}
 STACK_METHODS = (contextlib.ExitStack.enter_context, contextlib.AsyncExitStack.enter_async_context)
 STACK_CODES = [getattr(method, "__code__", None) for method in STACK_METHODS]
-#: Takes a function for the end of a statement. The caller keeps the result while it wants the call.
+#: Registers a callback for the statement's exit. It stays active while the caller keeps the result.
 Statement = Callable[[Callable[..., object]], object]
 #: For each thread, the statement that is about to call `__enter__`.
 ENTERING = threading.local()
 
 
 class WatchedExit:
-    """Notices the end of a `with` statement whose `__exit__` did not run.
+    """Detects a `with` statement that exits without running `__exit__`.
 
-    A signal handler may raise an exception, as for Ctrl-C or a soft time limit of Celery. If the
-    signal comes during the last operation of a block, Python raises it before the first line of
-    `__exit__`, where no `try` can catch it. But the statement looks up `__exit__` before it calls
-    `__enter__`, and keeps the result until it ends. A weak reference to it tells of the end.
+    A signal handler may raise an exception, as for Ctrl-C or Celery's soft time limit. If the
+    signal arrives during a block's last operation, Python raises before the first line of
+    `__exit__`, where no `try` can catch it. However, the statement looks up `__exit__` before
+    calling `__enter__` and keeps the result until it exits, so a weak reference to that result
+    detects the exit.
     """
 
     def __init__(self, method: Callable[..., Any]) -> None:
-        # A statement awaits its exit at once, so the engine need not take the release over.
+        # A statement awaits its exit immediately, so the release need not be handed to the engine.
         self._method, self._lazy = method, getattr(method, "lazily", None)
         functools.update_wrapper(self, method)
 
     def __call__(self, *arguments: Any, **options: Any) -> Any:
-        """For mocks and tracers, which take the method from the dictionary of its class."""
+        """Supports mocks and tracers, which take the method from the class dictionary."""
         return self._method(*arguments, **options)
 
     def __get__(self, manager: object, owner: type | None = None) -> Any:
@@ -58,7 +59,7 @@ class WatchedExit:
             while code[at] == opcode.EXTENDED_ARG:
                 at += 2
             if code[at] in WITH_OPCODES:
-                # Python would take a bound method apart before the call.
+                # Python would unpack a plain bound method before the call.
                 bound = functools.partial(MethodType(self._lazy or self._method, manager))
                 ENTERING.statement = weakref.ref(bound)
                 return functools.partial(await_exit, bound) if self._lazy else bound
@@ -66,7 +67,7 @@ class WatchedExit:
 
 
 async def await_exit(bound: Callable[..., Awaitable[None]], *raised: object) -> None:
-    """Keeps `bound` until the exit has run. The statement drops it before."""
+    """Keeps `bound` alive until the exit has run, because the statement drops it earlier."""
     await bound(*raised)
 
 
@@ -76,7 +77,7 @@ def watched(method: ExitMethod) -> ExitMethod:
 
 
 def statement_of(manager: object) -> Statement | None:
-    """The statement or the stack that calls `__enter__`, which calls this before it waits."""
+    """Returns the `with` statement or exit stack that called `__enter__`. Call before waiting."""
     if not IS_KNOWN_PYTHON:
         return None
     statement: weakref.ref[Any] | None = vars(ENTERING).pop("statement", None)
@@ -84,21 +85,24 @@ def statement_of(manager: object) -> Statement | None:
         return functools.partial(watch_statement, statement)
     frame = sys._getframe(1).f_back
     if frame is not None and (frame.f_code is STACK_CODES[0] or frame.f_code is STACK_CODES[1]):
-        # An exception may strike before the stack has noted the exit.
+        # An exception may be raised before the stack has registered the exit.
         return cast("Statement", frame.f_locals["self"].callback)
     return None
 
 
 def watch_statement(statement: Callable[[], Any], end: Callable[..., object]) -> object:
-    """The garbage collector clears weak references before it closes a generator, whose block may
-    still have a `finally` to run. It clears all references with a callback at once. So the method
-    outlives its `partial` only if the statement itself has ended."""
+    """Calls `end` when the statement exits, but not when it is garbage collected.
+
+    The collector clears weak references before closing a generator, whose block may still have a
+    `finally` to run. It clears all references that have callbacks at once, so the method only
+    outlives its `partial` if the statement itself has exited.
+    """
     method = weakref.ref(statement().func, id)
     return weakref.ref(statement(), lambda _: method() is not None and end())
 
 
 def future_of_work(caller: FrameType | None) -> Any:
-    """The future of a call, if a `ThreadPoolExecutor` has made the call itself."""
+    """Returns the call's future if a `ThreadPoolExecutor` made the call directly."""
     while caller is not None and caller.f_globals.get("__name__") == "concurrent.futures.thread":
         if (future := getattr(caller.f_locals.get("self"), "future", None)) is not None:
             return future
@@ -107,8 +111,8 @@ def future_of_work(caller: FrameType | None) -> Any:
 
 
 class ThreadCancel:
-    """The `cancel` of a call that is the whole work of a thread, as under `asyncio.to_thread`.
-    asyncio tries to cancel the future of that work, but a running future tells nobody of this."""
+    """The `cancel` for a call that an executor runs directly, as under `asyncio.to_thread`. It
+    intercepts asyncio's attempt to cancel the future, which a running future would ignore."""
 
     def __init__(self, future: Any, cancel: Cancel | None) -> None:
         self._cancel, self._is_given_up = cancel, False
@@ -116,23 +120,23 @@ class ThreadCancel:
             future.cancel = self._note
 
     def _note(self) -> bool:
-        # Other callers see that the future goes on, and may wait for its result.
+        # Callers other than asyncio see that the future is still running, and may wait for it.
         self._is_given_up |= str(sys._getframe(1).f_globals.get("__name__")).startswith("asyncio.")
-        return False  # the work has begun
+        return False  # the work has already started
 
     def is_set(self) -> bool:
         return self._is_given_up or (self._cancel is not None and self._cancel.is_set())
 
 
 def cancel_of_call(depth: int, cancel: Cancel | None) -> Cancel | None:
-    """`depth` counts the frames from here to the public method."""
+    """Adds executor cancellation to `cancel`. `depth` is the frame count to the public method."""
     future = future_of_work(sys._getframe(depth).f_back) if "asyncio" in sys.modules else None
     return cancel if future is None else ThreadCancel(future, cancel)
 
 
 def waits_for(outer: Any, inner: Any) -> bool:
-    """Whether a thread or task is `inner`, or awaits it: directly, by `gather`, or through other
-    tasks. asyncio has no public way to tell, and without its fields the answer is no."""
+    """Whether `outer` is `inner` or awaits it, directly or through `gather` or other tasks. This
+    reads private asyncio fields, and returns False if they are missing."""
     following, seen = [outer], set()
     while following:
         each = following.pop()

@@ -1,7 +1,7 @@
-"""The log of the way through gateways.
+"""Logging for the gateway transport.
 
-A handler may block, for example if it ships its lines over the network that has just failed. So no
-handler runs on the thread that renews, or in an event loop, which has to cancel its blocks.
+A log handler may block, for example while sending over the network that just failed. Handlers
+therefore never run on the renewal thread, or in an event loop that may have to cancel blocks.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from .steps import running_task
 from .system import now, process_id
 
 WARNING, ERROR = 30, 40
-#: `is_on` says that this thread does the work of the background.
+#: `is_on` is true while this thread runs background work.
 IN_BACKGROUND = threading.local()
 LogLine = tuple[int, str, tuple[object, ...], "BaseException | None"]
 
 
 class LogWriter:
-    """A thread that lives as long as lines wait."""
+    """Writes log lines on a thread that runs only while lines are queued."""
 
     def __init__(self) -> None:
         self._lines: collections.deque[LogLine] = collections.deque(maxlen=1000)
@@ -31,7 +31,7 @@ class LogWriter:
     def add(self, line: LogLine) -> None:
         self._lines.append(line)
         if not self._writing.locked():
-            with contextlib.suppress(RuntimeError):  # the end of the program writes the line
+            with contextlib.suppress(RuntimeError):  # the line is then written at exit
                 threading.Thread(target=self._write, name="leasehold-log", daemon=True).start()
 
     def _write(self) -> None:
@@ -66,7 +66,7 @@ def warn(text: str, *values: object) -> None:
 
 
 def warn_once(text: str, *values: object) -> None:
-    """For a call that only looks like a mistake. A process logs each text once."""
+    """Logs each message once per process, for calls that may or may not be mistakes."""
     if WARNED.setdefault(text, token := object()) is token:
         warn(text, *values)
 

@@ -1,4 +1,4 @@
-"""A lock with the methods of `threading.Lock`."""
+"""A distributed lock with the interface of `threading.Lock`."""
 
 from __future__ import annotations
 
@@ -22,13 +22,14 @@ from .way import Way
 
 
 class MutexClaim(Claim):
-    """A claim behind the lock of the threads that share a mutex.
+    """A claim that first takes the local lock shared by a mutex's threads.
 
-    Iterators lock and unlock it. No signal handler runs inside them, so the claim always knows
-    whether it has the lock, and unlocks once."""
+    Locking and unlocking happen inside iterators, where no signal handler can run. The claim
+    therefore always knows whether it has the lock, and unlocks exactly once.
+    """
 
     is_over = False
-    #: Calls back if the `with` statement ends before the claim.
+    #: Keeps alive the callback that fires if the `with` statement exits without releasing.
     statement: object = None
 
     def __init__(self, lock: threading.Lock) -> None:
@@ -37,7 +38,7 @@ class MutexClaim(Claim):
         self._unlock = map(operator.methodcaller("release"), itertools.compress([lock], self._got))
 
     def lock(self, blocking: bool, timeout: float, way: Way, cancel: Cancel | None) -> bool:
-        """Waits in pieces, because the thread ahead may keep the lock after `close`."""
+        """Waits in short intervals, because the thread ahead may keep the lock after `close`."""
         closings, piece = way.closings, PIECE if misses_signals() else LOOK
         left = math.inf if blocking and timeout == -1 else timeout
         until = now() + left
@@ -73,22 +74,30 @@ class MutexClaim(Claim):
 
 
 class Mutex:
-    """A key, for code that expects a `threading.Lock`. Threads may share it, any of them may
-    release it, and it is not re-entrant. A forked child does not inherit its hold."""
+    """A distributed lock for code that expects a `threading.Lock`.
+
+        mutex = client.mutex("invoices/42")
+        with mutex as held:
+            send(invoice, fence=held.fence)
+
+    Threads may share it, and any of them may release it. It is not reentrant, and a forked child
+    does not inherit its hold.
+    """
 
     def __init__(self, calls: Calls, key: str, options: Any) -> None:
         self.key, self._calls, self._options = key, calls, options
-        # After a loss, the store would admit a second thread, whose hold the first would release.
+        # Without a local lock, a loss would admit a second thread, whose hold the first would
+        # release.
         self._locks: dict[int, threading.Lock] = {}
         self._claims: dict[int, MutexClaim] = {}
 
     @property
     def held(self) -> Held | None:
-        """The present hold of this object, with its `fence` and its `check`."""
+        """This object's current hold, which provides `fence` and `check`, or None."""
         return None if (claim := self._present()) is None else cast("Held", claim.held)
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Returns whether the lock was taken. Trouble with the store is an exception."""
+        """Acquires the lock and returns whether it succeeded. Store failures raise an exception."""
         claim = self._new_claim()
         try:
             return self._take(claim, blocking, timeout, cancel_of_call(1, None))
@@ -97,7 +106,8 @@ class Mutex:
             raise
 
     def release(self) -> None:
-        """Raises Lost if the lock was lost meanwhile, and RuntimeError if it was not taken."""
+        """Releases the lock. Raises Lost if it was lost, and RuntimeError if it was not acquired.
+        """
         claim: Any = ...
         try:
             if (claim := self._present()) is not None:
@@ -110,7 +120,7 @@ class Mutex:
         raise self._not_taken()
 
     def locked(self) -> bool:
-        """Whether this object has the lock, or any process holds the key."""
+        """Returns whether this object or any process holds the lock."""
         return self.held is not None or run(self._calls.is_locked(self.key))
 
     def __enter__(self) -> Held:

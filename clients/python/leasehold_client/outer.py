@@ -1,4 +1,4 @@
-"""The blocks around the code that runs."""
+"""Tracks the lock blocks that enclose the running code."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from .steps import running_task
 from .way import Way
 from .wishes import MOST_OUTER, LockWish, OuterHold
 
-#: The thread or task that runs a block, its hold, and its options. These are None if the hold was
-#: taken before its block.
+#: The thread or task that runs a block, its hold, and its options. The options are None if the hold
+#: was acquired before the block.
 OuterBlock = tuple["weakref.ref[Any]", Any, "dict[str, Any] | None"]
 
-# A new task inherits the context, and may wait for its parent. A thread of a pool gets a new
-# context with its next work.
+# A new task inherits the context, and may wait for its parent. A pool thread gets a new context for
+# each work item.
 OUTER: contextvars.ContextVar[tuple[OuterBlock, ...]]
 OUTER = contextvars.ContextVar("leasehold", default=())
 
 
 class InnerBlock(OuterBlock):
-    """A reentrant block that may end before its hold. A finalizer may end it in any context, so it
-    is marked instead of being removed from `OUTER`."""
+    """A reentrant block that may exit before its hold is released. A finalizer may close it from
+    any context, so it is flagged instead of being removed from `OUTER`."""
 
     has_ended = False
 
@@ -36,9 +36,9 @@ def caller() -> Any:
 
 
 def open_blocks() -> tuple[OuterBlock, ...]:
-    """The blocks around the code that runs, without those that have ended."""
+    """Returns the enclosing blocks that have not exited."""
     outer = OUTER.get()
-    if len(outer) == 1 and outer[0][1]._is_released:  # one block follows another
+    if len(outer) == 1 and outer[0][1]._is_released:  # fast path for consecutive blocks
         return ()
     return tuple([it for it in outer if not it[1]._is_released and not has_ended(it)])
 
@@ -48,7 +48,8 @@ def has_ended(block: OuterBlock) -> bool:
 
 
 def note_block(held: Any, runner: Any, options: dict[str, Any] | None) -> None:
-    """Notes that a thread or task has entered a block. The release of its hold ends the block."""
+    """Records that a thread or task entered a block. The block is open until its hold is released.
+    """
     held._runner = owner = weakref.ref(runner)
     push_block((owner, held, options))
 
@@ -60,7 +61,7 @@ def push_block(block: OuterBlock) -> None:
 
 
 def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
-    """Raises Nested if outer blocks of this caller leave no room for the wish."""
+    """Raises Nested if this caller's own enclosing blocks would keep the request waiting."""
     units, slots = wish.fields.get("units") or 1, wish.fields.get("slots") or 1
     for owner, held, options in OUTER.get():
         if options is None or held._way is not way or owner() is not caller():
@@ -77,7 +78,7 @@ def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
 
 
 def refuse_nested_job(way: Way, key: str) -> None:
-    """Raises Nested if an outer block holds the key. The job would count as running elsewhere."""
+    """Raises Nested if an outer block holds the key, as the job would seem to run elsewhere."""
     for _, held, _ in open_blocks():
         is_held = not held._is_over() and key in getattr(held, "fences", (held.key,))
         if is_held and held._way.name == way.name:
@@ -88,8 +89,8 @@ def refuse_nested_job(way: Way, key: str) -> None:
 
 
 def refuse_nested_id(way: Way, key: str, wait: float | None) -> None:
-    """Raises Nested if the work for this id waits for this call. It may not wait for every task
-    or thread that has inherited its context."""
+    """Raises Nested if the work for this id waits for this call. Other tasks and threads that
+    inherited its context only get a warning, because the work may not be waiting for them."""
     for owner, held, _ in open_blocks() if wait is None or wait > 0 else ():
         is_shared = held._way.name == way.name and not way.name.startswith("memory:")
         if held._idempotency_key == key and not held._is_over() and (is_shared or held._way is way):
@@ -100,16 +101,16 @@ def refuse_nested_id(way: Way, key: str, wait: float | None) -> None:
 
 
 class Closer(NamedTuple):
-    """Who waits for the end of a client."""
+    """The caller that is waiting for a client to close."""
 
     thread: threading.Thread
     task: Any
-    #: The event loop in which it waits, or None if it blocks its thread.
+    #: The event loop it waits in, or None if it blocks its thread.
     loop: Any
 
 
 def can_wait_for(held: Any, closer: Closer | None) -> bool:
-    """Whether the block of a hold still runs, and goes on while the closer waits."""
+    """Whether the hold's block is still running, and can make progress while the closer waits."""
     runner = held._runner and held._runner()
     thread, task, loop = closer or (None, None, None)
     if runner is None or runner is thread or (task is not None and waits_for(runner, task)):
@@ -121,7 +122,7 @@ def can_wait_for(held: Any, closer: Closer | None) -> bool:
 
 
 def holds_around(way: Way) -> tuple[OuterHold, ...]:
-    """The holds that cannot end before the present call does, the innermost last."""
+    """Returns the holds that cannot be released before the current call returns, innermost last."""
     holds: list[OuterHold] = []
     for owner, held, _ in OUTER.get():
         if not held._is_over() and held._way.name == way.name and waits_for(owner(), caller()):

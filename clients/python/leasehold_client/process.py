@@ -1,5 +1,5 @@
-"""The holds of this process. They are kept until they end, whether or not the program refers to
-them, and they are released when the program ends."""
+"""The registry of this process's holds. It keeps them alive even if the application drops them, and
+releases them at exit."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .steps import Steps
 from .system import process_id
 from .way import Grip, Way
 
-FAREWELL = 3.0  # seconds: how long the end of the program waits for the next release
+FAREWELL = 3.0  # seconds that program exit waits for the next release to complete
 
 
 class Kept(Protocol):
@@ -29,14 +29,14 @@ class Kept(Protocol):
 
 
 class Process:
-    """The state of the client that a forked child does not inherit."""
+    """The client state that a forked child does not inherit."""
 
     def __init__(self) -> None:
         self.id = process_id()
         self.holds: dict[Grip, Kept] = {}
         self.ways: weakref.WeakSet[Way] = weakref.WeakSet()
         self.last_words: dict[object, Callable[[], object]] = {}
-        #: The thread that ends the program, once it releases the holds.
+        #: The thread that is releasing the holds at exit.
         self.ending_thread: int | None = None
         self.has_finalizer = False
 
@@ -44,13 +44,13 @@ class Process:
         self.holds[hold._grip] = hold
         if not self.has_finalizer and "multiprocessing.util" in sys.modules:
             self.has_finalizer = True
-            # A child of multiprocessing calls no exit handler.
+            # A multiprocessing child does not run exit handlers.
             if sys.modules["multiprocessing"].parent_process() is not None:
                 finalize = sys.modules["multiprocessing.util"].Finalize
                 finalize(None, self._end_after_threads, exitpriority=-100)
 
     def _end_after_threads(self) -> None:
-        """multiprocessing calls this before it waits for the threads, which may still work."""
+        """Defers the release, because multiprocessing calls this before joining running threads."""
         own = (threading.current_thread(), threading.main_thread())
         others = [it for it in threading.enumerate() if not it.daemon and it not in own]
         if others and own[0] is own[1]:
@@ -62,36 +62,36 @@ class Process:
             self.end()
 
     def is_left_behind(self) -> bool:
-        """Whether this is a daemon thread, and the program ends."""
+        """Whether the program is exiting and this is a daemon thread."""
         return self.ending_thread is not None and self.ending_thread != threading.get_ident()
 
     def stop_if_ending(self) -> None:
-        """Ends a daemon thread in silence. It must not begin to work while the program ends."""
+        """Silently stops a daemon thread, which must not start work while the program exits."""
         if self.is_left_behind():
             raise SystemExit
 
     def end(self) -> None:
         self.ending_thread = threading.get_ident()
-        # Daemon threads would take the released locks again.
+        # Otherwise daemon threads would reacquire the released locks.
         for way in list(self.ways):
             way.refuse_claims()
         for hold in list(self.holds.values()):
             hold._recall()
         finish_all([hold._release() for hold in list(self.holds.values())])
         finish_all([way.close() for way in list(self.ways)])
-        # Grants may have come meanwhile.
+        # More grants may have arrived in the meantime.
         if not finish_all([hold._release() for hold in list(self.holds.values())], FAREWELL / 3):
             warn("exiting before all locks were released. They will expire after their TTL.")
         if self.id in BACKGROUNDS:
-            run(background().dismiss())  # a sub-interpreter cannot end beside a thread
+            run(background().dismiss())  # a sub-interpreter cannot exit while a thread runs
         for say in list(self.last_words.values()):
             say()
         log_writer().finish(1.0)
 
 
 def may_be_terminated() -> bool:
-    """Whether this may be a worker of a pool. Its parent ends it with a signal, so nothing would
-    give an idle hold back. A spawned worker imports its modules before it knows what it is."""
+    """Whether this may be a pool worker, which its parent kills before it can release lingering
+    holds. A spawned worker imports its modules before it knows whether it is one."""
     for name in ("multiprocessing.process", "billiard.process"):
         own = name in sys.modules and sys.modules[name].current_process()
         if getattr(own, "daemon", False) or getattr(own, "_inheriting", False):
@@ -113,8 +113,9 @@ def this_process() -> Process:
 
 
 class LastExitHandler:
-    """Other exit handlers may need their locks, and may have been registered before this module
-    was imported. Python drops the handlers after it has called all of them."""
+    """Releases the holds after all other exit handlers, which may need their locks and may have
+    been registered earlier. It uses `__del__`, because Python drops handlers after calling them
+    all."""
 
     was_called = False
 

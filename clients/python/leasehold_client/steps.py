@@ -1,5 +1,8 @@
-"""Each call is written once, as a generator that yields whatever it waits for. A thread, a task of
-asyncio and the background thread all drive the same steps (`drivers.py`, `background.py`)."""
+"""Lets one implementation of each call serve both sync and async callers.
+
+A call is a generator of "steps" that yields whatever it waits for. The same steps can be driven by
+a thread, an asyncio task (both in `drivers.py`) or the background thread (`background.py`).
+"""
 
 from __future__ import annotations
 
@@ -15,22 +18,22 @@ from .system import WINDOWS, now, poll_sockets
 if TYPE_CHECKING:
     import socket
 
-PIECE = 0.05  # seconds between two looks at `cancel` and at signals
-LOOK = 1.0  # seconds between two looks at the clock: no timer counts the sleep of the machine
+PIECE = 0.05  # seconds between checks for `cancel` and signals
+LOOK = 1.0  # seconds between clock checks, because timers do not count system suspend
 
 Result = TypeVar("Result")
 Steps = Generator["Pending", Any, Result]
 
 
 class Cancel(Protocol):
-    """It is only asked, and never waited for: a signal handler that sets an event would otherwise
-    wait for the lock that its own thread has."""
+    """A cancellation event. It is polled, never waited on, because a signal handler that sets it
+    would deadlock on the event's lock if its own thread held it."""
 
     def is_set(self) -> bool: ...
 
 
 class Abandoned(BaseException):
-    """The caller has gone. Steps in the background get it, and tidy up."""
+    """Raised in background steps whose caller has gone, so that they clean up."""
 
 
 def raise_if(cancel: Cancel | None) -> None:
@@ -39,24 +42,24 @@ def raise_if(cancel: Cancel | None) -> None:
 
 
 def misses_signals() -> bool:
-    """Whether this thread handles signals, and does so only after its wait for a lock."""
+    """Whether this thread handles signals, but cannot do so while it waits for a lock."""
     return WINDOWS and threading.current_thread() is threading.main_thread()
 
 
 def running_task() -> Any:
-    """The task of asyncio that runs, or None. Most programs do not import asyncio."""
+    """Returns the current asyncio task or None, without importing asyncio."""
     module = sys.modules.get("asyncio.tasks")
     loop = module and module.events._get_running_loop()
     return module.current_task(loop) if module and loop else None
 
 
 class Pending:
-    """Something that steps wait for. This class itself answers at once, with the event loop of the
-    caller or None."""
+    """Something that steps wait for. The base class completes immediately, with the caller's event
+    loop or None."""
 
     sock: socket.socket | None = None
     writes = False
-    #: For a wait that `close` ends: the `closings` of its way when it began.
+    #: For a wait that `close` aborts, the transport's `closings` count when the wait started.
     closings = 0
 
     def block(self, cancel: Cancel | None) -> Any:
@@ -66,19 +69,20 @@ class Pending:
         return loop
 
     def look(self, wake: Callable[[], None]) -> Any:
-        """The result, or `...` if the wait goes on until `wake` is called, or until `due`."""
+        """Returns the result, or `...` to keep waiting until `wake` is called or `due` passes."""
         return None
 
     def due(self) -> float:
         return math.inf
 
     def abandon(self) -> None:
-        """Nobody may wait for it any more. A claim is withdrawn, and its grant is released. The end
-        of a hold goes on, and can still be waited for. This never blocks, and may be repeated."""
+        """Signals that the caller may never wait for this again. An acquisition is withdrawn and
+        its grant released, whereas a release continues and can still be awaited. Never blocks, and
+        is safe to call again."""
 
 
 def started(steps: Steps[Result]) -> Steps[Result]:
-    """Begins the end of a hold now. The returned steps only wait for it, and may be dropped."""
+    """Starts finishing a hold now. The returned steps only wait for that, and may be dropped."""
     try:
         pending = next(steps)
         pending.abandon()
@@ -91,7 +95,7 @@ def started(steps: Steps[Result]) -> Steps[Result]:
 
 
 def resumed(steps: Steps[Result], pending: Pending | Exception) -> Steps[Result]:
-    """Goes on with steps that wait for `pending`, or have ended with it."""
+    """Resumes steps that are waiting for `pending`, or that finished with that exception."""
     try:
         if isinstance(pending, Exception):
             raise pending
@@ -110,7 +114,7 @@ def resumed(steps: Steps[Result], pending: Pending | Exception) -> Steps[Result]
 
 
 class Signal:
-    """Any thread may set it, once."""
+    """A one-shot event that any thread may set."""
 
     def __init__(self) -> None:
         self.is_set = False
@@ -123,8 +127,8 @@ class Signal:
 
 
 class Wait(Pending):
-    """Waits until a moment, or until a socket is ready or a signal is set. Returns False if the
-    moment came first. So no time limit is an exception, and those of the program stay its own."""
+    """Waits for a socket or a `Signal`, and returns False if `until` passes first. Timeouts are not
+    exceptions, so they cannot be confused with the application's own."""
 
     def __init__(
         self,
@@ -182,7 +186,7 @@ class Wait(Pending):
         if fd >= 0:
             try:
                 (loop.add_writer if self.writes else loop.add_reader)(fd, wake)
-            except NotImplementedError:  # the loop of Windows
+            except NotImplementedError:  # the Windows event loop
                 while not self.is_ready() and now() < self.until:
                     await asyncio.sleep(0.005)
                 return self.is_ready()
@@ -198,7 +202,7 @@ class Wait(Pending):
 
 
 def call_soon(loop: Any, call: Callable[[], object]) -> None:
-    """Calls from any thread, unless the loop was closed."""
+    """Schedules a call from any thread, unless the loop is closed."""
     try:
         loop.call_soon_threadsafe(call)
     except RuntimeError:
@@ -206,7 +210,7 @@ def call_soon(loop: Any, call: Callable[[], object]) -> None:
 
 
 class Pause:
-    """Pauses that grow up to `longest` seconds, and differ from client to client."""
+    """Exponential backoff with jitter, capped at `longest` seconds."""
 
     def __init__(self, longest: float) -> None:
         self._next, self._longest = min(0.02, longest), longest

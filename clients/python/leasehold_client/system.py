@@ -1,4 +1,4 @@
-"""The clock, the waits and the forks of Linux, macOS and Windows."""
+"""Clocks, socket polling and fork detection for Linux, macOS and Windows."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-#: There, Ctrl-C does not interrupt the wait for a lock, and `select` takes only sockets.
+#: On Windows, Ctrl-C does not interrupt a lock wait, and `select` only accepts sockets.
 WINDOWS = sys.platform == "win32"
 MOST_SELECTED = 512  # sockets: CPython's FD_SETSIZE on Windows
-GLANCE = 0.002  # seconds between two looks at the sockets beyond that number
+GLANCE = 0.002  # seconds between polls when there are more sockets than that
 
 
 def clock_of_old_mac_build() -> Callable[[], float]:
-    """A Python that was built for macOS 10.9 lacks `time.clock_gettime` (CPython's issue 83384).
-    The system has the function, and CLOCK_MONOTONIC is 6 in its `time.h`."""
+    """Calls `clock_gettime` through ctypes, because Python builds for macOS 10.9 lack it (CPython
+    issue 83384). CLOCK_MONOTONIC is 6 in the system's `time.h`."""
     import ctypes
 
     clock_gettime, timespec = ctypes.PyDLL(None).clock_gettime, ctypes.c_long * 2
@@ -33,30 +33,31 @@ def clock_of_old_mac_build() -> Callable[[], float]:
     return read
 
 
-# A lease goes on while a laptop sleeps, and `time.monotonic` misses that time on Linux and macOS.
-# These clocks count it:
+# A lease keeps expiring during suspend, which `time.monotonic` does not count on Linux and macOS.
+# These clocks do:
 # - Linux: CLOCK_BOOTTIME (`clock_gettime(2)`).
 # - macOS: CLOCK_MONOTONIC (Apple's `clock_gettime(3)`).
 # - Windows: the performance counter (Microsoft, "Acquiring high-resolution time stamps"). Before
-#   Python 3.13, `time.monotonic` has steps of 16 ms there.
+#   Python 3.13, `time.monotonic` has a resolution of 16 ms there.
 CLOCK: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
 if CLOCK is None:
     other_clock = time.perf_counter if WINDOWS else clock_of_old_mac_build()
 
 
 def now() -> float:
-    """A clock that nobody sets, and that also counts the time that the machine sleeps."""
+    """Returns the seconds on a monotonic clock that keeps running during suspend."""
     return other_clock() if CLOCK is None else time.clock_gettime(CLOCK)
 
 
 class Bell:
-    """Wakes a thread. Only its last user closes it, so nobody writes to a reused descriptor."""
+    """A socket pair that wakes a thread. It is only closed with its last reference, so that nothing
+    writes to a reused descriptor."""
 
     def __init__(self, socket_module: Any) -> None:
         self.ends = socket_module.socketpair()
         for end in self.ends:
             end.setblocking(False)
-        if WINDOWS:  # the pair is a connection of TCP, which would hold small writes back
+        if WINDOWS:  # the pair is a TCP connection, which would delay small writes
             self.ends[1].setsockopt(socket_module.IPPROTO_TCP, socket_module.TCP_NODELAY, 1)
 
     def ring(self) -> None:
@@ -73,7 +74,7 @@ class Bell:
 
 
 def poll_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
-    """Waits until some of the descriptors can be read, or written if their flag is set."""
+    """Waits until a descriptor is readable, or writable if its flag is set."""
     if not hasattr(select, "poll"):
         return select_sockets(list(dict(wanted).items()), seconds)
     poll = select.poll()
@@ -83,8 +84,8 @@ def poll_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
 
 
 def select_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
-    """Windows and some builds for macOS have no `poll`. Windows refuses an empty set of sockets,
-    and a large one. The wait may end early."""
+    """Fallback for Windows and macOS builds without `poll`. It may return early. Windows rejects
+    both empty and large socket sets."""
     import selectors
 
     if not wanted:
@@ -99,20 +100,20 @@ def select_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
                     selector.register(fd, selectors.EVENT_WRITE if writes else selectors.EVENT_READ)
                 ready.update(key.fd for key, _ in selector.select(0.0 if first else seconds))
     except OSError as error:
-        if error.errno is None:  # from a signal handler of the program
+        if error.errno is None:  # raised by the application's signal handler
             raise
-        # Another thread has closed a socket. Like `poll`, this lets its user find out.
+        # Another thread closed a socket. Report all as ready, so that its user finds out.
         time.sleep(min(seconds, GLANCE))
         return {fd for fd, _ in wanted}
     return ready
 
 
-#: Grows with each fork, because a child may get the id of its dead ancestor.
+#: Increases with each fork, because a child may reuse a dead ancestor's PID.
 GENERATION = [0]
 
 
 def process_id() -> int:
-    """A number that no ancestor of this process had."""
+    """Returns a process id that differs from every ancestor's."""
     return os.getpid() + GENERATION[0]
 
 

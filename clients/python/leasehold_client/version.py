@@ -1,3 +1,3 @@
-"""The version of the client. The native package must have the same."""
+"""The client's version, which the native package must match."""
 
 __version__ = "0.2.4"

@@ -1,4 +1,4 @@
-"""What both ways do: gateways (`http/`), and the native engine (`engine.py`)."""
+"""The interface of the two transports ("ways"): gateways (`http/`) and the engine (`engine.py`)."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from .wishes import Fields, LockWish, RateWish, Terms
 
 
 class Grip(Protocol):
-    """A hold, as its way keeps it. It is renewed until one of the methods ends it.
+    """A transport's handle for a hold, which is renewed until one of the methods finishes it.
 
-    Only the first end counts. Its steps wait for one thing, which goes on if it is abandoned. The
-    same end can be asked for again, and has the same result."""
+    Only the first such call takes effect. Its steps wait for a single operation, which continues
+    even if abandoned. Repeating the same call returns the same result.
+    """
 
     fence: int
 
@@ -30,7 +31,7 @@ class Grip(Protocol):
 
 
 def release_all(grips: list[Grip]) -> Steps[bool]:
-    """Releases all at the same time. Returns whether all were still ours."""
+    """Releases the holds concurrently, and returns whether all were still held."""
     ours = True
     for releasing in [started(grip.release()) for grip in grips]:
         ours &= yield from releasing
@@ -44,15 +45,16 @@ class Feed(Protocol):
 
 
 class Way(Protocol):
-    """The access of one process to the locks. The answers are those of the gateway.
+    """One process's transport to the locks. Responses use the gateway's format.
 
-    The steps of a claim wait for one thing. If that is abandoned, it releases its grant."""
+    The steps of an acquisition wait for a single operation, which releases its grant if abandoned.
+    """
 
-    #: Ways with the same name have the same locks. It may contain a password.
+    #: Transports with the same name share their locks. The name may contain a password.
     name: str
-    #: Whether it refuses claims, because the program ends.
+    #: Whether acquisitions are rejected because the program is exiting.
     has_ended: bool
-    #: How often `end_waits` was called.
+    #: How many times `end_waits` was called.
     closings: int
 
     def acquire(
@@ -85,11 +87,11 @@ class Way(Protocol):
     def unfreeze(self, key: str) -> Steps[bool]: ...
     def follow(self, key: str, is_office: bool) -> Feed: ...
     def count(self, key: str, event: str) -> None:
-        """Tells the metrics of an id with a connection. This never blocks or fails."""
+        """Counts an event for an id that is stored in a transaction. Never blocks or fails."""
 
     def end_waits(self) -> None:
-        """Ends the open claims, and the waits for permits, with `closed_during_wait`. Later calls
-        work. This never blocks."""
+        """Aborts pending lock and permit waits with `closed_during_wait`, without blocking. Later
+        calls still work."""
 
     def refuse_claims(self) -> None: ...
     def close(self) -> Steps[None]: ...

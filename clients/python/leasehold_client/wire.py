@@ -1,4 +1,4 @@
-"""HTTP/1.1 on sockets that never block. `http.client` would need a thread for each task."""
+"""HTTP/1.1 on non-blocking sockets. `http.client` would need a thread for each task."""
 
 from __future__ import annotations
 
@@ -18,29 +18,29 @@ from .system import WINDOWS, now
 if TYPE_CHECKING:
     import ssl
 
-LONGEST = 64 << 20  # bytes of an answer
-FRESH = 30.0  # seconds: how long the addresses of a host are used without a new question
+LONGEST = 64 << 20  # the maximum response size, in bytes
+FRESH = 30.0  # seconds that DNS results are cached
 GARBAGE = "the response is not from a leasehold gateway"
 
 
 class NoAnswer(Exception):
-    """The gateway may have got the request."""
+    """No response arrived, but the gateway may have received the request."""
 
 
 class Unreachable(NoAnswer):
-    """There is no connection, so the gateway has not got the request."""
+    """The connection failed, so the gateway did not receive the request."""
 
 
 def from_system(error: OSError) -> str:
-    """The text of an error of the system. An error without a number comes from a signal handler of
-    the program, such as its own TimeoutError, and goes on."""
+    """Formats an OS error. One without an errno is re-raised, because it comes from the
+    application's signal handler, such as its own TimeoutError."""
     if error.errno is None:
         raise error
     return f"{type(error).__name__}: {error}"
 
 
 class Host:
-    """Finds the addresses of a host. A thread asks for a name, because the question blocks."""
+    """Resolves a host name. The lookup blocks, so it runs on a separate thread."""
 
     def __init__(self, name: str, port: int) -> None:
         self.name, self.port = name, port
@@ -65,31 +65,31 @@ class Host:
             else:
                 try:
                     threading.Thread(target=self._ask, args=(asked[1],), daemon=True).start()
-                except RuntimeError:  # the program ends
+                except RuntimeError:  # the program is exiting
                     self._ask(asked[1])
         if not asked[1].is_set:
-            # The old addresses serve if the name server is slow.
+            # Fall back to the cached addresses if DNS is slow.
             yield Wait(min(until, now() + 0.1) if self.found else until, signal=asked[1])
         if not self.found:
             raise Unreachable(self._trouble)
         return self.found
 
     def doubt(self) -> None:
-        """The host may have moved."""
+        """Forces a new lookup, because the host may have moved."""
         if self._asked is not None and self._asked[1].is_set:
             self._asked = None
 
 
 class Connection:
-    """A connection. Each read ends with NoAnswer at `until`."""
+    """An HTTP connection whose reads raise NoAnswer once `until` has passed."""
 
     def __init__(self, sock: socket.socket) -> None:
         self.sock, self.until, self.used = sock, 0.0, now()
         self.is_reusable = self.has_hung_up = False
         self._read = bytearray()
-        self._left: int | None = None  # the bytes of the body; None until the connection ends
+        self._left: int | None = None  # body bytes left. None reads until the connection closes
         self._is_chunked = False
-        self._taken: bytearray | None = None  # the part of the answer that `whole` has read
+        self._taken: bytearray | None = None  # what `whole` has read so far
         CONNECTIONS.add(self)
 
     def close(self) -> None:
@@ -98,7 +98,7 @@ class Connection:
     __del__ = close
 
     def _try(self, call: Callable[..., Any], *arguments: Any, writes: bool = False) -> Any:
-        """The result of a call of the socket, or the wait that has to come first."""
+        """Returns a socket call's result, or a `Wait` if it would block."""
         try:
             return call(*arguments)
         except BlockingIOError:
@@ -123,24 +123,25 @@ class Connection:
         yield from self._do(self.sock.do_handshake)
 
     def is_idle(self) -> bool:
-        """Whether the other side has neither closed it nor said anything."""
+        """Whether the peer has neither closed the connection nor sent anything."""
         try:
             return isinstance(self._try(self.sock.recv, 1), Wait)
         except NoAnswer:
             return False
 
     def hang_up(self) -> None:
-        """A gateway gives up when the sending side is closed. An answer can still arrive."""
+        """Half-closes the connection, which aborts the gateway's wait. A response can still arrive.
+        """
         self.has_hung_up = True
         with contextlib.suppress(OSError):
-            socket.socket.shutdown(self.sock, socket.SHUT_WR)  # the method of TLS would end TLS
+            socket.socket.shutdown(self.sock, socket.SHUT_WR)  # the TLS method would drop TLS
 
     def send(self, data: bytes) -> Steps[None]:
         while data:
             data = data[(yield from self._do(self.sock.send, data, writes=True)) :]
 
     def has_answer(self) -> bool:
-        """Whether the answer has begun. TLS also has messages of its own."""
+        """Whether response data has arrived, as opposed to TLS protocol messages."""
         got = self._try(self.sock.recv, 65536)
         if not isinstance(got, Wait):
             self._read += got
@@ -168,7 +169,7 @@ class Connection:
         return self._take(at + len(mark))[:at]
 
     def head(self) -> Steps[int]:
-        """Reads the head of an answer, and returns its status."""
+        """Reads the response headers, and returns the status."""
         status = 100
         while 100 <= status < 200:
             first, *lines = (yield from self._up_to(b"\r\n\r\n")).lower().split(b"\r\n")
@@ -184,9 +185,9 @@ class Connection:
         return status
 
     def piece(self) -> Steps[bytes]:
-        """The next piece of the body. It is empty at the end."""
+        """Reads the next piece of the body, which is empty at the end."""
         if self._is_chunked:
-            # Nothing is taken until the chunk is whole, so a stream goes on after a cancellation.
+            # Consume only whole chunks, so that a stream can resume after a cancellation.
             while (at := self._read.find(b"\r\n")) < 0:
                 yield from self._more()
             count = whole_number(bytes(self._read[:at]).partition(b";")[0], 16)
@@ -209,7 +210,7 @@ class Connection:
         return bytes(whole)
 
     def whole(self) -> Steps[tuple[int, bytes]]:
-        """Reads the status and the body of an answer. After an interruption it can be repeated."""
+        """Reads a response's status and body. It can be called again after an interruption."""
         self._read[:0], self._taken = self._taken or b"", bytearray()
         answer = (yield from self.head()), (yield from self.body())
         self._taken = None
@@ -243,7 +244,7 @@ def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Conne
             )
         try:
             if code != 0:
-                # The C library of Windows has no texts for the errors of sockets.
+                # The Windows C library has no messages for socket errors.
                 raise NoAnswer(errno.errorcode.get(code, code) if WINDOWS else os.strerror(code))
             if tls is not None:
                 yield from connection.shake_hands(tls, host.name)
@@ -259,7 +260,7 @@ CONNECTIONS: weakref.WeakSet[Connection] = weakref.WeakSet()
 
 
 def close_inherited() -> None:
-    """A gateway would not notice the death of a waiter whose child has its socket."""
+    """Closes a child's inherited sockets, which would hide the parent's crash from the gateway."""
     for connection in list(CONNECTIONS):
         connection.close()
 

@@ -1,5 +1,7 @@
-"""The options that the client treats itself, and the checked form of a call, which both ways get.
-`generated/options.py` has the options that only become fields of a request."""
+"""Options that the client handles itself, and the validated requests that transports receive.
+
+Options that only become request fields are in `generated/options.py`.
+"""
 
 from __future__ import annotations
 
@@ -10,18 +12,18 @@ from typing import Any, Literal, NamedTuple, Protocol, TypedDict
 
 from .errors import Invalid
 
-#: A key, and the grip of its hold.
+#: A key and its hold's `Grip`.
 OuterHold = tuple[str, Any]
-#: The fields of a request. Those whose names end with `_ms` have seconds until `in_millis`.
+#: A request's fields. Those ending in `_ms` are in seconds until `in_millis` converts them.
 Fields = dict[str, Any]
-#: The default of `ttl`, in seconds.
+#: The default `ttl`, in seconds.
 DEFAULT_TTL = 30.0
-#: How many holds a wait names.
+#: The maximum number of enclosing holds that a wait reports.
 MOST_OUTER = 64
 
 
 class TermOptions(TypedDict, total=False):
-    """The options of each hold."""
+    """The options that every hold accepts. See `Client.acquire`."""
 
     ttl: float
     wait: float | None
@@ -39,7 +41,7 @@ class PoolTerms(TermOptions, total=False):
 
 
 class TransactionOptions(WaitTerms, total=False):
-    """The options of `transaction`. `newest` and `sequence` are for one key."""
+    """The options of `transaction`. `newest` and `sequence` require a single key."""
 
     note: str | None
     newest: bool | None
@@ -47,7 +49,7 @@ class TransactionOptions(WaitTerms, total=False):
 
 
 class Serializer(Protocol):
-    """Turns a result into a text and back, as the module `json` does."""
+    """Converts a result to a string and back, like the `json` module."""
 
     def dumps(self, value: Any, /) -> str: ...
     def loads(self, text: str, /) -> Any: ...
@@ -62,9 +64,9 @@ class IdempotencyOptions(TermOptions, total=False):
 
 
 class Skip(NamedTuple):
-    """Why a call got no turn and no error."""
+    """The reason that a job call skipped its work."""
 
-    #: Only "done" says that the work is done.
+    #: Only "done" means that the work has been completed.
     reason: Literal["done", "running", "too_soon", "paused"]
     message: str
 
@@ -83,11 +85,11 @@ class RateOptions(TypedDict, total=False):
 
 
 class ConfiguredUrl(str):
-    """The URL of `Client.default`. Only it gets the command for credentials from the settings."""
+    """The URL from `Client.default`. Only this URL gets the configured credentials command."""
 
 
 class StoreOptions(NamedTuple):
-    """The options of a client that the native engine gets."""
+    """The client options that are passed to the native engine."""
 
     demand: str | None = None
     history: bool | None = None
@@ -106,7 +108,7 @@ class Terms(NamedTuple):
 
 
 class LockWish(NamedTuple):
-    #: Nobody changes them.
+    #: Never mutated, so the default can be shared.
     fields: Fields = {}
     fail_on_deadlock: bool = False
     #: The holds that the caller keeps while it waits.
@@ -121,7 +123,7 @@ class RateWish(NamedTuple):
 
 
 def whole(number: Any) -> Any:
-    """JSON would make `true` of True and `2.0` of 2.0, and neither is an integer there."""
+    """Converts True and 2.0 to ints, because `true` and `2.0` are not integers in JSON."""
     return int(number) if isinstance(number, (bool, float)) and number % 1 == 0 else number
 
 

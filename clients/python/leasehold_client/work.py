@@ -1,4 +1,4 @@
-"""Functions under a lock, and functions as jobs."""
+"""Runs functions under a lock or as jobs."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     Done = TypeVar("Done")
 
     class JobDecorator(Protocol):
-        """Keeps the signature of a function. Its result is None if the job was not run here."""
+        """Preserves a function's signature, adding None as the result of a skipped job."""
 
         @overload
         def __call__(
@@ -33,15 +33,15 @@ if TYPE_CHECKING:
         def __call__(self, work: Callable[Given, Done], /) -> Callable[Given, Done | None]: ...
 
 
-#: These do their work when they are used, and not when they are made.
+#: Types that do their work when consumed, not when created.
 LAZY = (Generator, AsyncGenerator, map, filter, contextlib._GeneratorContextManagerBase)
 CONTAINERS: tuple[type, ...] = (dict, list, tuple, set, frozenset, deque, type({}.values()))
 MOST_PARTS = 1000
 
 
 def unfinished_parts(result: object) -> list[object]:
-    """The items of nested containers whose work may not have run. It looks only at their classes,
-    because any access may evaluate a lazy proxy."""
+    """Finds items in nested containers whose work may not have run yet. It goes by their classes,
+    because any attribute access could evaluate a lazy proxy."""
     parts: list[Any] = [result]
     try:
         for part in parts:
@@ -51,12 +51,12 @@ def unfinished_parts(result: object) -> list[object]:
             elif type(part) is SimpleNamespace or hasattr(type(part), "__dataclass_fields__"):
                 parts += itertools.islice(stored_fields(part), MOST_PARTS - len(parts))
         return [it for it in parts if type(it) not in (str, int, dict, list) and is_unfinished(it)]
-    except Exception:  # an `__iter__` or `done` of the application must not fail finished work
+    except Exception:  # an application's `__iter__` or `done` must not fail finished work
         return []
 
 
 def stored_fields(part: Any) -> Generator[object, None, None]:
-    """Reads no property or ORM attribute, which might run a query."""
+    """Yields field values without reading properties or ORM attributes, which might run a query."""
     stored = getattr(part, "__dict__", {})
     for name in getattr(type(part), "__dataclass_fields__", stored):
         is_slot = type(vars(type(part)).get(name)) is MemberDescriptorType
@@ -71,11 +71,11 @@ def is_unfinished(part: Any) -> bool:
     if hasattr(kind, "add_done_callback") and hasattr(kind, "done"):
         return not part.done()
     is_statement = getattr(kind, "is_dml", None) is True or kind.__name__ == "TextClause"
-    return is_statement or issubclass(kind, LAZY)  # a statement of SQLAlchemy that may write
+    return is_statement or issubclass(kind, LAZY)  # a SQLAlchemy statement that may write
 
 
 def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
-    """The error for a result whose work has not run yet."""
+    """Returns an error if the result's work has not run yet, or else None."""
     if isinstance(done, Coroutine) or (not was_awaited and hasattr(done, "__await__")):
         advice = "Use `async def` or `async with`, and await it inside the work."
     elif isinstance(done, LAZY):
@@ -93,16 +93,16 @@ def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
 
 
 def finished(key: str, done: Any, was_awaited: bool = False) -> Any:
-    """The result of work under a lock."""
+    """Returns the work's result, or raises TypeError if it would run after the release."""
     if (refusal := refusal_of(key, done, was_awaited)) is not None:
         raise refusal
     return done
 
 
 def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: Any) -> list[Any]:
-    """Calls `work` while `retries` allows it. Returns a list with its result, if it ran here."""
+    """Calls `work`, with retries. Returns `[result]` if it ran here, and otherwise `[]`."""
     failure: Exception | None = None
-    # Each period begins with no failures, and the work may fail in one period after the other.
+    # Count retries here too, because each new period resets the store's failure count.
     left = options.get("retries") or 0
     while True:
         turn = None
@@ -142,14 +142,14 @@ async def run_work_async(
 
 
 def for_migration(version: str, options: Any) -> dict[str, Any]:
-    """The options of `begin` for `migrate`."""
+    """Builds the `begin` options for `migrate`."""
     return {"wait": None, **options, "version": version, "migration": True}
 
 
 def after_failure(
     error: Exception, turn: Turn | None, earlier: Exception | None, left: int
 ) -> tuple[Exception, int]:
-    """Raises unless the work is repeated."""
+    """Raises unless the work should be retried. Returns the error and the retries left."""
     if turn is None and earlier is not None and isinstance(error, (JobFailed, JobMissed)):
         raise earlier from None
     if turn is None or turn._recorded is not False or left == 0:
@@ -162,7 +162,7 @@ def decorator(
     call: Callable[[str, functools.partial[Any]], Any],
     call_async: Callable[[str, functools.partial[Any]], Awaitable[Any]],
 ) -> Callable[[Any], Any]:
-    """Lets `call` or `call_async` carry out each call of a function, with its key."""
+    """Builds a decorator that routes each call, with its key, through `call` or `call_async`."""
 
     def decorate(function: Any) -> Any:
         import inspect

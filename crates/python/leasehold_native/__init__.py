@@ -1,11 +1,11 @@
-"""The native engine of `leasehold_client`, which is its only user.
+"""The native engine for `leasehold_client`, which is its only user.
 
-A forked child has none of the threads of the engine. It has their mutexes, perhaps locked, and
-SQLite believes there that it has the file locks of the parent. Nothing can repair this state. So
-the child leaves it alone, and loads a copy of the extension module, whose state is new.
+A forked child inherits none of the engine's threads, but does inherit their mutexes, possibly
+locked, and SQLite there believes that it holds the parent's file locks. This state cannot be
+repaired, so the child leaves it alone and loads a fresh copy of the extension module.
 
-A sub-interpreter loads a copy, too. Since Python 3.12, each interpreter numbers its types for the
-cache of methods. A class of a shared module would have the number of another class there.
+A sub-interpreter also loads a copy. Since Python 3.12, each interpreter numbers its own types for
+the method cache, so a class from a shared module would collide with another class's number.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _PREFIX = "leasehold-native-"
 
 
 def _interpreter() -> int:
-    """The number of a sub-interpreter that needs a copy, or 0."""
+    """Returns the id of the current sub-interpreter if it needs a copy, or else 0."""
     if sys.version_info >= (3, 12):
         with contextlib.suppress(ImportError):
             if sys.version_info >= (3, 13):
@@ -34,7 +34,7 @@ def _interpreter() -> int:
 
 
 INTERPRETER = _interpreter()
-#: Makes an exception from a problem. The client sets it, and the extension module calls it.
+#: Converts a problem to an exception. Set by the client and called by the extension module.
 error_of: Callable[[dict[str, Any]], BaseException]
 #: The copies that this process has loaded or inherited. Only the last one may be in use.
 _modules: list[Any] = []
@@ -43,18 +43,18 @@ if not INTERPRETER:
 
     _modules.append(_native)
 _loading = threading.RLock()
-#: A file in memory for the next copy, and its inode. All children share its pages.
+#: An in-memory file for the next copy, and its inode. All children share its pages.
 _spare: tuple[int, int] | None = None
 
 
 def module() -> Any:
-    """The extension module of this process."""
+    """Returns this process's extension module, loading a copy if needed."""
     if not _modules or _works_in() not in (0, os.getpid()):
         with _loading:
             if not _modules:
                 _modules.append(_load_copy())
             elif _works_in() not in (0, os.getpid()):
-                _close_file_locks()  # a fork by C code, as in uWSGI, calls no hook
+                _close_file_locks()  # a fork from C, as in uWSGI, runs no hooks
                 _modules.append(_load_copy())
     return _modules[-1]
 
@@ -93,8 +93,8 @@ def _load(path: str) -> Any:
 
 
 def _load_copy_on_windows() -> Any:
-    """Windows loads no library that is open for writing, and deletes no file that is open or
-    loaded. So the next copy deletes the files of the processes that have ended."""
+    """Loads a copy from a temporary file. Windows cannot load a file that is open for writing, or
+    delete one that is open or loaded, so each call deletes the files left by exited processes."""
     import glob
     import tempfile
 
@@ -113,10 +113,10 @@ def _load_copy() -> Any:
     if sys.platform == "win32":
         return _load_copy_on_windows()
     if hasattr(os, "memfd_create"):
-        with contextlib.suppress(OSError, ImportError):  # the system may forbid code in such a file
+        with contextlib.suppress(OSError, ImportError):  # the OS may forbid executing a memfd
             fd, _spare = _spare_file(), None
             try:
-                # The dynamic linker knows a library by its path too, so each copy has another one.
+                # The dynamic linker also identifies libraries by path, so make each path unique.
                 return _load(f"/proc/self/{'./' * INTERPRETER}fd/{'./' * len(_modules)}{fd}")
             finally:
                 os.close(fd)
@@ -136,15 +136,15 @@ def _path_of(fd: int) -> str:
 
 
 def _close_file_locks() -> None:
-    """A lock of flock(2) lasts until the last copy of its descriptor is closed. So a child would
-    keep the holds of its dead parent alive, and the lock of a fenced file."""
+    """Drops inherited flock(2) locks, which last until every copy of the descriptor is closed.
+    Otherwise a child would keep its dead parent's holds and fenced file locks alive."""
     with contextlib.suppress(OSError), open(os.devnull, "rb") as nothing:
         for fd in map(int, os.listdir("/dev/fd")):
             with contextlib.suppress(OSError):
                 folder, name = os.path.split(_path_of(fd).removesuffix(" (deleted)"))
                 is_peer = folder.endswith("-peers") and name.endswith(".lock")
                 if is_peer or name.endswith(".fence.lock"):
-                    # The number stays taken, because the old copy still knows it.
+                    # Keep the descriptor number in use, because the old copy still refers to it.
                     os.dup2(nothing.fileno(), fd, inheritable=False)
 
 

@@ -6,7 +6,7 @@ VERSION: str
 
 _Terms = tuple[float, str | None, float | None, bool]
 _Rate = tuple[str, int | None, int, bool]
-# The fields of the lock as JSON, or None without any, and the holds around the call.
+# The lock's fields as JSON (None if there are none), and the enclosing holds.
 _Lock = tuple[str | None, list[Hold]]
 
 @final

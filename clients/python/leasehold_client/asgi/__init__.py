@@ -1,4 +1,4 @@
-"""The header Idempotency-Key for Starlette, FastAPI, Django and other ASGI apps on asyncio."""
+"""Idempotency-Key middleware for Starlette, FastAPI, Django and other ASGI apps on asyncio."""
 
 from .middleware import IdempotencyMiddleware
 

@@ -1,4 +1,4 @@
-"""Decides whether a request runs, is replayed, or is refused."""
+"""Decides whether to run, replay or reject a request."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ FILE_EXTENSIONS = ("http.response.pathsend", "http.response.zerocopysend")
 
 
 class NotStored(Exception):
-    """Frees the id."""
+    """Raised by the work to release the id without recording a result."""
 
 
 async def do_nothing(_held: object) -> str:
@@ -37,16 +37,21 @@ def is_final(status: int) -> bool:
 
 
 class IdempotencyMiddleware:
-    """Runs a request with an Idempotency-Key once, and replays its response to each retry.
+    """Runs a request with an Idempotency-Key header once, and replays the response to retries.
 
-    caller    gets the scope, and returns the id of the authenticated user. It may be async
-    required  refuses a POST, PUT, PATCH or DELETE without the header
-    stores    says whether a response with this status is stored. Others free the key,
-              except after a timeout
-    headers   further names of headers to replay
-    max_body  the bytes of the largest request
-    prefix    begins each key in the store
-    `keep` and `ttl` are those of `Client.run_idempotent`.
+        app = IdempotencyMiddleware(app, client=client, caller=lambda scope: scope["user"].id)
+
+    Options, in addition to `keep` and `ttl` from `Client.run_idempotent`:
+
+        caller    a sync or async function that returns the authenticated user's id for a scope
+        required  reject a POST, PUT, PATCH or DELETE that lacks the header
+        stores    returns whether to store a response with this status. Other responses release
+                  the key, except after a timeout
+        headers   additional response headers to replay
+        max_body  the maximum request body size, in bytes
+        prefix    the prefix for keys in the store
+
+    Raises TypeError or ValueError for an invalid option.
     """
 
     def __init__(
@@ -92,7 +97,7 @@ class IdempotencyMiddleware:
             await send({"type": "http.response.body", "body": body})
 
     async def _serve(self, scope: Message, receive: Receive, send: Send) -> Response | None:
-        """Returns None if the app has answered."""
+        """Returns the response to send, or None if the app has already sent one."""
         headers = decode_headers(scope["headers"])
         if rules.KEY_HEADER not in dict(headers):
             return rules.KEY_MISSING
@@ -126,7 +131,7 @@ class IdempotencyMiddleware:
         once = self._once(key, payload, Address(scope, path, bytes(body)), scope, recorder)
         try:
             return await asyncio.shield(self._start(once))
-        except asyncio.CancelledError:  # some servers do this when the client leaves
+        except asyncio.CancelledError:  # some servers cancel when the client disconnects
             recorder.lose_client()
             raise
 
@@ -145,7 +150,7 @@ class IdempotencyMiddleware:
             await recorder.ended.wait()
             is_begun = recorder.status is not None
             if not is_begun and (runs[0].cancelled() or not runs[0].exception()):
-                return rules.STORED_FORMAT  # a thread of the app may still work
+                return rules.STORED_FORMAT  # one of the app's threads may still be running
             if not self._stores(status := recorder.status or 500):
                 error = None if is_begun else runs[0].exception()
                 if recorder.is_timeout or is_timeout(status, error):
@@ -177,7 +182,7 @@ class IdempotencyMiddleware:
     async def _follow(
         self, key: str, payload: bytes, address: Address, work: Callable[[object], Awaitable[str]]
     ) -> object:
-        """Runs or replays the request under the last id that stored redirects lead it to."""
+        """Follows stored redirects, then runs or replays the request under the final id."""
         run = partial(self._client.run_idempotent_async, wait=0, keep=self._keep, ttl=self._ttl)
         outcome: object = None
         has_arrived = True
@@ -188,7 +193,7 @@ class IdempotencyMiddleware:
                     outcome = stored = await run(hop_key, work, payload=payload)
                 except PayloadMismatch as mismatch:
                     outcome = mismatch
-            if stored is None:  # without a payload, this reads the record of another query
+            if stored is None:  # omit the payload to read the record of a different query
                 with suppress(NotStored, NoResult, InProgress):
                     stored = await run(hop_key, do_nothing)
             if not (location := address.onward_location(stored)):
@@ -199,7 +204,7 @@ class IdempotencyMiddleware:
         return outcome
 
     def _start(self, work: Awaitable[Response | None]) -> asyncio.Future[Response | None]:
-        """The event loop has only a weak reference to a task."""
+        """Starts a task and keeps a reference, because the event loop only keeps a weak one."""
         self._tasks.add(task := asyncio.ensure_future(work))
         task.add_done_callback(self._tasks.discard)
         return task

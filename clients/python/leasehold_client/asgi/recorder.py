@@ -1,4 +1,4 @@
-"""The messages between the server and an app that runs under an idempotency key."""
+"""Intercepts the messages between the server and an app that runs under an idempotency key."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ INTERRUPTIONS = (TimeoutError, asyncio.TimeoutError, asyncio.CancelledError)
 
 
 def is_timeout(status: int, error: BaseException | None) -> bool:
-    """Whether the response reports a timeout. `error` is the exception that led to it."""
+    """Whether the response reports a timeout. `error` is the exception that caused it."""
     if error and (status >= 500 or status == HTTPStatus.REQUEST_TIMEOUT):
         # As in `except TimeoutError: raise HTTPException(503)`.
         error = error.__context__ if isinstance(error.__context__, INTERRUPTIONS) else error
@@ -26,7 +26,7 @@ def is_timeout(status: int, error: BaseException | None) -> bool:
 
 
 class Recorder:
-    """Passes a response on and copies it. The message that completes it waits for the record."""
+    """Forwards and copies a response, delaying its last message until the result is recorded."""
 
     def __init__(self, request_body: bytes, receive: Receive, send: Send) -> None:
         self._unread, self._receive, self._send = [request_body], receive, send
@@ -37,7 +37,7 @@ class Recorder:
         self.headers: Headers = []
         self.body = bytearray()
         self.is_complete = self.is_client_gone = False
-        #: Whether a timeout has ended the app. A thread of the app may then still work.
+        #: Whether the app timed out, in which case one of its threads may still be running.
         self.is_timeout = False
         self.ended, self.recorded = asyncio.Event(), asyncio.Event()
 
@@ -47,7 +47,7 @@ class Recorder:
         if not self.is_client_gone:
             await self._receive()
             self.lose_client()
-        # Django and Starlette cancel their work at this message, but its thread would go on.
+        # Delay the disconnect: Django and Starlette would cancel the work but not stop its thread.
         await self._delivered.wait()
         self.is_timeout |= not self.is_complete
         return {"type": "http.disconnect"}
@@ -80,7 +80,7 @@ class Recorder:
             await self.recorded.wait()
         try:
             await (asyncio.sleep(0) if self.is_client_gone else self._send(message))
-        except OSError:  # since ASGI 2.4, the sign of a closed connection
+        except OSError:  # signals a closed connection since ASGI 2.4
             self.lose_client()
         if is_last:
             self.close()

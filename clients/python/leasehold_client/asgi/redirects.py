@@ -1,5 +1,7 @@
-"""Tells a request that follows a stored redirect from a retry of the redirected request.
-crates/operations/idempotency-header.toml explains the rule."""
+"""Distinguishes a request that follows a stored redirect from a retry of the original request.
+
+See crates/operations/idempotency-header.toml for the rule.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +16,7 @@ from .stored import Headers, decode, decode_headers, netstrings, value_of
 
 
 def groups(pattern: str, text: str) -> list[str]:
-    """For patterns that match every string."""
+    """Returns the capture groups of a pattern that matches every string."""
     return list(found.groups("")) if (found := re.match(pattern, text, re.S)) else []
 
 
@@ -51,7 +53,8 @@ class Address:
         return " ".join(hashlib.sha256(it).hexdigest() for it in (self._body, netstrings(*parts)))
 
     def mark(self, status: int, headers: Headers) -> Headers:
-        """The extra header to store if the response redirects to this path at another address."""
+        """Returns a marker header to store if the response redirects to this path at another URL.
+        """
         if status not in rules.REDIRECT_STATUSES:
             return []
         scheme, host, path, query = groups(rules.LOCATION_PATTERN, value_of(headers, "location"))
@@ -69,7 +72,7 @@ class Address:
         return [(rules.REDIRECT_HEADER, self._mark)] if is_marked else []
 
     def onward_location(self, stored: object) -> str | None:
-        """The Location of a marked redirect that another address got for the same body."""
+        """Returns the Location of a marked redirect stored for the same body at a different URL."""
         if not re.match(rules.REDIRECT_PATTERN, str(stored)):
             return None
         headers = decode(stored, "")[1]

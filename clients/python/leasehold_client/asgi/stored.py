@@ -1,4 +1,4 @@
-"""The stored form of a response, which the middleware of Node and Go shares."""
+"""The stored response format, shared with the Node and Go middleware."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def only_location(headers: Headers) -> Headers:
 
 
 def encode(status: int, headers: Headers, body: bytes) -> str:
-    """A body above MAX_STORED_BODY is omitted, because the recorder has cut it off."""
+    """Omits a body larger than MAX_STORED_BODY, because the recorder has truncated it."""
 
     def text(kept: Headers, content: bytes | None, form: str = rules.STORED_FORMAT) -> str:
         lines = "".join(f"{name}:{value}\n" for name, value in kept).encode("latin-1")
@@ -56,7 +56,7 @@ def decompress(data: bytes) -> bytes:
 
 
 def decode(stored: object, accepted: str) -> Response:
-    """The response for a client with this Accept-Encoding."""
+    """Rebuilds the response for a client whose Accept-Encoding is `accepted`."""
     if not (parts := re.match(rules.STORED_PATTERN, str(stored))):
         return rules.OUTCOME_UNKNOWN
     try:

@@ -1,4 +1,4 @@
-"""The app for Django. The setting LEASEHOLD_STORE names a database or a URL for its `client`."""
+"""The Django app. Its `client` uses the database alias or URL in the LEASEHOLD_STORE setting."""
 
 from .store import client
 

@@ -1,4 +1,4 @@
-"""Fits the app into Django's test runner."""
+"""Integrates the app with Django's test runner."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ class LeaseholdConfig(AppConfig):
     def ready(self) -> None:
         pre_migrate.connect(create_without_migrations, sender=self)
         if (store := store_setting()) in connections:
-            # PostgreSQL neither drops nor copies a database with clients, and Django has no signal.
+            # PostgreSQL cannot drop or clone a database with open connections, and Django sends no
+            # signal before it tries.
             creation = connections[store].creation
             for name in ("destroy_test_db", "clone_test_db"):
                 setattr(creation, name, functools.partial(disconnected, getattr(creation, name)))
@@ -35,7 +36,7 @@ def disconnected(method: Callable[..., Any], *arguments: Any, **options: Any) ->
 
 
 def create_without_migrations(sender: AppConfig, using: str, **_: object) -> None:
-    """Tests may turn migrations off. Django would then make incomplete tables from the models."""
+    """Creates the tables if migrations are disabled, because the models lack some columns."""
     modules, label = settings.MIGRATION_MODULES, sender.label
     if label in modules and modules[label] is None and router.allow_migrate(using, label):
         create_transaction_tables(connections[using])

@@ -1,6 +1,6 @@
-"""`flush` and `TransactionTestCase` empty only the tables that have a model.
+"""Placeholder models, because `flush` and `TransactionTestCase` only empty tables that have one.
 
-The columns differ between the databases. So the models show no rows, and `dumpdata` skips them.
+The real columns differ between databases, so the models return no rows and `dumpdata` skips them.
 """
 
 from __future__ import annotations

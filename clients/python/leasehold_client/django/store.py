@@ -1,4 +1,4 @@
-"""The client whose store the settings name."""
+"""A client configured from Django's settings."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from django.db import DEFAULT_DB_ALIAS, connections
 from ..calls import Calls
 from ..client import Client
 
-#: These OPTIONS concern only Django's own sessions. The store obeys or refuses the others.
+#: These OPTIONS only apply to Django's own sessions. The store applies or rejects all others.
 SESSION_OPTIONS = {
     *("assume_role", "client_encoding", "context", "cursor_factory", "isolation_level", "pool"),
     *("prepare_threshold", "server_side_binding", "autocommit", "charset", "collation", "conv"),
     *("init_command", "local_infile", "read_timeout", "sql_mode", "use_unicode", "write_timeout"),
 }
-#: The clients of this process, by their URLs.
+#: This process's clients, by URL.
 OPENED: dict[str, Client] = {}
 
 
@@ -38,7 +38,7 @@ def database_url(connection: Any) -> str:
     if vendor == "sqlite" and connection.is_in_memory_db():
         return "memory:"
     if vendor == "sqlite" and not str(given["NAME"]).startswith("file:"):
-        # In the same file, a transaction would block the renewals of its own locks.
+        # Use a separate file, or a transaction would block the renewal of its own locks.
         return f"sqlite:{os.path.realpath(given['NAME'])}.leasehold"
     options = {name: it for name, it in given["OPTIONS"].items() if name not in SESSION_OPTIONS}
     if vendor not in ("postgresql", "mysql") or "read_default_file" in options:
@@ -72,8 +72,8 @@ def open_client(url: str) -> Client:
 
 
 class CallsOfSettings:
-    """Reads the settings at each call. The test runner changes the name of the database after
-    the modules with decorators are imported."""
+    """Reads the settings on every call, because the test runner renames the database after modules
+    that use decorators have been imported."""
 
     def __getattr__(self, name: str) -> Any:
         store = store_setting()

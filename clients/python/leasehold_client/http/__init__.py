@@ -1,1 +1,1 @@
-"""The transport through gateways. It needs nothing but the standard library."""
+"""The gateway transport, which only needs the standard library."""

@@ -1,4 +1,4 @@
-"""Whether an answer is that of a gateway. A proxy or another program may answer in its way."""
+"""Validates responses, which may come from a proxy or another server instead of a gateway."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .pools import ACQUIRE_ANY
 
 
 def parsed(said: bytes) -> Answer:
-    """The object of an answer. It is empty if the answer has none."""
+    """Parses a response body. Returns an empty dict unless it is a JSON object."""
     try:
         answer = json.loads(said)
     except (ValueError, RecursionError):
@@ -18,7 +18,7 @@ def parsed(said: bytes) -> Answer:
 
 
 def has_fields(answer: object, **fields: type) -> bool:
-    """Whether an answer has these fields. Numbers are from 0 to 2^64 - 1."""
+    """Whether a response has fields of these types. Integers must be from 0 to 2^64 - 1."""
     if not isinstance(answer, dict):
         return False
     if any(type(answer.get(name)) is not kind for name, kind in fields.items()):
@@ -41,7 +41,7 @@ def has_places(answer: Answer) -> bool:
 
 
 def is_delivery(answer: Answer) -> bool:
-    """Without a turn, the answer says that the work is done. So each field must be there."""
+    """A response without a turn means that the work is done, so every field must be present."""
     if answer.get("turn", ...) is not None:
         return is_grant(answer.get("turn"))
     return answer.get("result", ...) is None or has_fields(answer, result=str)
@@ -54,7 +54,7 @@ def is_plan(answer: Answer) -> bool:
 
 
 def is_answer(path: str, answer: Answer) -> bool:
-    """Whether an answer has the fields that the callers of this path read."""
+    """Whether a response has the fields that this path's callers read."""
     kind, *rest = path.split("?")[0].split("/")
     verb = rest[1] if len(rest) == 2 else kind
     if verb in ("acquire", "campaign"):

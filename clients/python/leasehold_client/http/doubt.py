@@ -13,23 +13,23 @@ from .answers import has_fields
 from .gateways import PROMPT
 from .renewals import TRUSTED, Renewals
 
-MAX_EXTRA_RETRIES = 10  # that a job may get for lost requests, so that its caller gives up
+MAX_EXTRA_RETRIES = 10  # limits a job's retries for lost requests, so that the caller gives up
 
 
 class Doubt:
-    """The state of one call, whose requests have the fields in `body`."""
+    """Tracks one call's lost responses. `body` contains the fields of its requests."""
 
-    _newest: Doubt | None = None  # the last call of this process with `newest`
+    _newest: Doubt | None = None  # this process's latest call with `newest`
 
     def __init__(
         self, key: str | list[str], body: Answer, terms: Terms, renewals: Renewals
     ) -> None:
         self._key, self._body, self._renewals = key, body, renewals
-        self._has_own_name = not terms.owner  # a whole fleet may share a chosen name
+        self._has_own_name = not terms.owner  # a whole fleet may share a custom name
         self._retries = body.get("retries") or 0
         #: Whether a response was lost, and whether its request would have made a new claim.
         self.is_lost = self._has_lost_claim = False
-        #: When a request that was lost, or repeated by a proxy, may last have taken the key.
+        #: The latest time at which a lost or proxy-repeated request may have acquired the key.
         self._taken_at = -math.inf
         if body.get("newest"):
             Doubt._newest = self
@@ -55,7 +55,7 @@ class Doubt:
                 self._taken_at = now()
 
     def _may_hold(self, answer: Answer) -> bool:
-        """Whether the holder has this client's name, and is no hold that this process knows."""
+        """Whether the holder has this client's name, but is not a hold known to this process."""
         holder, owner = holder_in(answer), self._body["owner"]
         return holder.get("owner", owner) == owner and not any(
             it.key == self._key and holder.get("fence") in (None, it.fence)
@@ -63,12 +63,12 @@ class Doubt:
         )
 
     def outlast(self, answer: Answer, until: float) -> float:
-        """Extends a wait until a hold of a lost request has expired."""
+        """Extends a wait until any hold created by a lost request has expired."""
         expires: float = self._taken_at + self._body["ttl_ms"] / 1000 + PROMPT
         return expires if expires > until and self._may_hold(answer) else until
 
     def or_else(self, refusal: Error) -> Error:
-        """Replaces a refusal that may wrongly say that another client is doing the work."""
+        """Replaces a rejection that may wrongly claim that another client is doing the work."""
         # The response for a pool only names the holder of its first member.
         if not (self.is_lost and (isinstance(self._key, list) or self._may_hold(refusal.answer))):
             return refusal
@@ -81,7 +81,8 @@ class Doubt:
         return self._has_lost_claim and Doubt._newest is self and is_named
 
     def adds_retry(self, answer: Answer) -> bool:
-        """The store cannot tell a lost `begin` from a crash, and fails a job after four crashes."""
+        """Allows an extra retry if a lost `begin` may have been counted as a crash. The store
+        cannot tell them apart, and fails a job after four crashes."""
         run, body = answer.get("run"), self._body
         if self._taken_at == -math.inf or not (run and has_fields(run, failures=int)):
             return False

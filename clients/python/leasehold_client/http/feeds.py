@@ -1,4 +1,4 @@
-"""The streams of events of the gateways."""
+"""Event streams from gateways."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from .gateways import ANSWER, Gateways
 
 
 class GatewayFeed:
-    """A stream that goes on at the next gateway."""
+    """An event stream that fails over to the next gateway."""
 
     def __init__(self, gateways: Gateways, path: str) -> None:
         self._gateways, self._path, self._index = gateways.all, path, gateways.best
         self._connection: Connection | None = None
         self._text = b""
         self._last: Answer | None = None
-        self._is_first = True  # the first event of a new stream is often known
+        self._is_first = True  # a new stream often repeats the last event
         self._failures, self._pause = 0, Pause(2.0)
 
     def next(self) -> Steps[Answer]:
@@ -60,7 +60,7 @@ class GatewayFeed:
                 line, _, self._text = self._text.partition(b"\n")
                 if line.startswith(b"data: ") and "event" in (event := parsed(line[6:])):
                     return event
-            connection.until = now() + 2 * ANSWER  # the gateway says something every 15 s
+            connection.until = now() + 2 * ANSWER  # the gateway sends data every 15 s
             piece = yield from connection.piece()
             if not piece or len(self._text) > LONGEST:
                 raise NoAnswer("the stream was closed, or an event was too long")

@@ -1,4 +1,4 @@
-"""Asks the gateways of a store in turn, over connections that are kept."""
+"""Sends requests over persistent connections, and fails over between a store's gateways."""
 
 from __future__ import annotations
 
@@ -24,18 +24,18 @@ from .queues import Queues
 if TYPE_CHECKING:
     import ssl
 
-ANSWER = 15.0  # seconds: how long an answer may take besides the wait
-PROMPT = 3.0  # seconds: how long a connection may take, and the first response timeout
-RESPONSE = 1.0  # seconds: the response timeout, once a gateway has answered
-SLOWEST = 5  # response timeouts: how long an answer may take while the store answers others
-HANG_UP = 2.0  # seconds: how long the end of the program waits for the answer to a withdrawn claim
-LINGER = 30.0  # seconds: how long the background tidies up after a withdrawn claim
-MOST_LINGERING = 128  # connections that wait so long
-IDLE = 60.0  # seconds: a gateway closes an idle connection after 75
-MOST_BRIEF = 32  # requests at a time that do not wait. Each needs a descriptor
-SETTLED = (409, 410, 422, 429, 501)  # answers of the store, and mistakes of the caller
+ANSWER = 15.0  # seconds allowed for a response, in addition to the wait
+PROMPT = 3.0  # seconds: the connect timeout, and the initial response timeout
+RESPONSE = 1.0  # seconds: the response timeout once a gateway has responded
+SLOWEST = 5  # response timeouts allowed for one request while the store serves others
+HANG_UP = 2.0  # seconds that program exit waits for the response to a withdrawn request
+LINGER = 30.0  # seconds that background cleanup continues after a withdrawn request
+MOST_LINGERING = 128  # connections that may wait for LINGER
+IDLE = 60.0  # seconds, because a gateway closes idle connections after 75
+MOST_BRIEF = 32  # concurrent requests without a wait. Each needs a file descriptor
+SETTLED = (409, 410, 422, 429, 501)  # final statuses: store decisions and caller errors
 PASSING = (302, 307, 404, 408, 421, 429)  # statuses from a proxy that can mean an outage
-NOTHING_DONE = ("#closing", "#overloaded")  # problems without an effect, except for a place
+NOTHING_DONE = ("#closing", "#overloaded")  # problems with no effect, except on a queue position
 CLAIMS = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
 AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
 
@@ -45,7 +45,7 @@ def quoted(key: str) -> str:
 
 
 class Gateway:
-    """One address, and its idle connections."""
+    """One gateway address and its idle connections."""
 
     def __init__(
         self, address: str, token: str | None, tls: ssl.SSLContext | None, timeout: float | None
@@ -59,10 +59,10 @@ class Gateway:
         if token is not None:
             self._headers += f"Authorization: Bearer {token}\r\n"
         self._idle: list[Connection] = []
-        #: Only renewals use it, so that they need no new descriptor and no name server.
+        #: Reserved for renewals, so that they need no new file descriptor or DNS lookup.
         self._reserved: list[Connection] = []
         self._heard = -math.inf
-        #: When an answer last showed that the store answers, too.
+        #: When a response last proved that the store is responding too.
         self.served = -math.inf
         self._timeout, self._lingering = timeout, 0
         self._asking_store: Errand | None = None
@@ -87,13 +87,13 @@ class Gateway:
                     if now() < connection.used + IDLE and connection.is_idle():
                         return connection
                     connection.close()
-        # A machine that is off does not refuse. The next gateway must get its turn soon.
+        # A powered-off machine does not refuse connections, so time out early and fail over.
         return (yield from connect(self._host, self._tls, min(until, now() + PROMPT)))
 
     def begin(
         self, path: str, body: Answer | None, until: float, renews: bool = False
     ) -> Steps[Connection]:
-        """Sends a request."""
+        """Sends a request, and returns the connection to read the response from."""
         head = f"{self._base}/{path} HTTP/1.1\r\n{self._headers}"
         if body is None:
             request = f"GET {head}\r\n"
@@ -115,7 +115,7 @@ class Gateway:
         probe: Probe | None = None,
         until: float = math.inf,
     ) -> Steps[tuple[int, Answer]]:
-        """After `until`, the end of the caller's wait, the response timeout applies."""
+        """Sends a request and reads the response. The response timeout applies after `until`."""
         renews, last = path == "v1/renew", now() + patience
         connected_by = min(last, max(until, now()) + self.response_timeout)
         connection = yield from self.begin(path, body, connected_by, renews)
@@ -125,7 +125,8 @@ class Gateway:
             connection.until = min(last, max(until, now()) + self.response_timeout)
             status, said = yield from connection.whole()
         except (Abandoned, NoAnswer) as error:
-            # A place has the same grant at each gateway, so its claim decides about it.
+            # A queue token (`place`) gets the same grant at every gateway, so the caller handles
+            # it.
             if path.endswith(CLAIMS) and body and not body.get("place"):
                 connection.hang_up()
                 giving_back = background().add(self._give_back(connection, path), lasts=True)
@@ -145,13 +146,13 @@ class Gateway:
     def _until_answered(
         self, connection: Connection, probe: Probe | None, until: float
     ) -> Steps[None]:
-        """A gateway may let a request wait. So other requests tell whether it is frozen."""
+        """Waits for the response, and probes to distinguish a long poll from a frozen gateway."""
         every = math.inf if probe is None else probe.limit / 2
         sent, doubted = now(), -math.inf
         probe_at = sent + every
         while True:
             timeout, quiet = self.response_timeout, max(until, sent, self.served)
-            # The rest counts from the question, because this process may have stood still.
+            # Time the remainder from the probe, because this process may have been paused.
             look_at = quiet + timeout / 3 if doubted <= quiet else doubted + timeout * 2 / 3
             if doubted > quiet:
                 look_at = min(look_at, now() + timeout / 3)
@@ -185,13 +186,14 @@ class Gateway:
         try:
             return (yield from self.exchange(path, None, limit))[0] not in AWAY
         except Unreachable as error:
-            # Without a descriptor, or while the gateway ends, the open request may still succeed.
+            # The pending request may still succeed if descriptors ran out or the gateway is
+            # shutting down.
             return "timed out" not in str(error)
         except NoAnswer:
             return False
 
     def _give_back(self, connection: Connection, path: str, limit: float = HANG_UP) -> Steps[None]:
-        """Releases the late grant of a request that was given up. Nobody else knows its token."""
+        """Releases a late grant for an abandoned request, whose token no other code knows."""
         connection.until = now() + limit
         self._lingering += 1
         try:
@@ -212,7 +214,7 @@ class Gateway:
 
 
 def ends_of(path: str, answer: Answer) -> list[tuple[str, Answer]]:
-    """The requests that give back what the claim at this path has got."""
+    """Returns the requests that release whatever the request to `path` acquired."""
     stem, _, verb = path.rpartition("/")
     grant = answer.get("turn") or answer
     if has_places(answer):
@@ -229,7 +231,7 @@ def ends_of(path: str, answer: Answer) -> list[tuple[str, Answer]]:
 
 
 class Probe(NamedTuple):
-    """A gateway that is not frozen answers a probe within `limit` seconds."""
+    """A health check. A gateway is considered frozen unless it responds within `limit` seconds."""
 
     limit: float = 2.0
 
@@ -245,18 +247,18 @@ class Gateways:
         timeout: float | None,
     ) -> None:
         self.all = [Gateway(address, token, tls, timeout) for address in addresses]
-        self.best = 0  # the gateway that last carried out a request
+        self.best = 0  # the gateway that last served a request
         self.response_timeout = timeout or RESPONSE
         self._in_trouble = False
-        #: The first segments of the paths that are known to lead to a gateway.
+        #: First path segments that are known to reach a gateway.
         self._routes: set[str] = set()
         self._brief = Queues(MOST_BRIEF)
-        #: For each queue and gateway: when a request last found it silent, and the error.
+        #: For each queue and gateway, when a request last timed out, and its error.
         self._silences: dict[tuple[str, int], tuple[float, str]] = {}
 
     def patience(self, left: float) -> float:
-        """How long an answer may take besides the wait at the gateway, if the caller's wait has so
-        many seconds left then."""
+        """Returns the time allowed for a response in addition to the long poll, given the seconds
+        that will be `left` of the caller's wait."""
         slowest = SLOWEST * self.response_timeout
         return min(max(ANSWER, slowest), max(0.0, left) + slowest)
 
@@ -268,11 +270,11 @@ class Gateways:
         probe: Probe | None = None,
         until: float = math.inf,
     ) -> Steps[tuple[float, Answer]]:
-        """Asks the gateways in turn. Returns when the request was sent, and the answer. The answer
-        is `doubtful` if a gateway may have carried out the request, and its answer was lost."""
+        """Tries each gateway in turn, and returns the send time and the response. The response is
+        `doubtful` if a gateway may have executed the request but its response was lost."""
         if path == "renew" or (body and body.get("wait_ms")):
             return self._ask(path, body, patience, probe, until, None)
-        # A try must not stand behind requests with more patience, or behind a job that is due soon.
+        # Separate queues keep a single attempt from waiting behind slower requests or due jobs.
         if path.startswith("jobs/") and path.endswith("/begin"):
             queue, latest = "jobs", now() + ANSWER
         else:
@@ -283,7 +285,7 @@ class Gateways:
     def _exchange(
         self, index: int, queued: tuple[str, float] | None, *request: Any
     ) -> Steps[tuple[int, Answer]]:
-        """The requests in a queue share the news of a silence. Each would wait for it otherwise."""
+        """Fails queued requests after one of them times out, so that each need not time out too."""
         gateway, sent = self.all[index], now()
         queue, since = queued or ("", math.inf)
         found, why = self._silences.get((queue, index), (-math.inf, ""))
@@ -313,7 +315,7 @@ class Gateways:
             gateway, sent = self.all[index], now()
             waited = min(wait, sent - begun)
             if body and wait:
-                body["wait_ms"] = round((wait - waited) * 1000)  # the rest, after another gateway
+                body["wait_ms"] = round((wait - waited) * 1000)  # minus the time already waited
             own = probe or (Probe() if len(self.all) > 1 else None)
             try:
                 request = (f"v1/{path}", body, patience - waited, own, until)
@@ -339,28 +341,28 @@ class Gateways:
             if status in (200, 202, 409):
                 self.best = index
             if status in (200, 202):
-                self._in_trouble &= path == "renew"  # its status says nothing about the holds
+                self._in_trouble &= path == "renew"  # a batch's status says nothing about its holds
                 return sent, answer
             trouble = error_of(answer, status or 500)
             if status in SETTLED:
                 raise trouble
             if status not in AWAY:
-                refusal = trouble  # the gateway may lack a token or a path that the others have
+                refusal = trouble  # this gateway may lack a token or path that others have
             place = answer.pop("place", None)  # it is a secret, and callers log the error
             if place is not None and body is not None:
-                body["place"] = place  # it goes on at the next gateway
+                body["place"] = place  # keep the queue position at the next gateway
         raise refusal or trouble
 
     def tidy_up(self, steps: Steps[Any], error: BaseException) -> Steps[None]:
-        """Tidies up after a claim that ends with this error. The claim waits only for gateways
-        that answer, so that its caller finds the keys free."""
+        """Cleans up after a failed acquisition. Unless the gateways are unavailable, this waits for
+        the cleanup, so that the caller finds the keys free."""
         errand = background().add(steps, lasts=True)
         if not isinstance(error, Unavailable):
             yield Wait(now() + self.response_timeout, signal=errand.done)
 
     def outlast(self, error: Error | None) -> None:
-        """Tells once of trouble before the next attempt. Otherwise a program would wait for a
-        mistyped address without a word. None says that the trouble is over."""
+        """Logs one warning per outage before a retry, so that a mistyped address does not cause a
+        silent wait. None marks the outage as over."""
         if error is None:
             self._in_trouble = False
         elif error.status not in (409, 410, 429) and not self._in_trouble:

@@ -1,4 +1,4 @@
-"""A claim through gateways that waits inside of other holds."""
+"""Deadlock detection for gateway requests that wait while holding other locks."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from ..errors import Answer, Error
 from ..logs import warn
 from ..wishes import LockWish
 
-QUIET = 0.1  # seconds: the first request waits so long without naming the holds
+QUIET = 0.1  # seconds that the first request waits without listing the enclosing holds
 
 
 class Nesting:
-    """Names the holds in the requests of one claim, and reads what the answers say about them. A
-    free lock needs only the first request, which is the same as without them."""
+    """Lists the enclosing holds in one call's requests, and handles deadlock reports. The first
+    request omits them, so acquiring a free lock costs nothing extra."""
 
     def __init__(self, key: str, wish: LockWish) -> None:
         self._key, self._is_told = key, False
@@ -22,7 +22,7 @@ class Nesting:
 
     @property
     def is_due(self) -> bool:
-        """Whether there are holds that no request has named yet."""
+        """Whether there are enclosing holds that have not been sent yet."""
         return bool(self._fields)
 
     def name_holds(self, body: Answer) -> None:
@@ -30,7 +30,7 @@ class Nesting:
         self._fields = {}
 
     def is_unknown(self, error: Error, body: Answer) -> bool:
-        """Whether a gateway of an earlier release refused the fields. The wait goes on without."""
+        """Whether an older gateway rejected the fields. If so, the wait continues without them."""
         if error.status != 422 or body.pop("within", None) is None:
             return False
         if body.pop("on_deadlock") == "fail":

@@ -1,4 +1,4 @@
-"""The permits of rates, through gateways."""
+"""Rate limiting through gateways."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ UNITS = {
     "ns|nsecs?|nanos?|nanoseconds?": 1e-9,
 }
 PART = re.compile(r"(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?")
-LEFT_ALONE = 1.0  # seconds: how long an open limiter does not ask gateways that are away
-RATE_POLL = 20.0  # seconds: the longest wait of one request
+LEFT_ALONE = 1.0  # seconds that a fail-open limiter skips unreachable gateways
+RATE_POLL = 20.0  # seconds: the longest long poll
 ENDLESS = 1e9  # seconds
 
 
 def parts_of(rate: str) -> tuple[int, float]:
-    """The permits and the period of a rate. Only an open limiter needs them, because it must work
-    without any gateway. `clients/cases/rates.txt` compares this parser with that of the engine."""
+    """Parses a rate into permits and period, for a fail-open limiter that has no gateway to do it.
+    `clients/cases/rates.txt` checks this parser against the engine's."""
     count, _, text = (part.strip() for part in rate.partition("/"))
     text = text[2:].lower() if text[:2].lower() == "pt" else text
     text = re.sub(r"^([^:]+):([^:]+):([^:]+)$", r"\1h\2m\3s", text)
@@ -45,19 +45,19 @@ def parts_of(rate: str) -> tuple[int, float]:
 
 
 class Permits:
-    """Callers that were refused queue for the key, and the first of them waits at a gateway."""
+    """Queues denied callers locally by key, so that only the first one waits at a gateway."""
 
     def __init__(self, gateways: Gateways) -> None:
         self._gateways, self._queues = gateways, Queues()
-        self._refusals: dict[str, Answer] = {}  # the last ones of keys that have a queue
+        self._refusals: dict[str, Answer] = {}  # the last denial for each key with a queue
         self._away_until = 0.0
-        self._polls_until = 0.0  # a gateway was too old for a wait, or had too many waiters
-        self._paid_at: dict[tuple[str, str], float] = {}  # when the burst is whole again
+        self._polls_until = 0.0  # set if a gateway is too old to wait, or has too many waiters
+        self._paid_at: dict[tuple[str, str], float] = {}  # when the burst is fully refilled
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
         until = end_of(wait, now())
         if wish.is_open:
-            parts_of(wish.rate)  # the error must not wait for the outage
+            parts_of(wish.rate)  # report an invalid rate now, not during an outage
         if not self._queues.is_busy(key):
             decision = yield from self._ask(key, wish, until)
             if decision["allowed"] or now() + decision["retry_after_ms"] / 1000 > until:
@@ -67,14 +67,14 @@ class Permits:
 
     def _wait(self, key: str, wish: RateWish, until: float) -> Steps[Answer]:
         if now() >= until and (refusal := self._refusals.get(key)) is not None:
-            return refusal  # a caller does not overtake those that wait
+            return refusal  # do not overtake waiting callers
         try:
             while True:
                 decision = yield from self._ask(key, wish, until, waits=True)
                 there_at = now() + decision["retry_after_ms"] / 1000
                 if decision["allowed"] or there_at > until:
                     return decision
-                if decision["retry_after_ms"]:  # with 0, the wait at the gateway goes on
+                if decision["retry_after_ms"]:  # 0 means to continue the long poll
                     self._refusals[key] = decision
                 yield Wait(there_at)
         finally:
@@ -86,7 +86,7 @@ class Permits:
             body: Answer = {"rate": wish.rate, "permits": wish.permits, "burst": wish.burst}
             may_wait = waits and now() >= self._polls_until
             total = min(max(0.0, until - now()), ENDLESS) if may_wait else 0.0
-            # An open limiter must soon learn that the store is away.
+            # A fail-open limiter must detect an outage quickly.
             left = min(total, LEFT_ALONE if wish.is_open else RATE_POLL)
             if left:
                 body["wait_ms"] = math.ceil(left * 1000)
@@ -112,7 +112,7 @@ class Permits:
         return self._alone(key, wish)
 
     def _alone(self, key: str, wish: RateWish) -> Answer:
-        """Keeps to the rate in this process alone."""
+        """Enforces the rate locally, for this process only."""
         count, period = parts_of(wish.rate)
         burst, each, moment = wish.burst or count, period / count, now()
         if not 1 <= wish.permits <= burst:

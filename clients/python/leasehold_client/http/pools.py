@@ -1,4 +1,4 @@
-"""The claim for a pool is like that for a lock. It has `keys`, and its `place` is a list."""
+"""Pool requests, which are like lock requests but have `keys` and a list as their `place`."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ ACQUIRE_ANY = "acquire-any"
 
 
 def pool_request(claim: Answer) -> Answer:
-    """The form in which the gateway takes the fields of a claim."""
+    """Converts a request's fields to the gateway's pool format."""
     lock = {name: value for name, value in claim.items() if name not in ("keys", "place")}
     return {"keys": claim["keys"], "lock": lock, "places": claim.get("place", [])}
 
 
 def places_of(key: Any, place: Any) -> list[tuple[str, str]]:
-    """Each key in whose queue a claim stands, with the token that gives its place up."""
+    """Returns each key that a request is queued for, with the token that leaves that queue."""
     return [(it["key"], it["token"]) for it in place] if isinstance(place, list) else [(key, place)]

@@ -1,4 +1,4 @@
-"""Callers that wait for the same thing queue in the process, and the first ones ask for all."""
+"""Local queues, so that only the first few callers for the same thing contact a gateway."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from ..steps import Result, Signal, Steps, Wait
 
 
 class Queues:
-    """A queue for each name. So many callers have their `turn`. Only the background uses it."""
+    """Named queues that each admit `turns` callers at a time. For the background thread only."""
 
     def __init__(self, turns: int = 1) -> None:
         self._turns = turns
@@ -17,7 +17,7 @@ class Queues:
         return name in self._running
 
     def in_turn(self, name: object, until: float, steps: Steps[Result]) -> Steps[Result]:
-        """Carries out the steps when their turn comes, or at `until`."""
+        """Runs the steps when they are admitted, or at `until` at the latest."""
         turn = Signal()
         if self._running.get(name, 0) < self._turns:
             self._running[name] = self._running.get(name, 0) + 1

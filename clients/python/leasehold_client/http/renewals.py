@@ -1,4 +1,4 @@
-"""Holds at gateways: their deadlines, their renewals, and their ends."""
+"""Tracks, renews and releases the leases held through gateways."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from ..wishes import Terms
 from .answers import has_fields
 from .gateways import ANSWER, SETTLED, Gateways, Probe, quoted
 
-RENEW_AT_LEAST = 50.0  # seconds, so that the gateway keeps the connection
-TRUSTED = 0.9  # the part of a time that has passed for certain, if another clock measured it
-BATCH = 200_000  # bytes of one renewal: a gateway takes 256 KiB
+RENEW_AT_LEAST = 50.0  # seconds between renewals at most, to keep the connection open
+TRUSTED = 0.9  # the fraction of a duration that has certainly elapsed, if another clock measured it
+BATCH = 200_000  # bytes per renewal request. A gateway accepts 256 KiB
 
 
 class Lease:
-    """A hold at a gateway. `ends_by` is the path that releases it, with `{}` for its key."""
+    """A hold at a gateway. `ends_by` is its release path, with `{}` for the key."""
 
     def __init__(
         self, renewals: Renewals, grant: Answer, sent: float, terms: Terms, ends_by: str
@@ -41,9 +41,9 @@ class Lease:
         self.renew_at = now() + min(self.ttl / 3, self._left() / 2, RENEW_AT_LEAST)
         self._renewals, self._gateways, self._ends_by = renewals, renewals.gateways, ends_by
         self._on_loss: Callable[[], object] = int
-        #: The fields that `finish` repeats, if this is the hold of an idempotency key.
+        #: For an idempotency key, the fields that `finish` must send again.
         self.repeated: Answer = {}
-        #: The first end that was asked for, with the `ok` of a job's run.
+        #: The first request to finish this hold, with `ok` for a job run.
         self._ends: dict[str, tuple[bool | None, Errand | None]] = {}
 
     def confirm(self) -> Steps[None]:
@@ -63,11 +63,11 @@ class Lease:
                 return
 
     def is_usable(self) -> bool:
-        """Whether a new grant needs no confirmation, and has arrived in time."""
+        """Whether a new grant arrived in time and needs no confirmation."""
         return self._confirm_by == -math.inf and self.left() > 0.0
 
     def _left(self) -> float:
-        # The signal comes a little before the deadline, so that there is time to stop.
+        # Report the loss slightly before the deadline, so that the work has time to stop.
         return min(self.deadline, self.cap) - self.ttl / 20 - now()
 
     def left(self) -> float:
@@ -113,7 +113,7 @@ class Lease:
                 return ours
             answer = yield from self._insist({}, 2.0, min(self.deadline, now() + 5.0))
         except Error as error:
-            return ours and error.status != 410  # the lease ends by itself
+            return ours and error.status != 410  # the lease expires by itself
         return ours and (answer["held"] or answer["doubtful"])
 
     def end(self, ok: bool, code: int | None, reason: str | None) -> Steps[None]:
@@ -154,11 +154,11 @@ class Lease:
             yield from self._insist(body, patience, until, "idempotency/{}/finish")
         except Invalid:  # the work is recorded without its result
             raise
-        except Error as error:  # another caller may do the work, too
+        except Error as error:  # another caller may repeat the work
             raise Lost(str(error), error.status, error.answer) from None
 
     def _insist(self, body: Answer, patience: float, until: float, by: str = "") -> Steps[Answer]:
-        """Ends the hold. It is renewed meanwhile, because thousands may end at the same time."""
+        """Finishes the hold, with retries. Renewals continue, as thousands may finish at once."""
         path, pause, doubtful = (by or self._ends_by).format(quoted(self.key)), Pause(0.5), False
         self._renewals.ending.add(self)
         try:
@@ -199,27 +199,27 @@ class Lease:
         return f"{self.fence}:{self.token}"
 
     def free_at_cap(self) -> Steps[None]:
-        """Frees the key of a program that hangs."""
+        """Releases the lock at `max_hold`, even if the application hangs."""
         yield Wait(self.cap)
         yield from self.release()
 
 
 class Renewals:
-    """Renews all holds of a client in the background. Holds with the same TTL share a request,
-    because the gateway waits for the slowest of them for a third of its TTL."""
+    """Renews all of a client's holds in the background. Holds are batched by TTL, because the
+    gateway waits up to a third of the TTL for the slowest hold in a request."""
 
     def __init__(self, gateways: Gateways) -> None:
         self.gateways = gateways
         self.leases: set[Lease] = set()
-        #: The holds whose end is under way.
+        #: The holds that are being released or finished.
         self.ending: set[Lease] = set()
-        #: The deadlines of holds whose end no gateway has confirmed, and the last error.
+        #: The deadlines of holds whose release no gateway has confirmed, and the last error.
         self._unreleased: list[float] = []
         self._trouble = ""
-        #: Such holds whose release is repeated, each with its path. They are not in `_unreleased`.
+        #: Releases being retried, each with its path. These are not in `_unreleased`.
         self._repeats: deque[tuple[Lease, str]] = deque()
         self._repeating: Errand | None = None
-        self._changed: Signal | None = None  # None while nobody watches
+        self._changed: Signal | None = None  # None while `_watch` is not running
         self._next_look = math.inf
         self._renewing: set[float] = set()
 
@@ -233,7 +233,8 @@ class Renewals:
             self._changed.set()
 
     def note_unreleased(self, lease: Lease, error: Error, path: str | None) -> None:
-        """`path` repeats a plain release. The outcome of work is not recorded after its `Lost`."""
+        """Records a failed release, and retries it if `path` is set. Outcomes are not retried,
+        because the caller has already received `Lost`."""
         self._trouble = str(error)
         if path is None:
             if len(self._unreleased) % 1024 == 1023:
@@ -266,7 +267,7 @@ class Renewals:
             repeats.popleft()
 
     def finish(self) -> Steps[None]:
-        """Waits for the ends that are under way, and tells of the holds that are left."""
+        """Waits for releases in progress, and warns about holds that were not released."""
         while self.ending:
             yield Wait(now() + 0.005)
         if self._repeating is not None:
@@ -288,7 +289,7 @@ class Renewals:
         self._changed, self._next_look = None, math.inf
 
     def _look(self, leases: list[Lease]) -> float:
-        """Signals the losses, and begins the renewals that are due. Returns the next moment."""
+        """Reports losses and starts due renewals. Returns the time of the next check."""
         moment = now()
         following, due = moment + LOOK, set()
         for lease in leases:
@@ -303,7 +304,7 @@ class Renewals:
             elif lease.ttl not in self._renewing:
                 due.add(lease.ttl)
         for ttl in due:
-            # Holds that are due soon join in.
+            # Include holds that are due soon.
             soon = moment + min(ttl / 3, RENEW_AT_LEAST) / 2
             some = [it for it in leases if it.ttl == ttl and it.renew_at <= soon and not it.is_lost]
             self._renewing.add(ttl)
@@ -338,7 +339,7 @@ class Renewals:
             result: Answer = given if isinstance(given, dict) else {}
             problem = result.get("problem") if has_fields(result.get("problem"), status=int) else {}
             if has_fields(result, left_ms=int) and result.get("key") == lease.key:
-                if lease.left() > 0.0:  # a renewal that ends after the loss changes nothing
+                if lease.left() > 0.0:  # a late renewal cannot revive a lost hold
                     lease.deadline = max(lease.deadline, sent + result["left_ms"] / 1000)
                 lease.renew_at = sent + min(ttl / 3, RENEW_AT_LEAST)
             elif problem and problem["status"] == 410:

@@ -1,4 +1,4 @@
-"""The calls of a client, as requests to gateways."""
+"""Implements the client's calls as gateway requests."""
 
 from __future__ import annotations
 
@@ -39,23 +39,23 @@ from .renewals import Lease, Renewals
 if TYPE_CHECKING:
     import ssl
 
-POLL = 50.0  # seconds: the longest wait of one request at the gateway
-ID_POLL = 2.0  # the same for an id. A gateway tells of an outage only at the end of this wait
-MOST_WAITING = 128  # requests that wait at a gateway. Further callers try again and again
-YIELDS = 3  # waits for one of several keys, in which a caller keeps no other key
-MOST_INNER = 64  # waiters for a key that are inside of other holds, and ask a gateway themselves
+POLL = 50.0  # seconds: the longest long poll
+ID_POLL = 2.0  # the same for an id, since a gateway only reports an outage after the poll
+MOST_WAITING = 128  # concurrent long polls. Additional callers retry without waiting
+YIELDS = 3  # how often a multi-key caller releases all its keys to wait for a busy one
+MOST_INNER = 64  # nested waiters per key that contact a gateway instead of queuing locally
 LOCK = ("locks/{}/acquire", "locks/{}/release")
 OFFICE = ("elections/{}/campaign", "elections/{}/resign")
 POOL = (ACQUIRE_ANY, LOCK[1])
-#: Waiters with only these fields may queue in the process. The store has to see the others at once:
-#: a newer waiter must end an older one.
+#: Waiters with only these fields may queue locally. The store must see all others immediately,
+#: because a newer waiter has to supersede an older one.
 IN_ORDER = {"note", "shared", "slots", "stored_slots", "units"}
 
 
 def checked_tls(
     addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
 ) -> ssl.SSLContext | None:
-    """Checks the settings of a client, and returns the context for its addresses."""
+    """Validates the gateway settings, and returns the TLS context to use."""
     if not all(map(is_web, addresses)):
         said = "invalid gateway address. Use the form http://127.0.0.1:7600, without a password"
         raise ValueError(f"{said}. A store URL cannot be combined with other addresses.")
@@ -65,16 +65,16 @@ def checked_tls(
     if tls is not None and not all(secure):
         raise ValueError("`tls` has no effect on an http:// address. Use https://.")
     if tls is None and any(secure):
-        import ssl  # some builds of Python lack it
+        import ssl  # some Python builds lack it
 
         return ssl.create_default_context()  # once, because it takes 50 ms
     return tls
 
 
 def is_web(address: str) -> bool:
-    with contextlib.suppress(ValueError):  # the port is no number
+    with contextlib.suppress(ValueError):  # the port is not a number
         url = urllib.parse.urlsplit(address)
-        # With `@` it has a password, but a gateway wants a token.
+        # `@` indicates a password, but gateways use tokens.
         has_host = bool(url.hostname) and url.port != 0 and "@" not in address
         return url.scheme in ("http", "https") and has_host
     return False
@@ -91,24 +91,25 @@ def terms_for_gateway(terms: Terms) -> Answer:
 
 
 def process_name() -> str:
-    """Inside the command of a `leasehold run`, the name tells `why` that the run waits for us."""
+    """Returns the default owner name. Under `leasehold run` it includes the outer holder, so that
+    `leasehold why` can see that the run waits for this process."""
     own, outer = f"{socket.gethostname()}:{os.getpid()}", os.environ.get("LEASEHOLD_HOLDER", "")
     return f"{own} in {outer}" if 0 < len(outer) < 200 else own
 
 
 def is_final(error: Error) -> bool:
-    """Whether a refusal ends the wait."""
+    """Whether this rejection should not be retried."""
     return error._is("disagrees") or error._is("deadlock") or error._is("superseded")
 
 
 def give_back(grant: Any) -> Steps[bool]:
-    """Releases the result of a claim whose caller has gone. A job may have no turn."""
+    """Releases whatever was granted to a caller that has gone. A skipped job has no lease."""
     leases = grant if isinstance(grant, list) else [grant]
     return release_all([it for it in leases if isinstance(it, Lease)])
 
 
 class GatewayWay:
-    """Its methods hand errands to the background, where all private methods with steps run."""
+    """The gateway transport. Public methods submit errands, and private steps run in them."""
 
     has_ended = False
     closings = 0
@@ -124,9 +125,9 @@ class GatewayWay:
         self._renewals, self._permits = Renewals(self.gateways), Permits(self.gateways)
         self.name = " ".join(sorted(addresses))
         self._queues, self._inner = Queues(), Queues(MOST_INNER)
-        self._waiting: set[int] = set()  # the requests that wait at a gateway
-        self._claims: set[Errand] = set()  # those that go on
-        self._was_late = False  # a grant came after its deadline
+        self._waiting: set[int] = set()  # long polls in progress
+        self._claims: set[Errand] = set()  # acquisitions in progress
+        self._was_late = False  # whether a grant has arrived after its deadline
 
     def _claiming(self, steps: Steps[Any]) -> Steps[Any]:
         def listed() -> Steps[Any]:
@@ -184,15 +185,16 @@ class GatewayWay:
     def _claim_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]:
-        """Waits for a busy key alone, and tries the others. A caller that was passed over keeps the
-        smaller keys while it waits, as the engine does, so it neither starves nor deadlocks."""
+        """Waits for one busy key at a time, and tries the others without waiting. After YIELDS
+        rounds, the caller keeps the keys that sort earlier while it waits. As in the engine, this
+        avoids both starvation and deadlock."""
         until, uncapped = end_of(wait, now()), terms._replace(max_hold=None)
         held: dict[str, Any] = {}
         waits = 0
         try:
             while missing := [key for key in sorted(keys) if key not in held]:
                 for key in missing:
-                    # The first key needs no try, because nothing is kept during its wait.
+                    # Wait for the first key directly, because no other key is held yet.
                     if wait != 0 and held:
                         try:
                             held[key] = yield from self._queue(LOCK, key, wish, uncapped, 0.0)
@@ -205,24 +207,24 @@ class GatewayWay:
                     inner = wish._replace(within=(*wish.within, *list(held.items())[-MOST_OUTER:]))
                     held[key] = yield from self._queue(LOCK, key, inner, uncapped, left)
                     if wait != 0:
-                        break  # smaller keys may be missing again
-                # A hold that was lost meanwhile is taken again.
+                        break  # earlier keys may have been released
+                # Reacquire any hold that was lost during the wait.
                 lost = [key for key, lease in held.items() if lease.left() <= 0.0]
                 yield from release_all([held.pop(key) for key in lost])
         except (Abandoned, Exception) as error:
             if held:
                 yield from self.gateways.tidy_up(release_all(list(held.values())), error)
             raise
-        for lease in held.values():  # the work begins only now
+        for lease in held.values():  # `max_hold` starts now, with the work
             lease.cap = end_of(terms.max_hold, now())
         return [held[key] for key in keys]
 
     def _queue(
         self, paths: tuple[str, str], key: str, wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[Grip]:
-        """A caller whose time ends in the queue tries once, and so learns who holds the key."""
+        """Queues locally. A caller that times out there tries once, to learn who holds the key."""
         until = end_of(wait, now())
-        # Only a claim in the line of the store can name the holds around it.
+        # Only a request in the store's queue can report its enclosing holds.
         queues = self._inner if wish.within else self._queues
         claim = self._claim(paths, key, wish, terms, wait, until)
         return queues.in_turn(key, until, claim) if wish.fields.keys() <= IN_ORDER else claim
@@ -236,14 +238,15 @@ class GatewayWay:
         wait: float | None,
         until: float,
     ) -> Steps[Grip]:
-        """Asks until the claim holds."""
+        """Polls until the lock is granted or the wait fails."""
         body: Answer = {**in_millis(wish.fields, millis), **terms_for_gateway(terms), "place": None}
         path = paths[0].format(quoted(key)) if isinstance(key, str) else paths[0]
         pause, nesting = Pause(2.0), Nesting(str(key), wish)
         doubt, is_newest = Doubt(key, body, terms, self._renewals), bool(body.get("newest"))
         try:
             while True:
-                # Only a place tells a gateway that a retry is not the newest request.
+                # Get a queue token quickly, or the gateway would treat a retry as the newest
+                # request.
                 longest = 0.001 if is_newest and not body["place"] else POLL
                 try:
                     polling = self._poll(path, body, until, nesting, longest)
@@ -291,7 +294,7 @@ class GatewayWay:
             yield Wait(math.inf, signal=errand.done)
 
     def _leave(self, key: str, place: str, until: float | None = None) -> Steps[None]:
-        """Gives up a place. The end of the program waits only for the first attempt."""
+        """Leaves a queue. Program exit only waits for the first attempt."""
         pause = Pause(2.0)
         while True:
             try:
@@ -322,7 +325,7 @@ class GatewayWay:
             nesting.name_holds(body)
 
     def _keep(self, lease: Lease, until: float, pause: Pause) -> Steps[bool]:
-        """Begins to renew a hold. A grant that came after its deadline is given back."""
+        """Starts renewing a hold. If the grant arrived too late, releases it and returns False."""
         try:
             yield from lease.confirm()
         except Abandoned as abandoned:
@@ -336,7 +339,7 @@ class GatewayWay:
         yield Wait(now() + self.gateways.response_timeout, signal=releasing.done)
         if now() >= until:
             raise error
-        if not self._was_late:  # the next grants probably come late, too
+        if not self._was_late:  # warn once, because later grants will probably be late too
             self._was_late = True
             warn("a lock had already expired when it was granted: %s", error)
         yield pause.rest(until)
@@ -371,9 +374,9 @@ class GatewayWay:
                 continue
             if doubt.adds_retry(answer):
                 continue
-            # The others skip a job that a lost request holds, so this caller outlasts its lease.
+            # Others skip a job that a lost request holds, so wait for that lease to expire.
             until = doubt.outlast(answer, end)
-            is_held = answer["outcome"] == "running" or answer.get("holder")  # also by a freeze
+            is_held = answer["outcome"] == "running" or answer.get("holder")  # or frozen
             if not is_held or now() >= until:
                 return answer
             yield pause.rest(until)
@@ -410,7 +413,7 @@ class GatewayWay:
         path = f"locks/{quoted(key)}/renew"
         sent, answer = yield from self.gateways.ask(path, {"token": secret}, ANSWER)
         grant = {**answer, "key": key, "fence": int(fence), "token": secret, "waited_ms": 0}
-        # The token has the TTL. The time that is left is a little shorter, and serves as well.
+        # The real TTL is inside the token. The remaining time is slightly shorter, but works too.
         terms = Terms(answer["left_ms"] / 1000, None, None, True)
         lease = Lease(self._renewals, grant, sent, terms, LOCK[1])
         if lease.left() <= 0.0:
@@ -478,7 +481,7 @@ class GatewayWay:
         return GatewayFeed(self.gateways, f"v1/{kind}/{quoted(key)}/events")
 
     def count(self, key: str, event: str) -> None:
-        """Only an engine has metrics."""
+        """Does nothing, because only the native engine has metrics."""
 
     def end_waits(self) -> None:
         self.closings += 1
@@ -498,9 +501,9 @@ class GatewayWay:
 
     def _close(self) -> Steps[None]:
         until = now() + SETTLING
-        for errand in self._claims_before_close():  # they give up their places
+        for errand in self._claims_before_close():  # let them leave their queues
             yield Wait(until, signal=errand.done)
-        if self.has_ended:  # the grants that no daemon thread has taken
+        if self.has_ended:  # release grants that no daemon thread has picked up
             yield from release_all(list(self._renewals.leases))
         yield from self._renewals.finish()
         for gateway in self.gateways.all:

@@ -1,1 +1,1 @@
-"""The runs of jobs."""
+"""Job runs."""

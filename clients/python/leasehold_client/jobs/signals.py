@@ -1,7 +1,7 @@
-"""Whether a signal may have caused an exit.
+"""Detects whether a signal may have caused an exit.
 
-A handler of TERM often calls `sys.exit(0)`, or sets a flag that leads there. Only the wakeup
-descriptor tells that a handler has run, whatever the handler is and does.
+A SIGTERM handler often calls `sys.exit(0)`, or sets a flag that leads to it. The wakeup descriptor
+is the only way to detect that an arbitrary handler has run.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ import signal
 
 from ..system import WINDOWS, poll_sockets, process_id
 
-ARRIVAL = 0.05  # seconds: on Windows, the byte of a signal travels over TCP
-#: The pipe of each process. It is never closed, because a library may restore its descriptor.
+ARRIVAL = 0.05  # seconds: on Windows, the wakeup byte travels over TCP
+#: Each process's wakeup pipe. It is never closed, because a library may restore its descriptor.
 WAKEUPS: dict[int, tuple[int, int]] = {}
 
 
 def new_wakeup() -> tuple[int, int]:
-    """The end to read, and the end to write, which does not block."""
+    """Returns a read end and a non-blocking write end."""
     if WINDOWS:
         import socket
 
@@ -37,8 +37,8 @@ def has_handlers() -> bool:
 
 
 class SignalWatch:
-    """Watches the main thread of a program that has no handlers yet. Otherwise a signal may have
-    come before, or the descriptor may be in use."""
+    """Watches for signals on the main thread, but only if no handlers are installed yet. Otherwise
+    a signal may already have arrived, or the wakeup descriptor may be in use."""
 
     def __init__(self) -> None:
         self._pipe: tuple[int, int] | None = None
@@ -56,7 +56,7 @@ class SignalWatch:
             self._pipe = (reader, writer)
 
     def end(self, is_exit: bool) -> bool:
-        """Returns whether it is certain that the program has handled no signal."""
+        """Stops watching, and returns True only if it is certain that no signal was handled."""
         pipe, self._pipe = self._pipe, None
         if pipe is None:
             return False
@@ -65,6 +65,6 @@ class SignalWatch:
             if present != pipe[1]:
                 signal.set_wakeup_fd(present)
                 return False
-        except (OSError, ValueError):  # the block ends in another thread
+        except (OSError, ValueError):  # the block is exiting on another thread
             return False
         return not poll_sockets([(pipe[0], False)], ARRIVAL if WINDOWS and is_exit else 0.0)

@@ -1,4 +1,4 @@
-"""The run of a job. It reports how its work ended, and the engine or the gateway decides."""
+"""A job run. The client reports the outcome, and the engine or gateway interprets it."""
 
 from __future__ import annotations
 
@@ -24,10 +24,11 @@ LONGEST_REASON = 4000
 
 
 class Turn(Held):
-    """The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back."""
+    """One run of a job. Finish it with `succeed` or `fail`, or `release` it to leave the job due.
+    """
 
     _recorded: bool | None = None
-    #: The end that goes on without an answer so far. Its caller may have been cancelled.
+    #: The outcome that was sent but not yet confirmed. Its caller may have been cancelled.
     _reported: bool | None = None
     _signals: SignalWatch | None = None
 
@@ -35,12 +36,12 @@ class Turn(Held):
         self, way: Way, key: str, grip: Grip, cancel: Cancel | None, is_migration: bool
     ) -> None:
         self._cancel, self._is_migration = cancel, is_migration
-        # `close` waits for the end of a run, also without a block.
+        # `close` waits for a run to finish, even one without a block.
         self._runner = weakref.ref(caller())
         super().__init__(way, key, grip)
 
     def succeed(self) -> None:
-        """Records that the work is done. Raises Lost if another client may also do it."""
+        """Records the run as successful. Raises Lost if another client may also run the job."""
         try:
             run(self._end(True, None))
         except BaseException:
@@ -49,12 +50,12 @@ class Turn(Held):
 
     @eager
     def succeed_async(self) -> Steps[None]:
-        """`succeed` for asyncio. It begins with this call, and not with its `await`."""
+        """Async version of `succeed`. It starts when called, not when awaited."""
         return self._end(True, None)
 
     def fail(self, code: int | None = None, *, reason: str | BaseException | None = None) -> None:
-        """Records that the work failed, with a program's exit code or a reason. The first line of
-        the reason appears in the job's status and history."""
+        """Records the run as failed, with an optional exit code or reason. The first line of the
+        reason appears in the job's status and history."""
         try:
             run(self._end(False, code, describe(reason)))
         except BaseException:
@@ -65,7 +66,7 @@ class Turn(Held):
     def fail_async(
         self, code: int | None = None, *, reason: str | BaseException | None = None
     ) -> Steps[None]:
-        """`fail` for asyncio. It begins with this call, and not with its `await`."""
+        """Async version of `fail`. It starts when called, not when awaited."""
         return self._end(False, code, describe(reason))
 
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
@@ -104,11 +105,11 @@ class Turn(Held):
             try:
                 yield from self._end(code == 0, code, describe(error))
             except Error:
-                if code == 0:  # the program must not report a success that nobody knows of
+                if code == 0:  # do not exit with 0 if the success was not recorded
                     raise
 
     def _returned(self, is_cancelled: bool) -> Steps[None]:
-        """Work that has heard a request to stop may have returned early."""
+        """Records success, unless the work may have returned early after a loss or cancellation."""
         if self._grip.remaining() <= 0.0 or (self._is_recalled and self._may_have_heard):
             yield from super()._finish(None)
         elif is_cancelled:
@@ -157,21 +158,21 @@ def describe(failure: object) -> str | None:
 
 
 def exit_code_of(error: BaseException) -> int | None:
-    """The code of `sys.exit`; None for another exception."""
+    """Returns the exit code for a SystemExit, or None for any other exception."""
     if not isinstance(error, SystemExit):
         return None
     if error.code is None:
         return 0
     if not isinstance(error.code, int):
         return 1
-    if WINDOWS:  # a code has 32 bits there, so 256 is no success
+    if WINDOWS:  # exit codes have 32 bits there, so 256 is not success
         return error.code if -(1 << 31) <= error.code < 1 << 31 else -1
     return error.code & 0xFF
 
 
 def without_turn(key: str, answer: Answer, on_skip: Callable[[Skip], object] | None) -> None:
-    """Does what the answer to `begin` says: raises its error, or skips."""
-    # A gateway of 0.2.0 sends only the outcome.
+    """Handles a `begin` response without a turn, by raising its error or calling `on_skip`."""
+    # A 0.2.0 gateway sends only the outcome.
     outcome = answer["outcome"]
     message = str(answer.get("message") or f"the job {key!r} did not run: {outcome}")
     usual = "skip" if outcome in ("ran", "running", "too_soon", "paused") else "error"

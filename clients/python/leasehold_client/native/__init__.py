@@ -1,1 +1,1 @@
-"""The parts of the native way beside `engine.py`."""
+"""The parts of the native transport outside `engine.py`."""

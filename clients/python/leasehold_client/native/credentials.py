@@ -1,5 +1,4 @@
-"""Calls the application's function whenever the engine wants credentials. The cache, the time limit
-and the retries are those of the engine."""
+"""Calls the application's credentials callback. The engine handles caching, timeout and retries."""
 
 from __future__ import annotations
 
@@ -19,8 +18,11 @@ if TYPE_CHECKING:
 
 
 class Credentials:
-    """A login at the store. Without `user`, that of the URL applies. The client asks for the next
-    login before `expires_at`: a time as from `time.time()`, or a `datetime` with a time zone."""
+    """Credentials for the store, as returned by a client's `credentials` function.
+
+    `user` defaults to the user in the URL. The client requests new credentials before `expires_at`,
+    which is a Unix time or a timezone-aware `datetime`.
+    """
 
     def __init__(
         self, password: str, *, user: str | None = None, expires_at: float | datetime | None = None
@@ -41,12 +43,12 @@ CredentialsCallback = Callable[[], "str | Credentials | Awaitable[str | Credenti
 
 
 def fetch_credentials(callback: CredentialsCallback, loop: Any) -> Answer:
-    """An async callback may use objects of the application's event loop, so it runs there."""
+    """Calls the callback. An async one runs in the application's loop, whose objects it may use."""
     given: Any = callback()
     if isinstance(given, Awaitable):
         import asyncio
 
-        waiting = asyncio.wait_for(given, None)  # a coroutine for any awaitable
+        waiting = asyncio.wait_for(given, None)  # wraps any awaitable in a coroutine
         if loop is not None and loop.is_running():
             given = asyncio.run_coroutine_threadsafe(waiting, loop).result()
         else:
@@ -62,8 +64,8 @@ def fetch_credentials(callback: CredentialsCallback, loop: Any) -> Answer:
 
 
 class Supplier:
-    """A thread that serves one engine. The callback may refer to its client, so the thread reaches
-    it only through a weak reference to the `way`."""
+    """A thread that supplies credentials to one engine. It reaches the callback only through a weak
+    reference to `way`, because the callback may refer to its own client."""
 
     #: The event loop of the latest async call.
     loop: Any = None
@@ -76,7 +78,8 @@ class Supplier:
         self._way, self._serving = weakref.ref(way), threading.Lock()
 
     def start(self) -> None:
-        """Racing or interrupted callers repeat this. Only one of their threads serves."""
+        """Starts the thread. Racing or interrupted callers may start several, but only one serves.
+        """
         self._way = weakref.ref(self._way(), self.stop)
         threading.Thread(target=self._serve, name="leasehold-credentials", daemon=True).start()
 
@@ -87,24 +90,24 @@ class Supplier:
 
     def _end(self, thread: threading.Thread) -> None:
         self.stop()
-        thread.join(1.0)  # a sub-interpreter cannot end beside a thread
+        thread.join(1.0)  # a sub-interpreter cannot exit while a thread runs
 
     def _serve(self) -> None:
         if not self._serving.acquire(blocking=False):
             return
         thread = threading.current_thread()
         self._process.last_words[self] = lambda: self._end(thread)
-        with contextlib.suppress(Error):  # a green thread also goes on in a forked child
+        with contextlib.suppress(Error):  # a green thread survives a fork
             while (ticket := self._next_ticket()) is not None:
                 try:
                     name, answer = "leasehold-callback", self._answer
                     threading.Thread(target=answer, args=(ticket,), name=name, daemon=True).start()
-                except RuntimeError:  # Python ends, and the last releases need a login
+                except RuntimeError:  # Python is exiting, and the last releases need credentials
                     self._answer(ticket)
         self._process.last_words.pop(self, None)
 
     def _next_ticket(self) -> Any:
-        """Waits outside of the engine, whose runtime the callers of locks want to drive."""
+        """Waits outside the engine, so that callers of locks can drive its runtime."""
         bells = [(self._wanted.fileno(), False), (self._stopped.ends[0].fileno(), False)]
         call = (engine := self._engine) and engine.ask('{"op":"credentials_wanted"}')
         while self._engine is not None:

@@ -1,4 +1,4 @@
-"""Fenced files, and the SQL of fenced tables."""
+"""Fencing for files and SQL tables."""
 
 from __future__ import annotations
 
@@ -8,14 +8,22 @@ from ..engine import native_module
 
 
 def write_fenced(path: str | os.PathLike[str], fence: int, data: bytes | str) -> None:
-    """Replaces a file as a whole. Raises Stale if the file has seen a greater fence. All writers
-    use this, or `leasehold fence write`. Needs the native package."""
+    """Replaces a file's contents, unless the file has seen a higher fencing token.
+
+        with client.lock("report") as held:
+            write_fenced("report.csv", held.fence, "total,42")
+
+    Every writer must use this function or `leasehold fence write`. Raises Stale if the token is
+    outdated, and Unsupported without the native package.
+    """
     native_module().write_fenced(path, fence, data.encode() if isinstance(data, str) else data)
 
 
 def check_fenced(path: str | os.PathLike[str], fence: int) -> None:
-    """Lets a file refuse smaller fences from now on: call this before you read it. Raises Stale if
-    the file has seen a greater fence. Needs the native package."""
+    """Makes a file reject lower fencing tokens from now on. Call this before reading the file.
+
+    Raises Stale if the file has seen a higher token, and Unsupported without the native package.
+    """
     native_module().check_fenced(path, fence)
 
 
@@ -27,7 +35,11 @@ def fence_sql(
     key: str | None = None,
     column: str | None = None,
 ) -> str:
-    """The SQL that lets a "postgres", "mysql" or "sqlite" database refuse a stale writer. The
-    options are those of `leasehold fence sql`. The text for "mysql" has the command `DELIMITER`,
-    so give it to the program `mysql`. Needs the native package."""
+    """Returns SQL that makes a "postgres", "mysql" or "sqlite" database reject stale writers.
+
+        fence_sql("postgres", table="invoices", key="id", column="fence")
+
+    The options match `leasehold fence sql`. The MySQL script uses `DELIMITER`, so run it with the
+    `mysql` CLI. Requires the native package.
+    """
     return str(native_module().fence_sql(dialect, schema, table, key, column))

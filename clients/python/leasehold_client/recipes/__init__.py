@@ -1,1 +1,1 @@
-"""Idempotency keys, pools, partitions, freezes, and the check of a fencing token in Redis."""
+"""Idempotency keys, pools, partitions, freezes, and fencing for Redis."""

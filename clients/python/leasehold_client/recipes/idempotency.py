@@ -1,4 +1,4 @@
-"""Work that is done once for an id."""
+"""Runs work once per idempotency key."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from .typed_values import compact_json
 
 
 class Processing(Held):
-    """The hold of an id. The end of its block records the work, if that has returned."""
+    """The hold on an id. Exiting its block records the work as done, if the work returned."""
 
-    #: The value of the work, once there is one.
+    #: The work's return value, once it has returned.
     _returned: tuple[object, ...] = ()
     _codec: ResultCodec
 
@@ -29,7 +29,7 @@ class Processing(Held):
             yield from super()._finish(error)
             refuse_inner_no_result(self.key, error)
             return
-        # Work that has heard of a loss may have returned early.
+        # Work that has noticed a loss may have returned early.
         has_heard = self._is_recalled and self._may_have_heard
         if self._is_over() or has_heard or self._grip.remaining() <= 0.0:
             yield from self._release()
@@ -48,7 +48,7 @@ class Processing(Held):
 
 
 def fingerprint_of(payload: object) -> str | None:
-    """All languages get the same hash for the same bytes, and for the same text."""
+    """Hashes a payload. Clients in all languages get the same hash for the same bytes or string."""
     if payload is None:
         return None
     import hashlib
@@ -66,7 +66,7 @@ def fingerprint_of(payload: object) -> str | None:
 
 
 def hides_items(payload: object) -> bool:
-    """`json` writes `{}` for a subclass of dict that keeps its items elsewhere."""
+    """Detects dict subclasses that keep their items elsewhere, which `json` writes as `{}`."""
     if isinstance(payload, dict):
         return any(map(hides_items, payload.values())) if dict.__len__(payload) else bool(payload)
     return isinstance(payload, (list, tuple)) and any(map(hides_items, payload))
@@ -87,7 +87,7 @@ def begin_processing(
     cancel: Cancel | None = None,
     max_hold: float | None = None,
 ) -> Steps[Processing | None]:
-    """Returns None if the work is done. `on_done` then gets the stored value."""
+    """Acquires the id. If the work is already done, calls `on_done(result)` and returns None."""
     check_times(keep=keep)
     codec = ResultCodec(key, serializer, on_replay)
     way, _ = calls.ready(key, LockWish(), wait, cancel)

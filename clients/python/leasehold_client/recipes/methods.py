@@ -1,4 +1,4 @@
-"""The methods of the client for transactions, idempotency keys, pools, partitions and freezes."""
+"""The client methods for transactions, idempotency keys, pools, partitions and freezes."""
 
 from __future__ import annotations
 
@@ -31,20 +31,26 @@ Value = TypeVar("Value")
 
 
 class Recipes:
-    """A part of `Client`."""
+    """A base class of `Client`."""
 
     _calls: Calls
 
     def transaction(
         self, keys: str | Iterable[str], connection: Any, **options: Unpack[TransactionOptions]
     ) -> TransactionBlock:
-        """A `with` block that locks one or several keys, begins a transaction, and lets the
-        database check the fencing tokens. Its end commits and then releases. An exception rolls
-        back. The options are those of `acquire`.
+        """Runs a `with` block in a database transaction that is fenced by one or more locks.
 
-        `connection` belongs to Django, SQLAlchemy or a driver of DB-API, and has no open
-        transaction. After Stale and Conflict, nothing is written. After CommitUnknown, the work may
-        have taken effect.
+            with client.transaction("invoices/42", db) as held:
+                held.connection.execute("UPDATE invoices SET state = 'due' WHERE id = 42")
+
+        Entering acquires the locks, begins the transaction and has the database check the fencing
+        tokens. Exiting commits and then releases the locks, and an exception rolls back.
+        `connection` comes from Django, SQLAlchemy or a DB-API driver, and must have no open
+        transaction. See `acquire` for the options and the errors while waiting.
+
+        Raises Stale or Conflict if the database rejected the transaction, so nothing was written.
+        Raises CommitUnknown if the work may have taken effect, Lost if a lock was lost, and
+        TransactionError if the connection, tables or work do not allow a fenced transaction.
         """
         return TransactionBlock(self._calls, keys, connection, options)
 
@@ -57,15 +63,21 @@ class Recipes:
         keys: str | Iterable[str] | Callable[..., str | Iterable[str]] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Callable[[Function], Function]:
-        """A decorator: each call is one of `run_idempotent`. `key` and `payload` are functions of
-        the same arguments, and `connection` and `keys` may be such functions. The function gets its
-        hold from `current_hold()`."""
+        """Decorates a function so that each call runs through `run_idempotent`.
+
+            @client.idempotent(lambda event: f"webhooks/{event['id']}")
+            def handle(event):
+                send(event, fence=current_hold().fence)
+
+        `key` and `payload` are functions of the call's arguments, and `connection` and `keys` can
+        be too. See `run_idempotent` for the options and errors.
+        """
         if payload is not None and not callable(payload):
             raise TypeError(
                 "`payload` must be a function that takes the same arguments as the work"
             )
         named = keys if callable(keys) or isinstance(keys, str) else list(keys)
-        # A sessionmaker and a connection of sqlite3 are callable, too.
+        # `callable` would also match a sessionmaker or a sqlite3 connection.
         is_function = isinstance(connection, (FunctionType, MethodType, functools.partial))
 
         def call_by(method: Any, key: str, work: functools.partial[Any]) -> Any:
@@ -93,22 +105,26 @@ class Recipes:
         keys: str | Iterable[str] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Value:
-        """Calls `work(held)` unless it is done for this id, and returns its value or the stored
-        one. Work that returns is done, and an exception of `work` frees the id.
+        """Calls `work(held)` unless this id is already done, and returns the new or stored result.
 
-        payload  bytes, a text, or a value for JSON. Another payload raises PayloadMismatch
-        keep     seconds for which the id is remembered. Default: a day
-        wait     seconds to wait for the work of another caller, before InProgress is raised.
-                 Default: for ever, also through trouble
-        serializer  has `dumps` and `loads`, for results of other than the usual types
-        on_replay   is called with the id if the work was done before
-        connection  lets the id commit with the work, as in `transaction`. The work finds it in
-                    `held.connection`
-        keys        further locks, whose fencing tokens this transaction checks
-        The others are those of `acquire`.
+            receipt = client.run_idempotent("payments/42", lambda held: charge(order))
 
-        Raises Lost if the work may not be recorded. Raises NoResult, also for later callers, if the
-        work is done but its value is too large or cannot be encoded.
+        Returning marks the id as done, and an exception frees it for a retry. The options below are
+        in addition to `ttl`, `owner`, `cancel` and `max_hold` from `acquire`.
+
+            payload     bytes, a string or JSON-serializable data that identifies the request
+            keep        seconds to remember the id. Default: one day
+            wait        seconds to wait for another caller's work. Default: forever, even in outages
+            serializer  an object with `dumps` and `loads`, for other result types
+            on_replay   called with the id if the work was already done
+            connection  commits the id together with the work, as in `transaction`. The work must
+                        use `held.connection`
+            keys        additional locks whose fencing tokens that transaction checks
+
+        Raises InProgress if another caller is still working after `wait`, PayloadMismatch if the id
+        was used with a different payload, and Lost if the work may not have been recorded. If the
+        work is done but its result is too large or cannot be encoded, this and later calls raise
+        NoResult.
         """
         if connection is not None or keys:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
@@ -133,8 +149,8 @@ class Recipes:
         keys: str | Iterable[str] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Value:
-        """`run_idempotent` for asyncio. Work that has returned is recorded, also if the task is
-        cancelled then."""
+        """Async version of `run_idempotent`. Once the work has returned, it is recorded even if the
+        task is cancelled."""
         if connection is not None or keys:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             async with fenced as locks:
@@ -150,16 +166,22 @@ class Recipes:
         return cast("Value", value)
 
     def lock_any(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Block[Held]:
-        """Holds one member of a pool for a `with` block, as `acquire_any` takes it."""
+        """Holds any one member of a pool for the duration of a `with` block.
+
+            with client.lock_any(["gpus/0", "gpus/1"]) as held:
+                train(held.key)
+
+        See `acquire_any` for the options and errors. Raises Lost on exit if the lock was lost.
+        """
         return Block(self._calls.acquire_any, (keys,), options)
 
     def acquire_any(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Held:
-        """Takes the first of these locks that is free. `held.key` names it. The options mean the
-        same as in `acquire`."""
+        """Acquires the first free lock among `keys`, and reports which one in `held.key`. See
+        `acquire` for the options and errors."""
         return take_hold(self._calls.acquire_any(keys, **options), options.get("cancel"))
 
     async def acquire_any_async(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Held:
-        """`acquire_any` for asyncio."""
+        """Async version of `acquire_any`."""
         refuse_cancel(options)
         return await take_hold_async(self._calls.acquire_any(keys, **options))
 
@@ -173,12 +195,20 @@ class Recipes:
         owner: str | None = None,
         cancel: threading.Event | None = None,
     ) -> None:
-        """Joins the group as one worker, and calls `work(partition)` in a thread for each partition
-        that it gains. `partitions` is their number or their names. The work goes on until
-        `partition.revoked` is set. Work that ends earlier gives its partition up.
+        """Joins a worker group, and calls `work(partition)` in a thread for each partition it gets.
 
-        `cancel` or an exception, such as that of Ctrl-C, stops the worker: it leaves the group,
-        revokes its partitions, and waits for their work. After `cancel`, the call returns.
+            def consume(partition):
+                while not partition.revoked.is_set():
+                    poll(partition.name)
+
+            client.run_partitions("orders", 16, consume, cancel=stop)
+
+        `partitions` is a count or a list of names. The work should run until `partition.revoked` is
+        set. Returning earlier releases the partition.
+
+        On `cancel` or an exception such as KeyboardInterrupt, the worker leaves the group, revokes
+        its partitions and waits for their work. After `cancel`, the call returns normally. Raises
+        Lost if the client is closed.
         """
         check_work(work)
         worker = PartitionWorker(self._calls, group, partitions, ttl, owner)
@@ -197,8 +227,8 @@ class Recipes:
         ttl: float = DEFAULT_TTL,
         owner: str | None = None,
     ) -> None:
-        """`run_partitions` for asyncio, with a task for each partition, which a loss cancels. To
-        stop the worker, cancel its task and await it."""
+        """Async version of `run_partitions`. Each partition runs in a task, which is cancelled if
+        the partition is lost. To stop the worker, cancel its task and await it."""
         check_work(work)
         worker = PartitionWorker(self._calls, group, partitions, ttl, owner)
         try:
@@ -207,22 +237,22 @@ class Recipes:
             await run_async(worker.leave())
 
     def freeze(self, key: str, reason: str, *, duration: float | None = None) -> list[Party]:
-        """Keeps new holders from the key for `duration` seconds, by default for 366 days. Waiters
-        see the `reason`. Returns the present holders, which go on."""
+        """Blocks new holders of the key for `duration` seconds (366 days by default). Waiters see
+        `reason`. Returns the current holders, which keep their locks."""
         return cast("list[Party]", run(self._calls.freeze(key, reason, duration)))
 
     async def freeze_async(
         self, key: str, reason: str, *, duration: float | None = None
     ) -> list[Party]:
-        """`freeze` for asyncio."""
+        """Async version of `freeze`."""
         return cast("list[Party]", await run_async(self._calls.freeze(key, reason, duration)))
 
     def unfreeze(self, key: str) -> bool:
-        """Ends a freeze. Returns whether the key was frozen."""
+        """Lifts a freeze, and returns whether the key was frozen."""
         return run(self._calls.about(key).unfreeze(key))
 
     async def unfreeze_async(self, key: str) -> bool:
-        """`unfreeze` for asyncio."""
+        """Async version of `unfreeze`."""
         return await run_async(self._calls.about(key).unfreeze(key))
 
 

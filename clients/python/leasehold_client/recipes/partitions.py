@@ -1,4 +1,4 @@
-"""A worker that starts and stops the work of partitions as the engine or the gateway says."""
+"""A worker that starts and stops partitions according to the engine's or gateway's plan."""
 
 from __future__ import annotations
 
@@ -21,23 +21,23 @@ from ..work import finished
 
 
 class Partition(Held):
-    """A partition that this worker owns. Its lock is released when its work has returned."""
+    """A partition that this worker owns. Its lock is released when its work returns."""
 
     def __init__(self, held: Held, name: str) -> None:
         super().__init__(held._way, held.key, held._grip)
-        #: The name, without that of the group.
+        #: The partition's name, without the group prefix.
         self.name = name
-        #: Set when the work has to stop. After a loss, `lost` is set too, and the work must stop at
-        #: once. Otherwise the partition is handed over, and the work may finish first.
+        #: Set when the work must stop. If `lost` is also set, stop immediately. Otherwise the
+        #: partition is being handed over, and the work may finish up first.
         self.revoked: threading.Event = LossEvent(self)
         self._revocation, self._ended = Signal(), Signal()
-        #: The work takes it when it begins, unless the worker has stopped and taken it first.
+        #: Taken by whichever comes first: the work starting, or the worker stopping.
         self._ticket = threading.Lock()
         self._task: object = None
 
     async def revoked_async(self) -> None:
         """Waits until `revoked` is set."""
-        own = Signal()  # a wait that is cancelled must leave no listener behind
+        own = Signal()  # a cancelled wait must not leak a listener
         self._revocation.listeners.add(own.set)
         try:
             if not self._revocation.is_set:
@@ -98,14 +98,14 @@ class PartitionWorker:
         self._request: Fields = {"count": names} if isinstance(names, int) else {"names": [*names]}
         self._terms: dict[str, Any] = {"ttl": ttl, "owner": owner}
         self._request.update(member=os.urandom(16).hex(), state="")
-        #: The hold of the group's key, and for a moment the hold that replaces it.
+        #: The membership hold on the group's key, and briefly also its replacement.
         self._joined: list[Held] = []
         self._running: list[Partition] = []
         self._way = calls.way()
         self._closings = self._way.closings
 
     def keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
-        """Ends only with an exception. `leave` has to follow."""
+        """Rebalances until an exception is raised. The caller must then run `leave`."""
         trouble: Pause | None = None
         while True:
             try:
@@ -129,7 +129,7 @@ class PartitionWorker:
                 raise joined._recall_error()
 
     def _rebalance(self, start: Callable[[Partition], None]) -> Steps[float]:
-        """Returns the pause before the next time."""
+        """Applies one plan, and returns the seconds until the next rebalance."""
         self._raise_if_closed()
         self._running = [it for it in self._running if not it._ended.is_set]
         owned = {it.name: it for it in self._running if not it.revoked.is_set()}
@@ -148,7 +148,7 @@ class PartitionWorker:
                 self._running.append(partition := Partition(held, name))
                 partition._keep()
                 partition._grip.watch(partition._lose)
-                # An interrupt abandons the last wait. That must not be the claim of running work.
+                # An interrupt abandons the last wait, which must not be running work's acquire.
                 yield Pending()
                 self._raise_if_closed()
                 start(partition)
@@ -168,7 +168,7 @@ class PartitionWorker:
         return self._calls.try_acquire(key, **options, **self._terms)
 
     def leave(self) -> Steps[None]:
-        """Leaves the group, and waits for the work. If this is interrupted, the work still
+        """Leaves the group and waits for the work. If interrupted, each work function still
         releases its own partition."""
         for partition in self._running:
             partition._revoke()

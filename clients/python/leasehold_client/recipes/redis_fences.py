@@ -1,4 +1,4 @@
-"""What a driver of Redis needs beside `REDIS_FENCE_SCRIPT`."""
+"""Helpers for running `REDIS_FENCE_SCRIPT` with your own Redis driver."""
 
 from __future__ import annotations
 
@@ -6,8 +6,11 @@ from ..errors import Invalid, Stale
 
 
 def redis_fence_key(key: str) -> str:
-    """The name of the key that keeps the greatest fencing token of `key`. Both are in the same slot
-    of a cluster."""
+    """Returns the name of the Redis key that stores the highest fencing token for `key`.
+
+    Both keys are in the same cluster slot. Raises Invalid if that is impossible, because `key` is
+    empty or has braces that are not a hash tag.
+    """
     tag, is_closed, _ = key.partition("{")[2].partition("}")
     if tag and is_closed:
         return f"leasehold:fence:tagged:{key}"
@@ -21,7 +24,7 @@ def redis_fence_key(key: str) -> str:
 
 
 def redis_refusal(error: BaseException) -> Stale | None:
-    """Stale if this error of a driver is the refusal of the script, and otherwise None."""
+    """Returns a Stale error if the driver's `error` is the script's rejection, or else None."""
     import re
 
     if (found := re.search(r"STALEFENCE fence (\d+), greatest (\d+)", str(error))) is None:

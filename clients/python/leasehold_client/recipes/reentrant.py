@@ -53,10 +53,10 @@ class Entry:
     """
 
     held: Held
-    #: The list of the hold.
+    #: The hold's list of entries.
     _entries: list[Entry] | None = None
     _is_admitted = False
-    #: Calls back if the `with` statement ends without running its exit method.
+    #: Keeps alive the callback that fires if the `with` statement exits without `__exit__`.
     _statement: object = None
     #: What this block added to `OUTER`, so that `current_hold` finds it.
     _noted: InnerBlock | None = None
@@ -65,7 +65,7 @@ class Entry:
         self.is_async, self.runner = is_async, weakref.ref(innermost_runner())
 
     def join(self, held: Held, entries: list[Entry]) -> bool:
-        """Fails if the last block has exited."""
+        """Joins the hold's open blocks. Returns False if the last one has already exited."""
         self.held, self._entries = held, entries
         entries.append(self)
         if any(it._is_admitted for it in entries.copy()):
@@ -73,7 +73,7 @@ class Entry:
             return True
         self._remove()
         if not entries and not held._is_released:
-            held._abandon()  # otherwise the new acquisition would count as nested
+            held._abandon()  # otherwise the new acquisition would be treated as nested
         return False
 
     def open(
@@ -113,7 +113,7 @@ class Entry:
         self._statement = None
 
     def _remove(self) -> bool:
-        """Returns whether this entry has to release the hold. It may be repeated."""
+        """Returns whether this entry must release the hold. Safe to call again."""
         if (entries := self._entries) is None:
             return False
         if self._noted is not None:
@@ -128,7 +128,7 @@ class Entry:
 
 
 class ReentrantBlock(Block[Entered]):
-    """Shares the hold of an enclosing block of its kind, or acquires the lock if there is none."""
+    """Shares an enclosing reentrant block's hold, or acquires the lock if there is none."""
 
     _entry: Entry | None = None
 
@@ -137,8 +137,8 @@ class ReentrantBlock(Block[Entered]):
         self._calls, self._key = calls, key
 
     def _own_hold(self, entry: Entry) -> Held | None:
-        """Joins a hold. It may be lost, and `Entry.open` then fails. A forked child has another
-        way."""
+        """Joins this caller's enclosing hold, if any. If that hold is lost, `Entry.open` fails. A
+        forked child never matches, because it has a different transport."""
         if self._options.keys() - LockOptions.__annotations__:
             return None  # acquiring raises the TypeError
         way, runner = self._calls.way(), entry.runner()

@@ -1,4 +1,4 @@
-"""The result of idempotent work, as the text that a store or a database keeps."""
+"""Encodes the results of idempotent work as strings for a store or database."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from ..generated.constants import MAX_RESULT_BYTES
 from ..wishes import Serializer
 from .typed_values import compact_json, join_value, parse_json, split_value
 
-#: The first line of a typed result goes on with its version, its language and its types.
+#: Starts a typed result's first line, followed by the format version, language and types.
 TYPED_RESULT = "leasehold-result/"
 
 
 class ResultCodec:
-    """The options of one call that concern its result."""
+    """Encodes and replays results according to one call's options."""
 
     def __init__(
         self, key: str, serializer: Serializer | None, on_replay: Callable[[str], object] | None
@@ -32,7 +32,7 @@ class ResultCodec:
         self._key, self._serializer, self._on_replay = key, serializer, on_replay
 
     def encode(self, value: object, stores_nul: bool = False) -> str | NoResult:
-        """Returns its error, because the caller raises it only after the work is recorded."""
+        """Returns errors instead of raising them, because the work must be recorded first."""
         try:
             text = self._text_of(value)
             if not isinstance(text, str) or ("\0" in text and not stores_nul):
@@ -62,7 +62,7 @@ class ResultCodec:
             return compact_json(value)
         except TypeError:
             plain, types = split_value(value)
-        join_value(plain, types)  # the first caller learns if no replay can work
+        join_value(plain, types)  # fail now if a replay could never work
         return f"{TYPED_RESULT}1 python {compact_json(types)}\n{compact_json(plain)}"
 
     def _value_of(self, text: str) -> Any:
@@ -81,7 +81,7 @@ class ResultCodec:
         except (ValueError, RecursionError):
             if typed:
                 raise
-            return text  # the program stores any text
+            return text  # the CLI can store any string
 
     def _no_result(self, trouble: str) -> NoResult:
         return NoResult(

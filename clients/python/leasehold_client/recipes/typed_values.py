@@ -1,8 +1,8 @@
-"""Splits a value into plain JSON and a description of its types, and joins both again.
+"""Splits a value into plain JSON and a type description, and reassembles it.
 
-The description is 0 for a plain value, and otherwise a list that begins with the name of a type.
-It comes from the store. So it can only name a class that is loaded already, and neither the
-`__init__` of a dataclass nor the validators of a model run.
+The description is 0 for a plain value, and otherwise a list that starts with a type name. Because
+it comes from the store, it can only name classes that are already loaded, and decoding runs neither
+a dataclass's `__init__` nor a model's validators.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ def json_encoder(sort_keys: bool) -> Callable[[object], str]:
 def parse_json(text: str) -> Any:
     import json
 
-    return json.loads(text, parse_constant=int)  # NaN is no JSON, and `int` refuses it
+    return json.loads(text, parse_constant=int)  # NaN is not JSON, and `int` rejects it
 
 
 @functools.cache
 def text_types() -> dict[str, tuple[Any, Callable[[Any], str], Callable[[str], Any]]]:
-    """The types that are stored as texts, each with its way there and back."""
+    """The types that are stored as strings, each with its encoder and decoder."""
     from base64 import b64decode, b64encode
     from datetime import date, datetime, time, timedelta
     from decimal import Decimal
@@ -57,7 +57,7 @@ def text_types() -> dict[str, tuple[Any, Callable[[Any], str], Callable[[str], A
     return {
         "uuid": (UUID, str, UUID),
         "decimal": (Decimal, str, Decimal),
-        "datetime": (datetime, datetime.isoformat, datetime.fromisoformat),  # it is a date, too
+        "datetime": (datetime, datetime.isoformat, datetime.fromisoformat),  # also a date
         "date": (date, date.isoformat, date.fromisoformat),
         "time": (time, time.isoformat, time.fromisoformat),
         "timedelta": (timedelta, duration_text, duration),
@@ -91,7 +91,7 @@ def declared_fields(kind: Any) -> dict[str, Any]:
 
 
 def fields_checksum(kind: type) -> int:
-    """Tells a changed class. A generic type is left out, because its text depends on Python."""
+    """Detects a changed class. Generic types are omitted, as their names vary between Pythons."""
     import binascii
 
     fields = []
@@ -105,9 +105,9 @@ def fields_checksum(kind: type) -> int:
 def loaded_class(name: str) -> Any:
     module, _, path = name.partition(":")
     if "<" not in path and "[" not in path:
-        # `getattr` could make a lazy module import.
+        # `getattr` could trigger an import in a lazy module.
         return functools.reduce(lambda it, at: vars(it)[at], path.split("."), sys.modules[module])
-    # No module lists a local class or a generic model. The newest class comes first here.
+    # Local classes and generic models are not module attributes. Search newest classes first.
     classes: list[type] = [object]
     while classes:
         kind = classes.pop()

@@ -1,1 +1,1 @@
-"""Metrics and spans. Their packages are optional, so only functions import them."""
+"""Metrics and spans. Their dependencies are optional, so they are imported inside functions."""

@@ -1,4 +1,4 @@
-"""Converts the figures of the engine when Prometheus or OpenTelemetry collects them."""
+"""Converts the engine's metrics when Prometheus or OpenTelemetry collects them."""
 
 from __future__ import annotations
 
@@ -19,11 +19,14 @@ REGISTRIES: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 def enable_prometheus(registry: Any = None) -> None:
-    """Adds the metrics of this process to a registry of prometheus_client, by default the global
-    one. With PROMETHEUS_MULTIPROC_DIR, they are those of all workers. Call this before the first
-    lock. Needs the native package: a gateway has the metrics of its clients."""
+    """Adds this process's metrics to a prometheus_client registry, by default the global one.
+
+    Call this before the first lock. With PROMETHEUS_MULTIPROC_DIR, the metrics cover all workers.
+    Raises Unsupported without prometheus_client or the native package. If you use a gateway, it
+    exports its clients' metrics instead.
+    """
     default = optional_module("prometheus_client", "prometheus").REGISTRY
-    has_begun = native_module().works_in()  # otherwise a fork may follow, so start no thread
+    has_begun = native_module().works_in()  # if not, a fork may follow, so start no thread
     snapshot()
     if folder := shared_folder():
         if WINDOWS:
@@ -58,9 +61,13 @@ class PrometheusCollector:
 
 
 def enable_opentelemetry(tracer_provider: Any = None) -> Any:
-    """Calls `enable_tracing`, and returns a `MetricProducer` with the metrics of this process. Give
-    it to a reader, in `metric_producers`. Call this before the first lock. Needs the native
-    package: a gateway has the metrics of its clients."""
+    """Enables tracing, and returns a `MetricProducer` for this process's metrics.
+
+        reader = PeriodicExportingMetricReader(exporter, metric_producers=[enable_opentelemetry()])
+
+    Call this before the first lock. Raises Unsupported without opentelemetry-sdk 1.46 or later, or
+    without the native package. If you use a gateway, it exports its clients' metrics instead.
+    """
     export = optional_module("opentelemetry.sdk.metrics.export", "opentelemetry")
     if not hasattr(export, "MetricProducer"):
         raise Unsupported(

@@ -1,4 +1,4 @@
-"""The figures of the engine, which counts from its first snapshot on."""
+"""Snapshots of the engine's metrics. The first snapshot enables counting."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import itertools
 from ..engine import METRIC_STARTS, native_module
 from ..errors import Answer
 
-#: The value for each metric, type, suffix and set of labels, as Prometheus has them.
+#: Prometheus samples, keyed by metric name, type, suffix and labels.
 Samples = dict[tuple[str, str, str, tuple[tuple[str, str], ...]], float]
 
 

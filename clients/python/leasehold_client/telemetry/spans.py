@@ -1,4 +1,4 @@
-"""The wait for a hold, as a span of OpenTelemetry."""
+"""Records lock waits as OpenTelemetry spans."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ..errors import (
 from ..steps import Result, Steps
 from ..version import __version__
 
-#: Empty while the spans are off.
+#: Empty while tracing is disabled.
 TRACER: list[Any] = []
 
 
@@ -31,21 +31,24 @@ def optional_module(name: str, extra: str) -> Any:
 
 
 def enable_tracing(tracer_provider: Any = None) -> None:
-    """Makes each wait for a hold a span `leasehold.wait` in its caller's trace, for all clients of
-    this process. The default is the global provider of OpenTelemetry."""
+    """Records each lock wait in this process as a `leasehold.wait` span in the caller's trace.
+
+    Uses OpenTelemetry's global provider by default. Raises Unsupported if the API is not installed.
+    """
     trace = optional_module("opentelemetry.trace", "opentelemetry")
     TRACER[:] = [trace.get_tracer("leasehold", __version__, tracer_provider)]
 
 
 def traced(keys: str | list[str], claim: Steps[Result]) -> Steps[Result]:
-    """`claim` returns grips, or the answer that says why there is no work."""
+    """Wraps `claim` in a span. It returns grips, or a response that explains why there is no work.
+    """
     return in_span([keys] if isinstance(keys, str) else keys, claim) if TRACER else claim
 
 
 def in_span(keys: list[str], claim: Steps[Any]) -> Steps[Any]:
     count = {"leasehold.key_count": len(keys)} if len(keys) > 1 else {}
     span = TRACER[0].start_span("leasehold.wait", attributes={"leasehold.key": keys[0], **count})
-    outcome = "given_up"  # a driver closes the steps of a cancelled caller
+    outcome = "given_up"  # remains if a driver closes a cancelled caller's steps
     try:
         answer = yield from claim
         if isinstance(answer, dict):
@@ -64,7 +67,7 @@ def in_span(keys: list[str], claim: Steps[Any]) -> Steps[Any]:
 
             outcome = "failed"
             span.set_attribute("error.type", type(error).__name__)
-            # The message may have the note of a holder.
+            # Omit the message, which may contain a holder's note.
             span.set_status(Status(StatusCode.ERROR, type(error).__name__))
         raise
     finally:

@@ -1,9 +1,9 @@
-"""The figures of all workers of a server, in the folder of PROMETHEUS_MULTIPROC_DIR.
+"""Aggregates the metrics of a server's workers through files in PROMETHEUS_MULTIPROC_DIR.
 
-The files of prometheus_client have no public way to take a whole histogram, so these are our own.
-A worker locks the first free number, and adds to the counters of that number's last worker. So
-recycled workers make no more files, and the lock says whose gauges count. A scrape reads only
-files, so no counter falls when the next scrape reaches another worker.
+We use our own files, because prometheus_client has no public way to write a whole histogram. Each
+worker locks the first free file number and adds to its previous owner's counters. Recycled workers
+therefore create no new files, and the lock shows whose gauges are live. A scrape reads only files,
+so counters never decrease when the next scrape reaches a different worker.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ def try_flock(file: BinaryIO, is_shared: bool) -> bool:
 def read_samples(stem: str, has_gauges: bool) -> Samples:
     import json
 
-    # After a crash of the machine, a file may be empty.
+    # A file may be empty after a machine crash.
     with contextlib.suppress(FileNotFoundError, ValueError), open(f"{stem}.json", "rb") as file:
         return {
             (name, kind, suffix, tuple(map(tuple, labels))): value
@@ -52,7 +52,7 @@ def read_samples(stem: str, has_gauges: bool) -> Samples:
 
 def add_samples(total: Samples, more: Samples) -> Samples:
     for key, value in more.items():
-        # A former leader keeps its term, and the greatest term is the latest.
+        # A former leader keeps its term, and the highest term is the latest.
         before = total.get(key, 0.0)
         total[key] = max(before, value) if key[0] == "leasehold_term" else before + value
     return total
@@ -62,7 +62,7 @@ def samples_of_workers(folder: str) -> Samples:
     if (own := PUBLISHERS.get(process_id())) is not None:
         own.publish()
     total: Samples = {}
-    for name in sorted(os.listdir(folder)):  # another order would round the sums differently
+    for name in sorted(os.listdir(folder)):  # a fixed order keeps rounding consistent
         if name.startswith(WORKER_FILE) and name.endswith(".lock"):
             with open(path := os.path.join(folder, name), "rb") as lock:
                 is_alive = not try_flock(lock, True)
@@ -71,7 +71,7 @@ def samples_of_workers(folder: str) -> Samples:
 
 
 class Publisher:
-    """Writes the figures of this process each second, and at its end."""
+    """Writes this process's metrics every second and at exit."""
 
     lock: BinaryIO | None = None
     _written: Samples | None = None
@@ -84,9 +84,9 @@ class Publisher:
 
     def start(self) -> None:
         self._process.last_words[self] = self._end
-        if signals := sys.modules.get("celery.signals"):  # its workers call no exit handler
+        if signals := sys.modules.get("celery.signals"):  # its workers skip exit handlers
             signals.worker_process_shutdown.connect(publish_at_shutdown)
-        with contextlib.suppress(RuntimeError):  # Python ends
+        with contextlib.suppress(RuntimeError):  # Python is exiting
             self._thread.start()
 
     def publish(self) -> None:
@@ -94,7 +94,7 @@ class Publisher:
 
         with self._writing:
             if self.lock is None or not os.fstat(self.lock.fileno()).st_nlink:
-                self._take_number()  # a server may empty the folder after it has loaded the app
+                self._take_number()  # a server may clear the directory after loading the app
             samples = add_samples(samples_of(snapshot()), self._inherited)
             if samples != self._written:
                 with open(f"{self._stem}.new", "wb") as file:
@@ -123,14 +123,14 @@ class Publisher:
             self._has_warned = True
 
     def _serve(self) -> None:
-        # A green thread also goes on in a forked child.
+        # A green thread survives a fork.
         while not self._has_ended.wait(PUBLISH_EVERY) and self._process is this_process():
             self._publish_or_warn()
 
     def _end(self) -> None:
         self._has_ended.set()
         self._publish_or_warn()
-        if self._thread.is_alive():  # a sub-interpreter cannot end beside a thread
+        if self._thread.is_alive():  # a sub-interpreter cannot exit while a thread runs
             self._thread.join(1.0)
         drop_publishers()
 
@@ -150,7 +150,7 @@ def publish_at_shutdown(**_: object) -> None:
 
 
 def drop_publishers() -> None:
-    """A child would keep the lock, and so the gauges, of its dead parent."""
+    """Closes the file locks, so that a child does not keep its dead parent's gauges alive."""
     while PUBLISHERS:
         if (lock := PUBLISHERS.popitem()[1].lock) is not None:
             lock.close()

@@ -1,1 +1,1 @@
-"""Fenced transactions on the connection of the application."""
+"""Fenced transactions on the application's database connection."""

@@ -21,46 +21,46 @@ OTHER_DATABASE = (
 
 
 class Refusal(Exception):
-    """An adapter has found a problem. The argument is its name."""
+    """Raised by an adapter, with the name of the problem as its argument."""
 
 
 class Adapter(abc.ABC):
     """Runs the statements of one transaction."""
 
     dialect: SqlDialect
-    #: The work gets this object.
+    #: The object that the work receives.
     connection: Any
     #: An object that only one call may use at a time, or None.
     exclusive: object = None
-    #: The pool that gives the connection, or None.
+    #: The pool that provides the connection, or None.
     pool: object = None
-    #: Whether a failure of `commit` came after or before the commit. None if that is not known.
+    #: If `commit` raised, whether the database had already committed. None if unknown.
     is_committed: bool | None = None
     is_async = False
     #: Whether `begin` has certainly left autocommit mode. Otherwise the database checks it.
     is_confirmed = True
-    #: The framework's own advice for a problem.
+    #: Framework-specific advice, by problem name.
     cures: Mapping[str, str] = {}
-    #: An adapter calls this after the commit, if `commit` goes on with code of the application.
+    #: Called after the database commit, if `commit` then runs application code.
     on_commit: Callable[[], object] = int
 
     @abc.abstractmethod
     def is_open(self) -> bool | None:
-        """Whether a transaction is open. None says that only the database can tell."""
+        """Whether a transaction is open, or None if only the database can tell."""
 
     @abc.abstractmethod
     async def begin(self) -> None: ...
 
     @abc.abstractmethod
     async def execute(self, sql: str, values: Sequence[str] = (), answers: bool = False) -> Any:
-        """Returns the first row if the statement `answers`, and otherwise the number of rows."""
+        """Returns the first row if `answers` is set, and otherwise the row count."""
 
     def guard_work(self, problem: Callable[..., Exception]) -> None:
-        """Lets the framework keep the work inside the transaction, until its end."""
+        """Installs framework hooks that keep the work inside the transaction."""
         return None
 
     async def flush(self) -> None:
-        """Writes the changes that the framework has kept back."""
+        """Writes the changes that the framework has buffered."""
         return None
 
     @abc.abstractmethod
@@ -68,7 +68,7 @@ class Adapter(abc.ABC):
 
     @abc.abstractmethod
     async def close(self) -> None:
-        """Undoes `begin` as far as it came, and rolls back all that is not committed."""
+        """Undoes as much of `begin` as completed, and rolls back anything uncommitted."""
 
     def driver_error(self, error: BaseException) -> BaseException:
         return error
@@ -83,7 +83,7 @@ def run_blocking(steps: Coroutine[Any, Any, Result]) -> Result:
 
 
 async def awaited(result: Any) -> Any:
-    """The result of a method that a driver has in a blocking and in an async form."""
+    """Awaits `result` if needed, for driver methods that may be blocking or async."""
     return await result if hasattr(result, "__await__") else result
 
 
@@ -96,5 +96,6 @@ def dialect_named(name: str) -> SqlDialect:
 
 
 def packages_of(value: object) -> list[str]:
-    """The packages of its class and its base classes. So the client has to import no driver."""
+    """Returns the packages of a value's class and bases, to detect drivers without importing them.
+    """
     return [kind.__module__.partition(".")[0] for kind in value.__class__.__mro__]

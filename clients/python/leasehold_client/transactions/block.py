@@ -83,7 +83,8 @@ class TransactionBlock:
         return lock_for_transaction(self._calls, self._ids, self._keys, **self._options)
 
     def _refuse_nesting(self) -> None:
-        """An inner transaction would commit alone, or wait for the connection of the outer one."""
+        """Rejects a nested transaction, which would commit alone or wait for the outer connection.
+        """
         pool = self._attempt.adapter.pool
         for owner, held, _ in () if pool is None else open_blocks():
             if getattr(held, "_pool", None) is pool and waits_for(owner(), caller()):
@@ -127,32 +128,32 @@ class TransactionBlock:
                 await self._release()
 
     def _encode_result(self) -> None:
-        """Only the work for an id has a result."""
+        """Overridden for idempotent work, which is the only kind with a result."""
 
     async def _release(self) -> None:
         if (held := self._claim.held) is None:
             self._claim.abandon()
             return
         held._runner = None
-        with contextlib.suppress(Exception):  # after an error, the caller would repeat the work
+        with contextlib.suppress(Exception):  # an error would make the caller repeat the work
             if self._attempt.adapter.is_async:
                 await run_async(held._release())
             else:
                 run(held._release())
 
     def _before_hooks(self) -> None:
-        """A hook of the application may fail, take long, or lock the same key."""
+        """Releases the locks before commit hooks, which may fail, be slow or lock the same key."""
         self._attempt.adapter.is_committed = True
         run_blocking(self._release())
 
     def _abandon(self, _statement: object = None) -> None:
-        """The exception of a signal handler has cut `__exit__` off."""
+        """Rolls back if a signal handler's exception prevented `__exit__` from running."""
         if not self._claim.held._is_over():
             run_blocking(self._end(False))
 
 
 class IdempotentTransaction(TransactionBlock):
-    """Its block does the work if it `is_due`, and passes the value to `record`."""
+    """A transaction with an id. If `is_due`, the block does the work and calls `record`."""
 
     _value: Any = None
     _text: str | NoResult = ""
@@ -186,7 +187,7 @@ class IdempotentTransaction(TransactionBlock):
         self._value = value
 
     def result(self) -> Any:
-        """The answer for the caller, after the block."""
+        """Returns the new or replayed result, after the block has exited."""
         if not self.is_due:
             return self._codec.replay(*self._attempt.stored)
         if isinstance(self._text, NoResult):
@@ -214,8 +215,8 @@ class IdempotentTransaction(TransactionBlock):
 
 
 async def uninterrupted(end: Callable[[], Coroutine[Any, Any, None]]) -> None:
-    """Runs the end of a transaction whole, so that its caller learns the outcome. A cancellation
-    reaches the task at its next `await`, unless the task or its `asyncio.timeout` ends before."""
+    """Runs `end` to completion, so that the caller learns the outcome. A cancellation is delivered
+    at the task's next `await`, unless the task or its `asyncio.timeout` finishes first."""
     import asyncio
 
     task, has_begun, was_cancelled = need_asyncio(), False, False
@@ -232,7 +233,7 @@ async def uninterrupted(end: Callable[[], Coroutine[Any, Any, None]]) -> None:
             task.uncancel()
             task.cancel()
 
-    while not has_begun:  # the end of the loop may cancel the new task before its first step
+    while not has_begun:  # loop shutdown may cancel the new task before it starts
         inner = asyncio.ensure_future(ending())
         while not inner.done():
             try:

@@ -1,4 +1,4 @@
-"""Transactions on a connection of DB-API."""
+"""The transaction adapter for DB-API connections."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 from .adapter import Adapter, awaited, dialect_named
 
-#: The dialect for the package of each driver.
+#: Maps each driver's package to its dialect.
 DBAPI_DRIVERS = {
     "psycopg": "postgres",
     "psycopg2": "postgres",
@@ -44,7 +44,7 @@ class DbapiAdapter(Adapter):
         self._needs_rollback = True
         if self.dialect.name != "postgres":
             await self.execute(self.dialect.begin)
-        elif self.connection.autocommit:  # the driver begins, with its isolation level
+        elif self.connection.autocommit:  # let the driver begin, with its isolation level
             self._had_autocommit = True
             await self._set_autocommit(False)
 

@@ -1,4 +1,4 @@
-"""Transactions on an engine, a connection, a session or a maker of sessions of SQLAlchemy 2."""
+"""The transaction adapter for SQLAlchemy 2 engines, connections, sessions and sessionmakers."""
 
 from __future__ import annotations
 
@@ -17,8 +17,12 @@ ROLLBACK_ONLY: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 def mark_rollback_only(connection: Any) -> None:
-    """For a test fixture: fenced transactions on this SQLAlchemy connection, and on sessions bound
-    to it, become savepoints of its open transaction. The connection can never commit again."""
+    """Prepares a SQLAlchemy connection for a test fixture that rolls back.
+
+    Fenced transactions on the connection, and on sessions bound to it, become savepoints in its
+    open transaction. The connection can never commit again, and raises TransactionError if it
+    tries.
+    """
     from sqlalchemy import event
 
     def refuse(link: Any, *_: object) -> None:
@@ -56,7 +60,7 @@ class SqlalchemyAdapter(Adapter):
         "no-transaction": "In SQLAlchemy, pass an engine without autocommit",
     }
     connection: Any = None
-    #: `_link` is the `Connection` that runs the statements, also for a session.
+    #: The `Connection` that runs the statements, even if a session was passed.
     _link: Any = None
     _transaction: Any = None
 
@@ -65,7 +69,7 @@ class SqlalchemyAdapter(Adapter):
 
         self._is_own = hasattr(given, "class_") or hasattr(given, "raw_connection")
         self._given = given = given() if callable(given) else given  # a session connects later
-        # The blocking twin of an async object answers the questions that need no request.
+        # An async object's sync counterpart serves the checks that need no I/O.
         twins = (getattr(given, f"sync_{it}", None) for it in ("session", "connection", "engine"))
         self._twin: Any = next(filter(None, twins), given)
         self.is_async, self._is_session = self._twin is not given, hasattr(given, "expire_all")
@@ -93,7 +97,7 @@ class SqlalchemyAdapter(Adapter):
         if self.dialect.name == "sqlite":
             if getattr(driver, "autocommit", None) is True:  # its `commit` does nothing
                 raise Refusal("no-transaction")
-            if not driver.in_transaction:  # sqlite3 would begin only at the first write
+            if not driver.in_transaction:  # sqlite3 would only begin at the first write
                 await self.execute(self.dialect.begin)
 
     async def execute(self, sql: str, values: Sequence[str] = (), answers: bool = False) -> Any:
@@ -143,7 +147,7 @@ class SqlalchemyAdapter(Adapter):
             with self._watching_commit() if self._is_session else contextlib.nullcontext():
                 await awaited(self._transaction.commit())
         except BaseException:
-            # SQLAlchemy forgets a transaction whose commit has failed, although it may be open.
+            # SQLAlchemy forgets a transaction whose commit failed, although it may still be open.
             with contextlib.suppress(Exception):  # the connection is gone
                 if self._bind not in ROLLBACK_ONLY:
                     await self._on_link(lambda it: it.connection.rollback())
@@ -151,7 +155,7 @@ class SqlalchemyAdapter(Adapter):
 
     @contextlib.contextmanager
     def _watching_commit(self) -> Iterator[None]:
-        """A session runs hooks of the application before and after the commit of its connection."""
+        """Tracks whether the commit happened, since a session runs hooks before and after it."""
 
         def on_send(*_: object) -> None:
             info = getattr(link.connection.driver_connection, "info", None)

@@ -19,11 +19,11 @@ from .protocol import message_of
 
 
 class Transaction(HeldAll):
-    """The locks around a transaction. `connection` runs its statements, and `fences` has the
-    fencing token of each key. `key` and `fence` are those of the id, or else of the first key."""
+    """The locks of a fenced transaction. Run all statements on `connection`. `fences` maps each key
+    to its fencing token. `key` and `fence` refer to the id, or otherwise to the first key."""
 
     _is_plain = False
-    #: During the work, the pool that gave the connection.
+    #: During the work, the pool that provided the connection.
     _pool: object = None
 
 
@@ -40,7 +40,7 @@ def lock_for_transaction(
     fail_on_deadlock: bool = False,
     **options: Any,
 ) -> Steps[Transaction]:
-    """Locks the id, if there is one, and then the keys, within one wait."""
+    """Locks the id, if there is one, and then the keys, all within one `wait`."""
     keys = [it for it in keys if it not in ids]
     for name in ("shared", "slots", "stored_slots", "units", "detached"):
         if not options.get(name):
@@ -58,7 +58,7 @@ def lock_for_transaction(
     def claim(wish: LockWish, wait: float | None) -> Steps[list[Grip]]:
         for key in ids:
             refuse_nested_id(way, key, wait)
-            first = terms._replace(max_hold=None) if keys else terms  # the work begins later
+            first = terms._replace(max_hold=None) if keys else terms  # the work starts later
             grips.append((yield from way.acquire(key, wish, first, wait)))
             wish = wish._replace(within=(*wish.within, (key, grips[0]))[-MOST_OUTER:])
             wait = wait and max(0.0, round(begun + wait - now(), 3))

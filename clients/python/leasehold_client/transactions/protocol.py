@@ -1,4 +1,4 @@
-"""The steps of crates/operations/TRANSACTIONS.md that concern the database."""
+"""The database steps of the protocol in crates/operations/TRANSACTIONS.md."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from .for_django import DjangoAdapter
 from .for_sqlalchemy import SqlalchemyAdapter
 
 PROBLEMS_BY_NAME = {it.name: it for it in SQL_PROBLEMS}
-#: The call that uses each connection, by the `id` of the connection.
+#: Maps the `id()` of each connection to the call that is using it.
 CONNECTIONS_IN_USE: dict[int, Attempt] = {}
 
 
 def message_of(name: str, keys: Sequence[str] = (), detail: str = "", dialect: str = "") -> str:
-    """If the call has an id, it is the first of the `keys`."""
+    """Formats a problem's message. If the call has an id, it must be first in `keys`."""
     quoted = [repr(it) for it in keys] or ["the tables"]
     named = {"key": ", ".join(quoted), "id": quoted[0], "detail": detail, "dialect": dialect}
     return PROBLEMS_BY_NAME[name].message.format(**named)
@@ -45,7 +45,7 @@ class Attempt:
     """One transaction for an id, for keys, or for both."""
 
     _has_begun = False
-    #: The stored result of an id that is done. The tuple has None if no result was stored.
+    #: For a completed id, a tuple with the stored result, or with None if no result was stored.
     stored: tuple[str | None, ...] = ()
 
     def __init__(self, connection: Any, is_async: bool, ids: list[str], keys: list[str]) -> None:
@@ -75,7 +75,7 @@ class Attempt:
         return error
 
     async def loss_in_work(self) -> Error:
-        """Only the database knows whether a rollback will undo all of the work."""
+        """Builds the error for a lost lock, checking whether a rollback will undo all the work."""
         try:
             await self.run_phase("verify")
         except Exception as error:
@@ -128,13 +128,13 @@ class Attempt:
             raise self.problem(word if word in PROBLEMS_BY_NAME else "no-answer", key, detail)
 
     async def step(self, phase: str, running: Awaitable[Any], key: str = "") -> Any:
-        """Gives the error of an adapter its meaning."""
+        """Awaits an adapter operation, and translates its errors."""
         try:
             return await running
         except Refusal as refusal:
             raise self.problem(str(refusal)) from None
         except Exception as error:
-            if isinstance(error, Error):  # a hook has made a call of its own
+            if isinstance(error, Error):  # a hook made its own leasehold call
                 if self.adapter.is_committed:
                     said = f"a hook failed after the transaction for {self._names[0]!r} committed"
                     raise RuntimeError(f"{said}. Do not repeat the work.") from error
@@ -158,10 +158,11 @@ class Attempt:
         return "commit-unknown" if phase == "commit" and not is_refused else None
 
     async def close(self) -> None:
-        """Rolls back unless the transaction is committed. It may be repeated."""
+        """Rolls back unless the transaction has committed. Safe to call again."""
         has_begun, self._has_begun = self._has_begun, False
         try:
-            # The adapter discards a connection that fails here, and the first error says more.
+            # The adapter discards a connection that fails here, and the original error is more
+            # useful.
             with contextlib.suppress(Exception):
                 if has_begun:
                     await self.adapter.close()

@@ -1,4 +1,4 @@
-"""Creates the tables of fenced transactions, and deletes their expired ids."""
+"""Creates the fenced transaction tables, and deletes expired ids."""
 
 from __future__ import annotations
 
@@ -9,29 +9,30 @@ from .protocol import Attempt
 
 
 def transaction_tables_sql(dialect: str) -> list[str]:
-    """The statements that create the tables in "postgres", "mysql" or "sqlite", for a migration."""
+    """Returns the DDL for the tables in "postgres", "mysql" or "sqlite", for use in a migration."""
     return list(dialect_named(dialect).tables)
 
 
 def create_transaction_tables(connection: Any) -> None:
-    """Creates the tables unless they exist, and commits. `connection` is as in `transaction`."""
+    """Creates the fenced transaction tables if they are missing, and commits. Accepts the same
+    connections as `Client.transaction`."""
     attempt = Attempt(connection, False, [], [])
     run_blocking(commit_statements(attempt, attempt.adapter.dialect.tables))
 
 
 async def create_transaction_tables_async(connection: Any) -> None:
-    """`create_transaction_tables` for asyncio."""
+    """Async version of `create_transaction_tables`."""
     attempt = Attempt(connection, True, [], [])
     await commit_statements(attempt, attempt.adapter.dialect.tables)
 
 
 def prune_idempotency_keys(connection: Any) -> int:
-    """Deletes the ids whose `keep` has ended, in short transactions. Returns their number."""
+    """Deletes ids whose `keep` has expired, in short transactions, and returns how many."""
     return run_blocking(prune_ids(connection, False))
 
 
 async def prune_idempotency_keys_async(connection: Any) -> int:
-    """`prune_idempotency_keys` for asyncio."""
+    """Async version of `prune_idempotency_keys`."""
     return await prune_ids(connection, True)
 
 
@@ -45,7 +46,7 @@ async def prune_ids(connection: Any, is_async: bool) -> int:
 
 
 async def commit_statements(attempt: Attempt, statements: list[str]) -> int:
-    """Returns the number of rows that the last statement has changed."""
+    """Runs and commits the statements, and returns the last one's row count."""
     try:
         await attempt.begin()
         counts = [await attempt.adapter.execute(sql) for sql in statements]

@@ -1,4 +1,4 @@
-"""The tables of fenced transactions. The way back keeps them, or done work would run again."""
+"""Creates the fenced transaction tables. Reversing keeps them, or completed work would rerun."""
 
 from __future__ import annotations
 
