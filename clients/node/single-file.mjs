@@ -1,5 +1,5 @@
-// Prints the client as one ES module without dependencies, for people who copy it into their
-// project. It has the way through gateways, and finds an engine that is installed beside it.
+// Prints the client as a single dependency-free ES module, for vendoring. The result supports
+// gateways, and uses the native engine if that is installed next to it.
 
 import fs from "node:fs";
 import { createRequire } from "node:module";
@@ -12,7 +12,7 @@ const files = ["", "express/", "http/", "transactions/"]
   .flatMap((room) => fs.readdirSync(new URL(`./${room}`, folder)).map((file) => room + file))
   .filter((file) => file.endsWith(".cjs"))
   .sort();
-/** The path of a module from the folder src. @param {string} file @param {string} name */
+/** Resolves an import relative to src. @param {string} file @param {string} name */
 const fromSrc = (file, name) => path.posix.join(file, "..", name).replace(/^\w/, "./$&");
 const texts = files.map((file) => fs.readFileSync(new URL(file, folder), "utf8")
   .replace(/(?<=require\(")\.[^"]+/g, (name) => fromSrc(file, name)));

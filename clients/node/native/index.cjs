@@ -1,9 +1,9 @@
-// The package leasehold-client-native. The engine is in one of its optional dependencies, of which
-// npm installs the one for this machine. So several systems can share a package.json.
+// The entry point of leasehold-client-native. Each platform's engine is an optional dependency, and
+// npm installs only the matching one, so one package.json works on every platform.
 "use strict";
 
 const stem = `leasehold-client-native-${process.platform}-${process.arch}`;
-// Older versions of npm install the engines for both C libraries. Only one of them loads.
+// Older npm versions install both the glibc and the musl engine, but only one of them loads.
 const names = process.platform === "linux" ? [`${stem}-gnu`, `${stem}-musl`] : [stem];
 
 function load() {

@@ -1,6 +1,6 @@
 // Prints a package.json for tools/npm.sh. NAME is leasehold-client-native or leasehold-cli.
-//     manifest.mjs NAME platform PLATFORM    of its package for this platform, such as linux-x64-gnu
-//     manifest.mjs NAME loader PLATFORM…     of the package itself, which chooses among them
+//     manifest.mjs NAME platform PLATFORM    for one platform's package, such as linux-x64-gnu
+//     manifest.mjs NAME loader PLATFORM…     for the main package, which selects among them
 import { readFileSync } from "node:fs";
 
 const client = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
@@ -18,7 +18,7 @@ function forPlatform(platform) {
   return {
     name: `${name}-${platform}`,
     description: `${description}, for ${platform}`,
-    // Yarn would keep the program in a zip file, where it cannot be run.
+    // Otherwise Yarn would keep the binary in a zip file, where it cannot be run.
     ...(isProgram ? { preferUnplugged: true } : { main: "engine.node" }),
     os: [os],
     cpu: [cpu],
@@ -27,7 +27,7 @@ function forPlatform(platform) {
 }
 
 function loader() {
-  // The static program serves both C libraries, and npm should download only one program.
+  // The static musl binary also runs on glibc systems, and npm should download only one binary.
   const needed = platforms.filter((it) => !(isProgram && /-gnu$/.test(it) && platforms.includes(it.replace(/gnu$/, "musl"))));
   return {
     name,

@@ -1,13 +1,13 @@
 #!/usr/bin/env node
-// The command of the package leasehold-cli. The program is in one of its optional dependencies, of
-// which npm installs the one for this machine.
+// The launcher in the leasehold-cli package. Each platform's binary is an optional dependency, and
+// npm installs only the matching one.
 "use strict";
 
 const { spawn } = require("node:child_process");
 const { constants } = require("node:os");
 const { isatty } = require("node:tty");
 
-/** The exit codes of a shell, for a command that is missing and one that cannot be run. */
+/** The shell's exit codes for a command that is missing or cannot be run. */
 const [NOT_FOUND, CANNOT_RUN] = [127, 126];
 const isWindows = process.platform === "win32";
 const stem = `leasehold-cli-${process.platform}-${process.arch}`;
@@ -24,14 +24,14 @@ function find() {
     try {
       return require.resolve(`${name}/leasehold${isWindows ? ".exe" : ""}`);
     } catch {
-      // The next one may be there.
+      // Try the next package.
     }
   }
   return fail(NOT_FOUND, `the package ${names.join(" or ")} is missing. Reinstall with optional dependencies enabled.`);
 }
 
 const program = find();
-// A terminal or a console sends these to the program too, and a second signal would mean "abort".
+// A terminal also sends these to the child, which would treat a forwarded second signal as "abort".
 const typed = isWindows ? ["SIGINT", "SIGBREAK", "SIGHUP"] : ["SIGINT", "SIGQUIT"];
 const sent = isWindows ? [] : ["SIGTERM", "SIGHUP", "SIGUSR1", "SIGUSR2"];
 const hasTerminal = isWindows || [0, 1, 2].some(isatty);
@@ -45,6 +45,6 @@ const child = spawn(program, process.argv.slice(2), { stdio: "inherit" });
 child.on("error", (error) => fail(CANNOT_RUN, `cannot run ${program}: ${error.message}`));
 child.on("exit", (code, signal) => {
   process.exitCode = signal ? 128 + constants.signals[signal] : (code ?? CANNOT_RUN);
-  // A shell ends its loop only if the command has died of the signal.
+  // Re-raise the signal, because a shell only exits a loop if the command was killed by it.
   if (signal === "SIGINT" || signal === "SIGTERM") process.removeAllListeners(signal).kill(process.pid, signal);
 });

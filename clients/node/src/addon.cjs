@@ -1,4 +1,4 @@
-// The package with the native engine, and the calls of this thread to it (`crates/node`).
+// Loads the native engine (`crates/node`), and manages this thread's calls to it.
 "use strict";
 
 const { version } = require("../package.json");
@@ -13,14 +13,14 @@ const { debuglog } = builtin("util");
 /** @typedef {import("./way.js").Answer} Answer */
 
 const PACKAGE = "leasehold-client-native";
-/** A store that answers within this time is on this machine, and a call waits for it in place. */
+/** A store that responds within this many ms is local, so calls wait for it synchronously. */
 const NEAR = 0.5;
-/** After so much time in calls, the event loop gets a turn. */
+/** Yield to the event loop after this many ms in synchronous calls. */
 const TURN = 1;
-/** If so many calls wait, and so many in a row had to ask the store, the next calls are gathered. */
+/** Batching starts when this many calls are pending and this many in a row needed the store. */
 const CROWD = 4;
 
-/** When a call begins: `Start` of `crates/node`. */
+/** How a call starts. Mirrors `Start` in `crates/node`. */
 const [NOW, IN_ORDER, LINGERING, GATHERED] = [0, 1, 2, 3];
 
 const debug = debuglog("leasehold");
@@ -28,7 +28,7 @@ const debug = debuglog("leasehold");
 /** @type {any} */
 let Bridge;
 
-/** The class of the addon. @param {string} need Who needs it. */
+/** Loads the addon's class. @param {string} need The feature to name in errors. */
 function load(need) {
   if (Bridge) return Bridge;
   let found;
@@ -49,7 +49,7 @@ function load(need) {
 /** @param {string} said @returns {Answer} */
 const read = (said) => JSON.parse(said);
 
-/** The value of an answer. @param {Answer} answer */
+/** Returns a response's value, or throws its error. @param {Answer} answer */
 function valueOf({ value, problem, reason }) {
   if (reason !== undefined) throw reason;
   if (problem) throw errorOf(problem.status, problem);
@@ -57,30 +57,30 @@ function valueOf({ value, problem, reason }) {
 }
 
 /**
- * A call that goes on. There may be thousands, so it is a small record.
+ * A pending call. It is kept small, because there may be thousands.
  * @typedef {object} Listener
  * @property {(answer: Answer) => void} hear
- * @property {boolean} [isAwaited] Whether it keeps the program alive.
+ * @property {boolean} [isAwaited] Whether it keeps the process alive.
  * @property {boolean} [isBrief]
  * @property {() => void} [unlisten]
  * @property {object} [owner] `abortAll` finds the call by it.
  */
 
 class Calls {
-  /** @type {Record<number, Listener>} This is no `Map`, for the reason in `bag.cjs`. */
+  /** @type {Record<number, Listener>} See `bag.cjs` for why this is not a `Map`. */
   #listeners = {};
   #handle;
   #last = 0;
-  /** How many callers wait for an answer. */
+  /** The number of callers waiting for a response. */
   #waiting = 0;
-  /** The time in calls since the last turn of the event loop. */
+  /** Time spent in calls since the last yield to the event loop. */
   #spent = 0;
-  /** So many of the next calls do not wait in place, because answers took too long. */
+  /** How many upcoming calls skip the synchronous wait, because responses were slow. */
   #rest = 0;
   #nextRest = 0;
-  /** How many calls in a row had no answer at once. */
+  /** The number of consecutive calls without an immediate response. */
   #streak = 0;
-  /** How many calls were gathered in this turn of the event loop. */
+  /** The number of calls batched in this event loop iteration. */
   #gathered = 0;
 
   /** @param {string} need */
@@ -89,19 +89,19 @@ class Calls {
     this.#handle = this.bridge.handle();
   }
 
-  /** The milliseconds until the loss of a hold. @param {number} hold @returns {number} */
+  /** Returns the milliseconds until a hold is lost. @param {number} hold @returns {number} */
   remaining(hold) {
     return Bridge.remaining(this.#handle, hold);
   }
 
-  /** @param {string} news An array in which each answer follows the id of its call. */
+  /** @param {string} news A JSON array of alternating call ids and responses. */
   #hearAll(news) {
     const all = JSON.parse(news);
     for (let at = 0; at < all.length; at += 2) {
       try {
         this.#hear(all[at], all[at + 1]);
       } catch (error) {
-        // A later answer may report a loss, so it must still arrive.
+        // Rethrow later, because a following response may report a loss and must be delivered.
         process.nextTick(() => { throw error; });
       }
     }
@@ -112,18 +112,18 @@ class Calls {
     if (answer.log !== undefined) return answer.warns ? warn(answer.log) : debug("%s", answer.log);
     const listener = this.#end(id);
     if (listener) return listener.hear(answer);
-    // The caller gave up while this answer was on its way.
+    // The caller gave up while this response was in flight, so release its holds.
     for (const [hold] of answer.value?.holds ?? []) this.now({ op: "release", hold });
   }
 
-  /** A call whose answer is there at once, or does not matter. @param {Answer} call */
+  /** Makes a call whose response is immediate or not needed. @param {Answer} call */
   now(call) {
     const said = Bridge.call(this.#handle, (this.#last += 1), JSON.stringify(call), NOW);
     return said === null ? null : valueOf(read(said));
   }
 
   /**
-   * A call that does not keep the program alive. Returns a function that calls it off.
+   * Makes a call that does not keep the process alive. Returns a function that cancels it.
    * @param {Answer} call @param {(answer: Answer) => void} listener
    */
   listen(call, listener) {
@@ -135,7 +135,7 @@ class Calls {
   }
 
   /**
-   * Returns the answer, or a promise of it. It has a `value`, a `problem`, or the signal's `reason`.
+   * Returns the response or a promise for it, with a `value`, a `problem` or the signal's `reason`.
    * @param {Answer} call @param {AbortSignal} [signal] @param {boolean} isBrief
    * @param {object} [owner]
    * @returns {Answer | Promise<Answer>}
@@ -148,7 +148,7 @@ class Calls {
       const said = Bridge.call(this.#handle, id, JSON.stringify(call), GATHERED);
       return said === null ? this.#later(id, signal, isBrief, owner) : read(said);
     }
-    // Only a lone caller waits in place.
+    // Only wait synchronously if no other call is pending.
     const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
     const began = performance.now();
     const said = Bridge.call(this.#handle, id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
@@ -163,7 +163,10 @@ class Calls {
     return this.#spent < TURN ? read(said) : this.#afterTurn(read(said));
   }
 
-  /** Ends the calls of an owner as a signal does. @param {object} owner @param {() => Error} why */
+  /**
+   * Aborts all of an owner's calls, as a signal would.
+   * @param {object} owner @param {() => Error} why
+   */
   abortAll(owner, why) {
     for (const [id, listener] of Object.entries(this.#listeners)) {
       if (listener.owner === owner) this.#cancel(Number(id))?.hear({ reason: why() });
@@ -177,7 +180,7 @@ class Calls {
     valueOf(said === null ? await this.#later(id, undefined, false) : read(said));
   }
 
-  /** A loop of calls that are answered at once would let no timer and no signal handler run. */
+  /** Yields first, because a loop of immediate responses would starve timers and signals. */
   #afterTurn(/** @type {Answer} */ answer) {
     this.#waiting += 1;
     return new Promise((resolve) => setImmediate(() => {
@@ -201,7 +204,7 @@ class Calls {
     });
   }
 
-  /** Counts a gathered call. A turn with few such calls ends the gathering. */
+  /** Schedules the batch to be sent. An iteration with few calls turns batching off. */
   #sendAfterTurn() {
     this.#gathered += 1;
     if (this.#gathered > 1) return;

@@ -1,4 +1,4 @@
-// An unordered collection for things that come and go with every lock.
+// An unordered collection for items that are added and removed with every lock.
 "use strict";
 
 /**
@@ -15,7 +15,7 @@ class Entry {
 }
 
 /**
- * This is no `Set`. V8 links each outgrown table of a `Map` or `Set` to the next one, so one old
+ * Used instead of `Set`. V8 links each outgrown `Map` or `Set` table to its successor, so one old
  * table keeps all later items alive until a full garbage collection.
  * @template T
  */
@@ -27,7 +27,7 @@ class Bag {
     return this.#entries.length;
   }
 
-  /** Returns the entry that `delete` takes. @param {T} item */
+  /** Returns the entry to pass to `delete`. @param {T} item */
   add(item) {
     const entry = new Entry(item, this.#entries.length);
     this.#entries.push(entry);
@@ -43,7 +43,7 @@ class Bag {
     this.#entries[last.index] = last;
   }
 
-  /** A copy, so the bag may change while the caller goes through it. */
+  /** Returns a copy, so the bag may change during iteration. */
   items() {
     return this.#entries.map(({ item }) => item);
   }

@@ -1,4 +1,4 @@
-// The blocks that the present code runs in, and the end of the program inside or outside of them.
+// Tracks the lock blocks that enclose the running code, and handles process exit.
 "use strict";
 
 const { builtin, readStack } = require("./host.cjs");
@@ -8,25 +8,27 @@ const { AsyncLocalStorage } = builtin("async_hooks");
 
 /**
  * @typedef {object} Block
- * @property {string} store The name of the way.
+ * @property {string} store The transport's name.
  * @property {import("./way.js").Lease[]} leases
  * @property {import("./way.js").LockOptions} options
- * @property {{ _isRecalled: boolean }} held The value that the work got.
+ * @property {{ _isRecalled: boolean }} held The value passed to the work.
  * @property {boolean} isJob
  * @property {boolean} [hasEnded]
  */
 
 /** @type {import("node:async_hooks").AsyncLocalStorage<Block[]>} */
 const around = new AsyncLocalStorage();
-/** How many blocks of this thread have not ended. */
+/** The number of open blocks in this thread. */
 let running = 0;
 
-/** The outermost block comes first. Code that a block has started may go on after its end. */
+/**
+ * Returns the open enclosing blocks, outermost first. Code may outlive the block that started it.
+ */
 const blocks = () => around.getStore()?.filter((block) => !block.hasEnded) ?? [];
 
 /**
- * Calls `work`, and keeps the program alive until its end. The work may wait only for the signal of
- * its lock.
+ * Runs `work` in a block, and keeps the process alive until it finishes, because the work may be
+ * waiting only for its lock's signal.
  * @template T
  * @param {Block} block
  * @param {(held: any) => T} work
@@ -41,30 +43,30 @@ async function inside(block, work) {
     block.hasEnded = true;
     keepAlive(-1);
     running -= 1;
-    // Before Node 24, an enabled storage slows each promise of the thread. `run` enables it again.
+    // Before Node 24, an enabled storage slows down every promise. `run` enables it again.
     if (running === 0) around.disable();
   }
 }
 
-// A minifier would give other functions the same name.
+// A minifier could give other functions the same name.
 Object.defineProperty(inside, "name", { value: "leaseholdBlock" });
 
 /**
- * How many blocks await the function that runs. Code that a block has only started has the same
- * context, but the block is not on its async stack trace (https://v8.dev/docs/stack-trace-api).
+ * Counts the blocks that await the running function. Code that a block merely started shares its
+ * context, but lacks the block in its async stack trace (https://v8.dev/docs/stack-trace-api).
  */
 function awaitingBlocks() {
   return Number(readStack((calls) => calls.filter(isBlock).length)) || 0;
 }
 
-/** Those of the open blocks that await the function that runs. @param {Block[]} open */
+/** Returns the open blocks that await the running function. @param {Block[]} open */
 const awaitedBy = (open) => open.slice(Math.max(0, open.length - awaitingBlocks()));
 
 /** @param {NodeJS.CallSite} call */
 const isBlock = (call) => call.getFunctionName() === inside.name;
 
 /**
- * The option `within` for a call at this store. Undefined outside of blocks.
+ * Returns the `within` option for a call to this store, or undefined outside of its blocks.
  * @param {string} store @returns {import("./way.js").Claiming["within"]}
  */
 function holdsAround(store) {
@@ -77,24 +79,24 @@ function holdsAround(store) {
   };
 }
 
-/** Calls code that is no part of the block whose timer happens to run. @param {() => void} code */
+/** Runs code outside the block whose timer happens to be running. @param {() => void} code */
 const outside = (code) => (around.getStore() ? around.run([], code) : code());
 
-/** Whether a block around this code holds a key. @param {string} store @param {string} key */
+/** Whether an enclosing block holds the key. @param {string} store @param {string} key */
 const holdsKey = (store, key) => blocks().some((block) => holds(block, store, key));
 
 /** @param {Block} block @param {string} store @param {string} key */
 const holds = (block, store, key) =>
   block.store === store && block.leases.some((lease) => lease.key === key && lease.remaining() > 0);
 
-/** Whether this code runs in the block of a hold. @param {unknown} held */
+/** Whether this code runs inside the hold's block. @param {unknown} held */
 const isInside = (held) => blocks().some((block) => block.held === held);
 
-/** The hold of the innermost block. */
+/** Returns the innermost block's hold. */
 const current = () => blocks().at(-1)?.held;
 
 /**
- * Whether the blocks around this code leave no room for this share of a key.
+ * Whether the enclosing blocks would keep a request with these options waiting.
  * @param {string} store @param {string} key @param {import("./way.js").LockOptions} options
  */
 function isBlocked(store, key, options) {
@@ -103,7 +105,7 @@ function isBlocked(store, key, options) {
   if (shares.push(options) === 1 || shares.every(({ shared }) => shared)) return false;
   // Only the store knows whether stored slots have room.
   if (shares.every(({ storedSlots }) => storedSlots)) return false;
-  // With another number of slots, the store gives a better error.
+  // If the slot counts differ, the store reports a better error.
   if (shares.some(({ slots }) => slots !== options.slots)) return false;
   return shares.reduce((sum, { units = 1 }) => sum + units, 0) > (options.slots ?? 1);
 }
@@ -111,24 +113,24 @@ function isBlocked(store, key, options) {
 /** @type {Set<(code: number, ended: import("./way.js").Lease[]) => void>} */
 const farewells = new Set();
 
-/** @type {Set<string> | undefined} The events of the process that have ever had a listener. */
+/** @type {Set<string> | undefined} Process events that have ever had a listener. */
 let handled;
 
-/** Listens for listeners, because one may be gone again when it has caused the exit. */
+/** Records new listeners, because one that causes the exit may have been removed by then. */
 function watchHandlers() {
   if (handled) return;
   const all = (handled = new Set(process.eventNames().map(String)));
   process.on("newListener", (name) => all.add(String(name)));
 }
 
-/** Whether a handler may have chosen this exit code, and not the work. @param {number} code */
+/** Whether a handler, rather than the work, may have set the exit code. @param {number} code */
 const mayBeOfHandler = (code) => [...(handled ?? [])].some((name) =>
   name.startsWith("SIG") || (code === 0 && ["uncaughtException", "unhandledRejection"].includes(name)));
 
 /** @param {number} given */
 function exit(given) {
   const code = Number(process.exitCode ?? given);
-  // Only an exit inside of a job says how its work went. Any other exit interrupts the work.
+  // Only an exit from inside a job reports its outcome. Any other exit interrupts the job.
   const jobs = blocks().filter(({ isJob, options }) => isJob && !options.signal?.aborted);
   const runs = mayBeOfHandler(code) ? [] : jobs.filter(({ held }) => !held._isRecalled);
   const ended = runs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
@@ -136,13 +138,13 @@ function exit(given) {
 }
 
 /**
- * Calls `farewell` at the end of this thread, with the runs of jobs that end by the exit code.
+ * Calls `farewell` when this thread exits, with the job runs whose outcome is the exit code.
  * @param {(code: number, ended: import("./way.js").Lease[]) => void} farewell
  */
 function atExit(farewell) {
   if (farewells.size === 0) {
     process.on("exit", exit);
-    // The handlers of the program may still need their locks, so this one stays the last.
+    // Keep this handler last, because the application's exit handlers may need their locks.
     process.on("newListener", (name, listener) => {
       if (name !== "exit" || listener === exit) return;
       void Promise.resolve().then(() => process.off("exit", exit).on("exit", exit));

@@ -1,4 +1,4 @@
-// The one API over both ways. `leasehold-client.d.mts` describes its methods.
+// The public client, for both transports. `leasehold-client.d.mts` documents its methods.
 "use strict";
 
 const { Bag } = require("./bag.cjs");
@@ -30,14 +30,14 @@ const { NotRun, decorator, finished, hasQuery } = require("./work.cjs");
 /** @typedef {(held: any) => unknown} Work */
 /** @typedef {import("./work.cjs").KeyOf} KeyOf */
 
-/** A block may start a lock of its own key and not wait for it. It has this time to end. */
+/** A block may request its own key without awaiting it, so it gets this long to exit. */
 const NESTED = 1_000;
-/** How long `close` waits for the end of the blocks. */
+/** How long `close` waits for blocks to exit. */
 const STOPPING = 3_000;
-/** Marks the options of `Client.default`, whose store gets the credentials of the configuration. */
+/** Marks the options from `Client.default`, whose store gets the configured credentials. */
 const CONFIGURED = Symbol("configured");
 
-/** `localhost:7600` is a gateway without its scheme. @param {unknown} address */
+/** `localhost:7600` is a gateway with a missing scheme, not a store. @param {unknown} address */
 const isStore = (address) =>
   typeof address === "string" && /^\s*(?!https?:)[a-z][a-z\d+-]*:(?!\d+\/?$)/i.test(address);
 
@@ -46,7 +46,7 @@ function checkWork(work) {
   if (typeof work !== "function") throw new TypeError("the work must be a function");
 }
 
-/** A transaction checks the options of its locks itself. @param {IdempotencyOptions} options */
+/** Transactions validate their own lock options. @param {IdempotencyOptions} options */
 const checkIdempotencyOptions = (options) =>
   checkOptions(options, options?.connection ? [...new Set([...OPTIONS.idempotency, ...OPTIONS.lock])] : OPTIONS.idempotency);
 
@@ -54,7 +54,7 @@ const checkIdempotencyOptions = (options) =>
 const looksLikeRoute = (req, res, next) => typeof next === "function" && req?.route && res?.headersSent === false;
 
 /**
- * The fields of an answer that its type has, under their names in the type.
+ * Selects a response's public fields, and renames them to match the declared type.
  * @param {import("./way.js").Answer} answer @param {string[][]} names
  */
 const pick = (answer, names) => Object.fromEntries(
@@ -94,7 +94,7 @@ class Client {
     const { token = null, tls = {}, history, linger, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
-    // A worker with an earlier release refuses the name of an option that it does not know.
+    // Omit unset options, because a worker on an older release rejects unknown names.
     const newer = Object.entries({ responseTimeout, credentialsCommand, metricKeys }).filter(([, value]) => value);
     const common = { demand, history, linger, ...Object.fromEntries(newer) };
     watchHandlers();
@@ -129,7 +129,7 @@ class Client {
 
   async close() {
     this.#closings += 1;
-    // The waits end first, or they would get the keys that are released here.
+    // Abort the waits first, or they would acquire the keys released below.
     const leaving = this.#way.endWaits();
     const [holds, until] = [this.#open.items(), now() + STOPPING];
     for (const held of holds) held._recall();
@@ -157,7 +157,7 @@ class Client {
     try {
       return await this.acquire(key, { ...options, wait: options.wait ?? 0 });
     } catch (error) {
-      // Its subclasses say that the caller waits for itself.
+      // Its subclasses mean that the caller is waiting for itself.
       const isBusy = error instanceof NotAcquired && error.constructor === NotAcquired;
       if (isBusy && error !== options.signal?.reason) return null;
       throw error;
@@ -255,11 +255,11 @@ class Client {
         try {
           return await block(held);
         } finally {
-          await held.release().catch(() => {}); // The database has decided about the work.
+          await held.release().catch(() => {}); // The database has decided the outcome.
           held._isInBlock = false;
         }
       },
-      // An ORM may break the async stack trace, so the block begins inside its callback.
+      // An ORM may break the async stack trace, so enter the block inside its callback.
     }, (held) => this.#inside(held, work, options));
   }
 
@@ -268,7 +268,7 @@ class Client {
     checkIdempotencyOptions(options);
     checkKey(key);
     checkWork(work);
-    // A connection that is undefined by mistake must not lead to work without a transaction.
+    // An accidentally undefined connection must not run the work without a transaction.
     if ("connection" in options) return this.#transact(key, work, options);
     if ("keys" in options) throw new TypeError("`keys` requires the `connection` option, because the keys are checked in a transaction");
     const { payload, serializer, onReplay, ...others } = options;
@@ -286,7 +286,7 @@ class Client {
         throw notDone(key, error);
       }));
       const stored = encode(result, { serializer });
-      // A TypeError would make the caller repeat work that no rollback has undone.
+      // Only warn, because an error would make the caller repeat work that was not rolled back.
       if (stored === undefined && hasQuery(result)) {
         warnOnce("idempotent work returned a lazy query, and is recorded as done although the query has not run. Await it inside the work.");
       }
@@ -421,7 +421,7 @@ class Client {
     checkOptions(options, ["fence", "reason"]);
     checkKey(key);
     const holders = await this.#way.breakLock(key, options.fence, options.reason);
-    // This aborts the signals of the broken holds, whose news from the engine may come later.
+    // Abort the broken holds' signals now, because the engine may report the loss later.
     for (const held of this.#open.items()) if (!held._isRecalled) held.remaining();
     return holders;
   }
@@ -473,7 +473,7 @@ class Client {
     /** @type {unknown} */
     let failure;
     const closings = this.#closings;
-    // Each period begins with no failures, and the work may fail in one period after the other.
+    // Count retries here too, because each new period resets the store's failure count.
     for (let left = options.retries ?? 0; ; left -= 1) {
       const turn = await this.#begin(key, options).catch((error) => {
         const isSettled = error instanceof JobFailed || error instanceof JobMissed;
@@ -492,7 +492,7 @@ class Client {
   }
 
   /**
-   * Runs the work of a job. Returns its error if that was recorded as a failure.
+   * Runs a job's work. Returns its error if the run was recorded as failed.
    * @param {InstanceType<typeof Turn>} turn @param {Work} work @param {Beginning} options
    */
   async #run(turn, work, options) {
@@ -524,7 +524,7 @@ class Client {
   }
 
   /**
-   * Each request to the gateways passes here, so that tests can lose its answer.
+   * Every gateway request passes through here, so that tests can drop its response.
    * @type {import("./way.js").Ask}
    */
   _ask(...request) {
@@ -532,8 +532,8 @@ class Client {
   }
 
   /**
-   * Returns a new hold, unless the client was closed during its call. The way cannot end a wait
-   * whose grant has arrived already.
+   * Returns a new hold, or releases it and rejects if the client was closed during the call. The
+   * transport cannot abort a wait whose grant has already arrived.
    * @template {Holding} T @param {T} held @param {number} closings The count before the call.
    * @returns {T | Promise<never>}
    */
@@ -570,7 +570,7 @@ class Client {
     return within ? { ...options, within } : options;
   }
 
-  /** A caller that gives a `wait` knows how long it wants to wait. */
+  /** Skips the nesting check if the caller passed an explicit `wait`. */
   #isNested(/** @type {string} */ key, /** @type {LockOptions} */ options) {
     return options.wait === undefined && isBlocked(this.#way.name, key, options);
   }
@@ -587,7 +587,7 @@ class Client {
   }
 
   /**
-   * Returns whether the work for an id awaits this call. It may still stop, as in a `Promise.race`.
+   * Returns whether this id's work awaits this call. It may stop waiting, as in a `Promise.race`.
    * @param {string} key @param {LockOptions} options
    */
   async #checkNestedId(key, options, rejects = options.wait === Infinity) {

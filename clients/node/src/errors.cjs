@@ -1,13 +1,13 @@
-// The errors of both ways, and their texts.
+// The error classes and messages that both transports share.
 "use strict";
 
-/** @typedef {Record<string, any>} Answer The JSON of a gateway, or of the native engine. */
+/** @typedef {Record<string, any>} Answer A JSON response from a gateway or the engine. */
 
-/** The statuses of a gateway, a store or a proxy that is in trouble. `null` is no answer. */
+/** Statuses for an unavailable gateway, store or proxy. `null` means no response. */
 const AWAY = [null, 500, 502, 503, 504];
 
 class LeaseholdError extends Error {
-  /** The `name` of the errors of this class, if it is not that of the class. */
+  /** Overrides the `name` of instances, which defaults to the class name. */
   static told = "";
 
   /**
@@ -44,7 +44,7 @@ class Conflict extends LeaseholdError {}
 class CommitUnknown extends LeaseholdError {}
 class TransactionError extends LeaseholdError {}
 
-// Released programs know these failures by the name "LeaseholdError".
+// For compatibility with earlier releases, these keep the name "LeaseholdError".
 class Invalid extends LeaseholdError { static told = "LeaseholdError"; }
 class Unavailable extends LeaseholdError { static told = "LeaseholdError"; }
 class Denied extends LeaseholdError { static told = "LeaseholdError"; }
@@ -57,7 +57,7 @@ const CLASSES = {
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,
 };
-// A bundler renames classes, and programs compare the `name` of an error.
+// Bundlers rename classes, but applications compare an error's `name`.
 for (const [value, Kind] of Object.entries(CLASSES)) Object.defineProperty(Kind, "name", { value });
 
 /** @type {Record<string, typeof LeaseholdError>} */
@@ -77,10 +77,10 @@ const KINDS = {
   stale: Stale,
 };
 
-/** The name of a problem, such as `held`. @param {Answer} answer */
+/** Returns the problem's name, such as `held`. @param {Answer} answer */
 const problemOf = (answer) => String(answer.type).split("#").at(-1) ?? "";
 
-/** The error for a problem. @param {number} status @param {Answer} answer */
+/** Builds the error for a problem response. @param {number} status @param {Answer} answer */
 function errorOf(status, answer) {
   const usual = AWAY.includes(status) ? Unavailable : LeaseholdError;
   const named = Object.hasOwn(KINDS, problemOf(answer)) ? KINDS[problemOf(answer)] : usual;
@@ -89,8 +89,8 @@ function errorOf(status, answer) {
 }
 
 /**
- * Returns an error of a request, and throws any other. The reason of the caller's signal may be a
- * `Lost` of another hold, and is no trouble of this request.
+ * Returns the error if this request caused it, and otherwise rethrows it. The signal's reason is
+ * always rethrown, because it may be another hold's `Lost`.
  * @param {unknown} error
  * @param {AbortSignal} [signal]
  */
@@ -106,7 +106,7 @@ const closedDuringWait = () =>
   new Lost("the wait was cancelled because the client was closed. No lock was acquired.");
 
 /**
- * Says that a lock was not granted, and names its holder if the answer has it.
+ * Builds the error for a lock that was not acquired, naming the holder if it is known.
  * @param {string} key @param {number} wait @param {Answer} answer
  */
 function notAcquired(key, wait, answer) {
@@ -115,11 +115,11 @@ function notAcquired(key, wait, answer) {
   const by = holder?.owner ? `: ${holder.owner} holds it${note}` : "";
   const within = wait > 0 ? `was not acquired within ${wait} ms` : "is not free";
   const said = `the lock on ${key} ${within}${by}`;
-  // The answer of a claim that waits has its place, which is a secret.
+  // A waiter's response contains its queue token (`place`), which is a secret.
   return "place" in answer ? new NotAcquired(said) : new NotAcquired(said, 409, answer);
 }
 
-/** The name of a pool in errors. @param {string[]} keys */
+/** Describes a pool for error messages. @param {string[]} keys */
 const anyOf = (keys) => `any of ${keys.slice(0, 3).join(", ")}${keys.length > 3 ? ", …" : ""}`;
 
 /** @param {any} value @returns {boolean} */
@@ -129,11 +129,11 @@ const isCount = (value) => Number.isInteger(value) && value >= 0;
 const JOB_ERRORS = { held: NotAcquired, "job-failed": JobFailed, "job-missed": JobMissed };
 
 /**
- * Throws the error that an answer to `begin` names, or returns why the caller skips the work.
+ * Throws the error in a `begin` response, or returns the reason for skipping the work.
  * @param {string} key @param {Answer} answer
  */
 function skipOf(key, answer) {
-  // A gateway of 0.2.0 sends only the outcome.
+  // A 0.2.0 gateway sends only the outcome.
   const { outcome, error = `job-${outcome}`, reason = outcome === "ran" ? "done" : outcome } = answer;
   const usual = ["ran", "running", "too_soon", "paused"].includes(outcome) ? "skip" : "error";
   const message = String(answer.message ?? `the job ${key} did not run: ${outcome}`);

@@ -1,5 +1,5 @@
-// Ends the claims at gateways when the program ends. Its event loop does not run any more then, so
-// another thread sends the requests.
+// Releases gateway holds and queue positions at exit. The event loop has stopped by then, so a
+// worker thread sends the requests.
 "use strict";
 
 const { atExit } = require("./blocks.cjs");
@@ -7,12 +7,12 @@ const { builtin } = require("./host.cjs");
 
 const { Worker } = builtin("worker_threads");
 
-/** How long the end of the program waits for the next release. The TTL ends the claims that are left. */
+/** How long the exit waits for the next release. Any remaining claims expire after their TTL. */
 const FINISH = 3_000;
-/** How long the thread may take to start, on a busy machine. */
+/** How long the worker may take to start on a busy machine. */
 const START = 10_000;
 
-/** The program of the thread. It is a text, so that no bundler changes it. */
+/** The worker's source code, as a string so that bundlers leave it alone. */
 const SENDER = `
 const { requests, done } = require("node:worker_threads").workerData;
 const reach = (state) => Atomics.store(done, 0, state) && Atomics.notify(done, 0);
@@ -40,7 +40,7 @@ reach(1);`;
  * @typedef {object} Claim
  * @property {import("./way.js").Gateways} gateways
  * @property {(code: number | null) => [string, import("./way.js").Answer] | null} lastWords The
- * path and the body of the request that ends it. The run of a job may get an exit code.
+ * path and the body of the request that releases it. A job run may get an exit code.
  */
 
 /** @type {Set<Claim>} */
@@ -57,7 +57,7 @@ function sayFarewell(code, ended) {
     })];
   });
   if (requests.length === 0) return;
-  const done = new Int32Array(new SharedArrayBuffer(8)); // the state, and the count of releases
+  const done = new Int32Array(new SharedArrayBuffer(8)); // [state, number of releases]
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
     new Worker(SENDER, { eval: true, workerData: { requests, done }, execArgv: [], env }).unref();
@@ -69,12 +69,12 @@ function sayFarewell(code, ended) {
     const left = requests.length - done[1];
     if (left > 0) throw new Error(`${left} of the releases were not confirmed by a gateway`);
   } catch (error) {
-    // A warning would not be written any more.
+    // `process.emitWarning` would no longer be written.
     process.stderr.write(`leasehold: failed to release locks at exit, so they will expire after their TTL: ${/** @type {Error} */ (error).message}\n`);
   }
 }
 
-/** Ends a claim at the end of the program, unless the returned function was called. */
+/** Releases a claim at exit, unless the returned function is called first. */
 function endAtExit(/** @type {Claim} */ claim) {
   atExit(sayFarewell);
   claims.add(claim);

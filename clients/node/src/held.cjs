@@ -1,4 +1,4 @@
-// The holds that a program has. `leasehold-client.d.mts` describes their methods.
+// The hold objects that applications receive. `leasehold-client.d.mts` documents their methods.
 "use strict";
 
 const { outside } = require("./blocks.cjs");
@@ -10,7 +10,7 @@ const { unwatch, watch } = require("./warnings.cjs");
 const { getEventListeners } = builtin("events");
 
 /** @typedef {import("./way.js").Lease} Lease */
-/** @typedef {InstanceType<typeof import("./bag.cjs").Bag<Holding>>} OpenHolds The holds of a client. */
+/** @typedef {InstanceType<typeof import("./bag.cjs").Bag<Holding>>} OpenHolds A client's holds. */
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 
@@ -34,25 +34,25 @@ function abort(controller, reason) {
   Promise.resolve().then(() => signal.dispatchEvent(new Event("abort"))).catch(() => {});
 }
 
-/** One lease, or several that stand and fall together. */
+/** One lease, or several that are released and lost together. */
 class Holding {
   #leases;
   #open;
-  /** Its entry in `#open`, until it is over. */
+  /** This hold's entry in `#open`, until it is released. */
   #entry;
   /** @type {ReturnType<typeof watch> | undefined} */
   #watched;
-  /** @type {AbortController | undefined} Most holds end before anybody asks for their signal. */
+  /** @type {AbortController | undefined} Created lazily, as most holds never need it. */
   #loss;
   /** @type {Error | undefined} */
   #reason;
   #isOver = false;
-  #isTold = false; // `check` told the caller of the loss
-  /** Whether the end of its client has taken the hold away. */
+  #isTold = false; // whether `check` has reported the loss
+  /** Whether the hold was revoked because its client closed. */
   _isRecalled = false;
-  /** Whether the work may know of a loss, and so may have returned early. */
+  /** Whether the work may have noticed a loss, and therefore returned early. */
   _mayHaveHeard = false;
-  /** Whether a block has the hold, and has not ended it yet. */
+  /** Whether a block is still using the hold. */
   _isInBlock = false;
 
   /** @param {Lease[]} leases @param {OpenHolds} open */
@@ -64,7 +64,7 @@ class Holding {
 
   get signal() {
     this._mayHaveHeard = true;
-    const left = this.remaining(); // no timer has run if the event loop stood still
+    const left = this.remaining(); // timers have not run if the event loop was blocked
     if (this.#loss === undefined) {
       this.#loss = new AbortController();
       share(this.#loss.signal);
@@ -105,17 +105,17 @@ class Holding {
     return (typeof wasOurs === "boolean" ? wasOurs : await wasOurs) && isOurs;
   }
 
-  /** For `await using`, which hides an error of the block in a `SuppressedError` if this throws. */
+  /** For `await using`. If this throws, it hides the block's own error in a `SuppressedError`. */
   async [DISPOSE]() {
     if (!(await this._leave()) && !this.#isTold) throw this._loss;
   }
 
-  /** Ends the hold after its block. Returns whether the block had it as long as it wanted. */
+  /** Releases after a block. Returns whether the lock was held for as long as the block needed. */
   _leave() {
     return this.#isOver ? !this._isRecalled : this.release();
   }
 
-  /** Signals the loss of a hold that is about to be released for its holder. */
+  /** Reports the hold as lost, because `close` is about to release it. */
   _recall() {
     if (this.#isOver) return;
     this._isRecalled = true;
@@ -123,7 +123,7 @@ class Holding {
     this.#tell();
   }
 
-  /** Whether the end of its client waits for it. */
+  /** Whether `close` should wait for this hold. */
   get _isAtWork() {
     return this._isInBlock;
   }
@@ -140,12 +140,12 @@ class Holding {
     return this.#leases.map(({ key }) => key).join(", ");
   }
 
-  /** Whether it was released. */
+  /** Whether the hold was released. */
   get _isOver() {
     return this.#isOver;
   }
 
-  /** Ends the right to act. Returns whether there still was one. */
+  /** Marks the hold as released, and returns whether it was still held. */
   _stop() {
     const isOurs = this.remaining() > 0;
     this.#open.delete(this.#entry);
@@ -226,7 +226,7 @@ class Partition extends Held {
   }
 
   get revoked() {
-    this.remaining(); // no timer has run if the event loop stood still
+    this.remaining(); // timers have not run if the event loop was blocked
     return this.#revoked.signal;
   }
 
@@ -236,10 +236,10 @@ class Partition extends Held {
   }
 }
 
-/** The hold of an idempotency key. */
+/** The hold on an idempotency key. */
 class Processing extends Held {
   /**
-   * Records that the work is done. Work that has heard of a loss may have returned early.
+   * Records the work as done, unless it may have returned early after noticing a loss.
    * @param {string | undefined} result @param {import("./way.js").Once} options
    */
   async _finish(result, options) {
@@ -278,7 +278,7 @@ function describe(thrown) {
   return text.slice(0, LONGEST_REASON).replace(/\p{Surrogate}/gu, "\ufffd") || undefined;
 }
 
-/** It reports how its work ended. The engine or the gateway decides what this means. */
+/** A job run. The client reports the outcome, and the engine or gateway interprets it. */
 class Turn extends Held {
   #hasSucceeded = false;
 
@@ -309,8 +309,7 @@ class Turn extends Held {
   }
 
   /**
-   * Ends the run after its work has returned. Work that has heard a request to stop may have
-   * returned early.
+   * Records success after the work returns, unless it may have stopped early on a loss or abort.
    * @param {import("./way.js").Beginning} options
    */
   async _endAfterReturn({ signal, migration }) {
@@ -319,7 +318,8 @@ class Turn extends Held {
       throw new Lost(`the run of ${this.key} ended without being recorded as successful`);
     }
     const isLost = this._leases[0].remaining() <= 0 || (this._isRecalled && this._mayHaveHeard);
-    // `AbortSignal.timeout` limits the wait. Work that takes longer would never be recorded.
+    // Ignore `AbortSignal.timeout`, which only limits the wait. Otherwise longer work would never
+    // be recorded.
     const isStopped = signal?.aborted && signal.reason?.name !== "TimeoutError";
     if (!isLost && !isStopped) return this.succeed();
     await this.release();
@@ -327,13 +327,12 @@ class Turn extends Held {
   }
 
   /**
-   * Ends the run after an error of its work. Returns whether it was recorded as failed.
+   * Finishes the run after its work has thrown. Returns whether it was recorded as failed.
    * @param {unknown} error @param {AbortSignal} [signal]
    */
   async _endAfterError(error, signal) {
     if (this._isOver) return false;
-    // A program that is asked to end has not failed, and neither has work that lost its lock: the
-    // next client runs the job.
+    // Work that was told to stop or lost its lock has not failed, so the next client runs the job.
     const hasFailed = this.remaining() > 0 && !signal?.aborted;
     const ending = hasFailed ? this.fail(null, typeof error === "string" ? `\n${error}` : error) : this.release();
     return ending.then(() => hasFailed, () => false);

@@ -1,7 +1,7 @@
-// Loads the modules of Node and the native engine, also in a bundle.
+// Loads Node's built-in modules and the native engine in a way that also works in bundles.
 //
-// A bundle that is an ES module has no `require`, and no bundle can contain the engine. So no other
-// file names these modules to a bundler.
+// An ES module bundle has no `require`, and no bundle can contain the engine. All other files
+// therefore load these modules through this one, which hides their names from the bundler.
 "use strict";
 
 /** @type {typeof import("node:module").createRequire | undefined} */
@@ -20,8 +20,8 @@ const requireFrom = (file) => (createRequire ?? require("node:module").createReq
 const builtin = (name) => requireFrom(process.execPath)(`node:${name}`);
 
 /**
- * Returns what `read` makes of the stack trace, whose first call is in this file. Undefined if
- * `Error` is frozen.
+ * Returns the result of `read` for the current stack trace, whose first frame is in this file.
+ * Returns undefined if `Error` is frozen.
  * @template T @param {(calls: NodeJS.CallSite[]) => T} read @returns {T | undefined}
  */
 function readStack(read) {
@@ -39,7 +39,7 @@ function readStack(read) {
   }
 }
 
-/** Loads a package that is installed beside this file, or beside its bundle. */
+/** Loads a package that is installed next to this file or its bundle. */
 function installed(/** @type {string} */ name) {
   const file = typeof __filename === "string" ? __filename : readStack(([own]) => own.getFileName());
   return requireFrom(file ?? process.argv[1])(name);

@@ -1,4 +1,4 @@
-// Gives `host.cjs` its way to the modules of Node in a bundle without `require`.
+// Lets `host.cjs` load Node's built-in modules in a bundle that has no `require`.
 
 import { createRequire } from "node:module";
 

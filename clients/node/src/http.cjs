@@ -1,4 +1,4 @@
-// The way to a store through its gateways.
+// The gateway transport, which reaches a store over HTTP.
 "use strict";
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
@@ -21,7 +21,7 @@ class HttpWay {
   #link;
   #claims;
   #rates;
-  /** @type {Map<AbortController, Promise<unknown>>} The calls that `endWaits` ends. */
+  /** @type {Map<AbortController, Promise<unknown>>} The calls that `endWaits` aborts. */
   #waits = new Map();
 
   /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
@@ -33,8 +33,8 @@ class HttpWay {
   }
 
   /**
-   * Gives a call a signal that `endWaits` aborts, too. Each call has its own signal, because Node
-   * searches all listeners of a signal when it adds one.
+   * Runs a call with a signal that `endWaits` also aborts. Each call gets its own signal, because
+   * Node scans all of a signal's listeners whenever one is added.
    * @template {{ signal?: AbortSignal }} Options @template T
    * @param {Options} options @param {(options: Options) => Promise<T>} call
    */
@@ -53,7 +53,7 @@ class HttpWay {
     }
   }
 
-  /** The promise settles when the calls have given up their places. */
+  /** Aborts all waits. The promise settles once they have left their queues. */
   endWaits() {
     for (const stop of this.#waits.keys()) stop.abort(closedDuringWait());
     return Promise.allSettled(this.#waits.values());
@@ -78,7 +78,7 @@ class HttpWay {
   }
 
   /**
-   * All clients take keys in the order of their bytes, so no two wait for each other.
+   * Acquires the keys in byte order, as all clients do, which prevents deadlocks.
    * @param {string[]} keys @param {Claiming} options
    */
   async #acquireAll(keys, { wait = Infinity, maxHold, ...options }) {

@@ -1,4 +1,4 @@
-// The package for `require`. `leasehold-client.mjs` gives the same values to `import`.
+// The CommonJS entry point. `leasehold-client.mjs` exports the same values for `import`.
 "use strict";
 
 const { current } = require("./blocks.cjs");

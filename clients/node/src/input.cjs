@@ -1,4 +1,4 @@
-// Refuses the mistakes of a caller before anything is locked, and makes fields of its options.
+// Validates arguments before anything is locked, and converts options to request fields.
 "use strict";
 
 const { builtin } = require("./host.cjs");
@@ -9,10 +9,10 @@ const { inspect } = builtin("util");
 
 /** @typedef {import("./way.js").Answer} Answer */
 
-/** The options of a job that a migration does not have. */
+/** The job options that migrations do not accept. */
 const PERIODIC = ["every", "cron", "zone", "version", "noLaterThan"];
 
-/** The names of the options of each kind of call. */
+/** The option names for each kind of call. */
 const OPTIONS = {
   lock: [...REQUESTS.acquire, "signal"],
   locks: [...REQUESTS.acquire_all, "signal"],
@@ -37,8 +37,8 @@ const NEVER_NEGATIVE = new Set(["linger", "at", "since"]);
 const POSITIVE = new Set(["maxHold", "responseTimeout"]);
 
 /**
- * With `timeout` in place of `wait`, a caller would wait for ever. With "3000" or NaN, a wait would
- * end at once, or never.
+ * Rejects unknown and invalid options. With `timeout` instead of `wait`, a caller would wait
+ * forever. With "3000" or NaN, a wait would time out immediately or never.
  * @param {any} options
  * @param {string[]} names
  */
@@ -73,7 +73,10 @@ function checkOptions(options, names) {
   share(options.signal);
 }
 
-/** A wrong value may be a secret, so no error shows it. @param {import("./way.js").StoreOptions} options */
+/**
+ * Errors never quote an invalid value, because it may be a secret.
+ * @param {import("./way.js").StoreOptions} options
+ */
 function checkStoreOptions({ credentials, credentialsCommand, metricKeys }) {
   if (credentials !== undefined && typeof credentials !== "function") {
     throw new TypeError("`credentials` must be a function that returns the password");
@@ -83,7 +86,7 @@ function checkStoreOptions({ credentials, credentialsCommand, metricKeys }) {
   }
 }
 
-/** Otherwise all callers with a missing key would share the key "undefined". @param {any} key */
+/** Otherwise all callers with a missing key would share "undefined". @param {any} key */
 function checkKey(key) {
   if (typeof key !== "string") throw new TypeError(`the key must be a string, got ${typeof key}`);
 }
@@ -96,22 +99,25 @@ function checkKeys(keys) {
   keys.forEach(checkKey);
 }
 
-/** Lets many calls use a signal. Node would warn of a leak. @param {AbortSignal} [signal] */
+/** Lets many calls share a signal without a listener leak warning. @param {AbortSignal} [signal] */
 function share(signal) {
   if (signal) setMaxListeners(0, signal);
 }
 
-/** Stores take whole milliseconds. @param {number | undefined} ms */
+/** Rounds to whole milliseconds for the store. @param {number | undefined} ms */
 const whole = (ms) => ms && Math.round(ms);
 
-/** Writes an option into a request. @param {Answer} fields @param {string} name @param {any} value */
+/**
+ * Sets the request field for an option.
+ * @param {Answer} fields @param {string} name @param {any} value
+ */
 function setField(fields, name, value) {
   const { field = name, kind } = FIELDS[name] ?? {};
   if (value !== undefined) fields[field] = kind === "time" ? whole(value) : value;
 }
 
 /**
- * The fields that a gateway gets as they are. An older one refuses a field that it does not know.
+ * Returns the fields that are sent to a gateway unchanged. Older gateways reject unknown fields.
  * @param {keyof typeof PLAIN} op @param {Answer} options
  */
 function plainFields(op, options) {
@@ -121,7 +127,10 @@ function plainFields(op, options) {
   return fields;
 }
 
-/** The order of texts that the clients of all languages have. @param {string} one @param {string} other */
+/**
+ * Compares strings by UTF-8 bytes, the order that clients in all languages use.
+ * @param {string} one @param {string} other
+ */
 const byBytes = (one, other) => Buffer.from(one).compare(Buffer.from(other));
 
 module.exports = {

@@ -1,4 +1,4 @@
-// The way to a store through the native engine, which has the rules and renews the holds.
+// The native transport. The engine implements the locking rules and renews the holds.
 "use strict";
 
 const { Calls, load, valueOf } = require("./addon.cjs");
@@ -19,15 +19,15 @@ const path = builtin("path");
 
 const CLAIMS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
 
-/** The wait for a loss costs a task of the engine, so it begins within so many milliseconds. */
+/** Watching for a loss costs an engine task, so it is deferred by up to this many ms. */
 const BRIEF_HOLD = 10;
-/** With less time than this until the deadline, it begins at once. So only news of a break is later. */
+/** Watch immediately if the deadline is this close, so that only news of a break can be delayed. */
 const NEAR_DEADLINE = 1_000;
 
 /** @type {InstanceType<typeof Calls>} */
 let calls;
 /**
- * Clients with the same settings and the same callback share their connections.
+ * Clients with the same settings and credentials callback share an engine and its connections.
  * @type {{ name: string, credentials: unknown, engine: number, url: string }[]}
  */
 const engines = [];
@@ -43,7 +43,7 @@ function connect(need) {
   return calls;
 }
 
-/** A wait for a loss that has not begun. It is a class for the reason in `bag.cjs`. */
+/** A loss watch that has not started yet. See `bag.cjs` for why this is a class. */
 class DeferredWait {
   isDue = false;
 
@@ -57,7 +57,7 @@ class DeferredWait {
 const deferred = new Bag();
 let isSweepPlanned = false;
 
-/** One timer serves all holds, because most of them end before it fires. */
+/** Uses one timer for all holds, because most are released before it fires. */
 function planSweep() {
   if (isSweepPlanned) return;
   isSweepPlanned = true;
@@ -123,7 +123,7 @@ class NativeLease {
       valueOf(await calls.ask({ ...this.#last(op), ...outcome }));
     } catch (error) {
       if (op === "finish" && error instanceof Invalid) throw error; // only the result is missing
-      // Without the record, another client may do the work too.
+      // Without the record, another client may repeat the work.
       const { message, status, answer } = ours(error);
       throw Object.assign(lost(this.key), { message, status, answer });
     }
@@ -139,7 +139,7 @@ class NativeLease {
     return calls.now(this.#last("detach"));
   }
 
-  /** The call that ends the hold. @param {string} op */
+  /** Builds the call that finishes the hold. @param {string} op */
   #last(op) {
     this.#hasEnded = true;
     this.#unwatch?.();
@@ -158,11 +158,11 @@ class NativeWay {
     checkStoreOptions(options);
     const { demand, history, linger = 0, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
     const { bridge } = connect("connecting directly to a store");
-    // The engine takes 32 bits. Each call refuses a linger that is longer than its TTL.
+    // The engine takes 32-bit values. Each call rejects a linger that is longer than its TTL.
     const times = [linger, responseTimeout].map((it) => it && Math.min(Math.ceil(it), 2 ** 32 - 1));
     const more = { credentials: Boolean(credentials), credentialsCommand, metricKeys, configured: options.configured };
     const settings = [url, demand, history, ...times, more];
-    // A path may be relative, and each `memory:` is another store.
+    // A path may be relative, and each `memory:` is a separate store.
     const name = JSON.stringify([...settings, url.startsWith("sqlite:") && process.cwd()]);
     const isShared = !url.startsWith("memory:");
     const known = engines.find((it) => it.name === name && it.credentials === credentials);
@@ -176,7 +176,7 @@ class NativeWay {
     this.name = isShared ? this.url : String(opened.engine);
   }
 
-  /** @param {string} op @param {Answer} call Gets the other fields. @param {Answer} options */
+  /** @param {string} op @param {Answer} call Modified in place. @param {Answer} options */
   #ask(op, call, options = {}, usualWait = Infinity) {
     const { wait = usualWait, signal } = options;
     call.op = op;
@@ -191,7 +191,8 @@ class NativeWay {
   }
 
   /**
-   * Asks for holds. A call inside of blocks tries first, so only a wait reads the stack trace.
+   * Acquires holds. A nested call first tries without waiting, so only a wait reads the stack
+   * trace.
    * @param {string} op @param {Answer} fields @param {import("./way.js").Claiming} options
    */
   #claim(op, fields, options) {
@@ -205,7 +206,7 @@ class NativeWay {
     const closings = this.#closings;
     const tried = await this.#ask(op, { ...fields }, { ...options, wait: 0 });
     if (wait <= 0 || !["held", "store-away"].includes(problemOf(tried.problem ?? {}))) return tried;
-    // The answer may have come before the callers began to await this call.
+    // The response may have arrived before the callers started to await this call.
     await new Promise((resolve) => setImmediate(resolve));
     if (closings !== this.#closings) throw closedDuringWait();
     const numbers = within?.().map((lease) => /** @type {NativeLease} */ (lease).number);
@@ -215,9 +216,9 @@ class NativeWay {
   /** @type {Way["acquire"]} */
   acquire(key, options) {
     const answering = this.#claim("acquire", { key }, options);
-    // A caller may abort its signal right after the call, and then wants no hold.
+    // With a signal, resolve asynchronously, because the caller may abort right after the call.
     if (!("then" in answering || options.signal)) return leases([key], answering, options)[0];
-    // An async function would take more memory in each of thousands of waiters.
+    // An async function would use more memory, and there may be thousands of waiters.
     return Promise.resolve(answering).then((answer) => leases([key], answer, options)[0]);
   }
 
@@ -305,7 +306,10 @@ class NativeWay {
     return valueOf(await this.#ask("break", { key, fence, reason }));
   }
 
-  /** Another thread may have switched the metrics on, so only the engine knows. @param {string} key @param {string} event */
+  /**
+   * Always reports the event, because another thread may have enabled metrics.
+   * @param {string} key @param {string} event
+   */
   count(key, event) {
     calls.listen({ op: "count", engine: this.#engine, key, event }, () => {});
   }
@@ -331,7 +335,7 @@ class NativeWay {
 }
 
 /**
- * The holds of an answer.
+ * Converts a response to leases, or throws its error.
  * @param {string[]} keys @param {Answer} answer @param {import("./way.js").LockOptions} options
  */
 function leases(keys, answer, { wait = Infinity, signal }) {
@@ -339,7 +343,7 @@ function leases(keys, answer, { wait = Infinity, signal }) {
   if (problem && problemOf(problem) === "held") throw notAcquired(keys.join(", "), wait, problem);
   const { holds } = valueOf(answer);
   const all = keys.map((key, index) => new NativeLease(key, holds[index]));
-  // JavaScript rounds greater numbers, and a rounded fence protects nothing.
+  // JavaScript rounds larger numbers, and a rounded fencing token is unsafe.
   const isExact = all.every(({ fence }) => Number.isSafeInteger(fence));
   if (isExact && !signal?.aborted) return all;
   for (const lease of all) void lease.release();
@@ -358,7 +362,7 @@ function checkFence(fence) {
   if (!Number.isSafeInteger(fence) || fence < 1) throw new TypeError("the fencing token must be a positive integer. Pass `held.fence`.");
 }
 
-/** @type {NativeWay | undefined} Each call to the engine names a store, also one about a file. */
+/** @type {NativeWay | undefined} Every engine call needs a store, even for files. */
 let forFiles;
 
 /** @param {string} file @param {number} fence */

@@ -1,4 +1,4 @@
-// A worker that starts and stops the work of partitions as the engine or the gateway says.
+// A worker that starts and stops partitions according to the engine's or gateway's plan.
 "use strict";
 
 const { Lost, NotAcquired, Unavailable, ours } = require("./errors.cjs");
@@ -10,7 +10,7 @@ const { inspect } = builtin("util");
 
 /** @typedef {import("./way.js").Partition} Partition */
 /**
- * @typedef {object} Group The calls of a client for one worker.
+ * @typedef {object} Group The client operations that a worker uses.
  * @property {string} key
  * @property {() => boolean} isClosed Whether the client was closed since the worker began.
  * @property {(note: string) => Promise<import("./way.js").Holding>} join
@@ -19,7 +19,7 @@ const { inspect } = builtin("util");
  * @property {(partition: Partition) => Promise<unknown>} run Releases it after its work.
  */
 
-/** The pause after trouble. */
+/** The delay before retrying a failed rebalance. */
 const PAUSE = 500;
 
 class Worker {
@@ -53,7 +53,7 @@ class Worker {
     }
   }
 
-  /** Returns the pause before the next step. */
+  /** Applies one plan, and returns the delay until the next step. */
   async #step() {
     this.#checkOpen();
     const running = [...this.#running.keys()];
@@ -84,7 +84,7 @@ class Worker {
     return plan.again_ms;
   }
 
-  /** Otherwise the worker would join again after the `close` of its client. */
+  /** Keeps the worker from rejoining after its client is closed. */
   #checkOpen() {
     if (!this.#group.isClosed()) return;
     throw new Lost(`the worker left the group ${this.#group.key} because the client was closed`);
@@ -98,7 +98,7 @@ class Worker {
     });
   }
 
-  /** Begins the work for a partition if it is free. @param {string} name */
+  /** Starts a partition's work if the partition is free. @param {string} name */
   async #gain(name) {
     const partition = await this.#unlessRefused(this.#group.tryLock(name));
     if (!partition) return false;
@@ -112,7 +112,10 @@ class Worker {
     return true;
   }
 
-  /** Throws an error that does not pass by itself. @param {unknown} thrown */
+  /**
+   * Returns the retry delay for a transient error, and rethrows any other.
+   * @param {unknown} thrown
+   */
   #outlast(thrown) {
     this.#checkOpen();
     const error = ours(thrown, this.#signal);
@@ -123,7 +126,7 @@ class Worker {
   }
 }
 
-/** The fields of a request that name all partitions. @param {unknown} partitions */
+/** Returns the request fields that list all partitions. @param {unknown} partitions */
 function namesOrCount(partitions) {
   if (Number.isInteger(partitions)) return { count: partitions };
   if (Array.isArray(partitions) && partitions.every((name) => typeof name === "string")) {

@@ -1,4 +1,4 @@
-// The hashes of the payloads of idempotency keys, as the clients of all languages compute them.
+// Hashes idempotency key payloads in the same way as the clients in other languages.
 "use strict";
 
 const { builtin } = require("./host.cjs");
@@ -8,7 +8,8 @@ const { isOpaque, jsonOf, warnIfHidden } = require("./results.cjs");
 const { types } = builtin("util");
 
 /**
- * JSON with sorted keys. A sorted object would not do, because it lists keys such as "10" first.
+ * Writes JSON with sorted keys. Sorting the object would fail, as keys such as "10" always go
+ * first.
  * @param {any} value Plain data. @returns {string}
  */
 function sorted(value) {

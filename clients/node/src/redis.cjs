@@ -1,4 +1,4 @@
-// Helps a program to check fencing tokens in Redis, with its own driver (`docs/fences.md`).
+// Helpers for checking fencing tokens with the application's Redis driver (see `docs/fences.md`).
 "use strict";
 
 const { Invalid, Stale } = require("./errors.cjs");

@@ -1,8 +1,8 @@
-// The results of idempotency keys, as the clients of all languages store them.
+// Encodes idempotency key results in the format that the clients in all languages share.
 //
-// A result is plain JSON if `JSON.stringify` can write it. Otherwise the JSON follows the line
-// `leasehold-result/1 node TYPES`. TYPES has a character for each value of the JSON, in the order of
-// the text: a letter of `TYPES`, `n` for a BigInt, or a dot.
+// A result is plain JSON if `JSON.stringify` can write it. Otherwise the JSON follows the header
+// line `leasehold-result/1 node TYPES`. TYPES has one character for each JSON value, in document
+// order: a letter from `TYPES`, `n` for a BigInt, or a dot.
 "use strict";
 
 const { Invalid, NoResult } = require("./errors.cjs");
@@ -17,7 +17,7 @@ const { types } = builtin("util");
 
 const HEADER = /^leasehold-result\/(\d+) (\S+).*\n/;
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
-/** UTF-8 has no form for half of a surrogate pair. */
+/** UTF-8 cannot encode a lone surrogate. */
 const UNSTORABLE = /\p{Surrogate}/u;
 
 /** @param {Uint8Array} bytes */
@@ -52,7 +52,7 @@ function warnIfHidden(value) {
     "in a payload or replayed in a result. Use plain data, or add a `toJSON` method.");
 }
 
-/** An application's class may have a tag of its own, and still be plain data. @param {unknown} value */
+/** An application's class may have its own tag and still be plain data. @param {unknown} value */
 function isUnstorable(value) {
   if (isOpaque(value) && (tagOf(value) in globalThis || isThenable(value) || has(value, "next"))) return true;
   warnIfHidden(value);
@@ -60,7 +60,8 @@ function isUnstorable(value) {
 }
 
 /**
- * Undefined if the value has no JSON. The error of `JSON.stringify` would quote parts of the value.
+ * Returns JSON, or undefined on failure, because the error from `JSON.stringify` would quote the
+ * value.
  * @param {unknown} value @param {(part: unknown) => boolean | void} isRefused @returns {string | undefined}
  */
 function jsonOf(value, isRefused) {
@@ -74,7 +75,7 @@ function jsonOf(value, isRefused) {
   }
 }
 
-/** @param {any} given @param {string[]} letters Gets the types. @returns {string | undefined} */
+/** @param {any} given @param {string[]} letters Output types. @returns {string | undefined} */
 function typedJson(given, letters) {
   const [letter, type] = Object.entries(TYPES).find(([, { is }]) => is(given)) ?? ["."];
   const hasOwnForm = typeof given === "object" && typeof given?.toJSON === "function";
@@ -102,10 +103,10 @@ function stringify(result) {
   return json && `leasehold-result/1 node ${letters.join("")}\n${json}`;
 }
 
-/** An integer becomes a BigInt if a number would have other digits. @param {string} json */
+/** Parses a result. An integer that a number would round becomes a BigInt. @param {string} json */
 function parse(json, letters = "") {
   let index = 0;
-  /** @param {any} value @param {any} source The same value, with its numbers as texts. */
+  /** @param {any} value @param {any} source The same value, with its numbers as strings. */
   const revive = (value, source) => {
     const letter = letters[index++] ?? ".";
     const isRounded = typeof value === "number" && /^-?\d{16,}$/.test(source) && String(value) !== source;
@@ -115,13 +116,13 @@ function parse(json, letters = "") {
     }
     return letter === "." ? value : TYPES[letter].read(value);
   };
-  // `JSON.parse` of Node 18 does not show the text of a number.
+  // Node 18's `JSON.parse` does not expose a number's source text.
   const quote = (/** @type {string} */ token) => (token.startsWith('"') ? token : `"${token}"`);
   return revive(JSON.parse(json), JSON.parse(json.replace(STRING_OR_NUMBER, quote)));
 }
 
 /**
- * The text to store. Undefined if the result cannot be stored.
+ * Returns the string to store, or undefined if the result cannot be stored.
  * @param {unknown} result @param {IdempotencyOptions} options @param {boolean} storesNul PostgreSQL does not.
  */
 function encode(result, { serializer }, storesNul = false) {
@@ -140,7 +141,7 @@ const withoutResult = (key) => new NoResult(`the work for ${key} is done and rec
   "Return a smaller result, such as the id of the new record, or pass a `serializer`.", 422);
 
 /**
- * The error for failed work. Its caller would take the NoResult of an inner id for "done".
+ * Replaces a nested call's NoResult, which the caller would read as its own work being done.
  * @param {string} key @param {unknown} cause
  */
 function notDone(key, cause) {
@@ -153,7 +154,7 @@ function notDone(key, cause) {
 const withValue = (error, value) => Object.defineProperty(error, "value", { value });
 
 /**
- * The answer for a caller whose id is done.
+ * Returns the stored result for an id that is already done.
  * @param {string} key @param {string | null | undefined} stored @param {IdempotencyOptions} options
  * @param {(key: string) => Error} missing @returns {Promise<unknown>}
  */
@@ -167,7 +168,7 @@ async function replay(key, stored, { serializer, onReplay }, missing = withoutRe
     if (serializer) return await serializer.parse(text);
     return parse(text, language === "node" ? header.trimEnd().split(" ")[2] : "");
   } catch (cause) {
-    if (!header && !serializer) return stored; // The program stores any text.
+    if (!header && !serializer) return stored; // The CLI can store any string.
     throw Object.assign(new NoResult(`the work for ${key} is done and recorded, but its stored result ` +
       "could not be decoded. Use the same `serializer` and client version as the caller that stored it.", 422), { cause });
   }

@@ -1,4 +1,4 @@
-// Makes a span of OpenTelemetry for each wait, once the program has given its tracer provider.
+// Records each wait as an OpenTelemetry span, once the application has set a tracer provider.
 "use strict";
 
 const { version } = require("../package.json");
@@ -19,7 +19,10 @@ function useTracer(provider) {
   tracer = provider.getTracer(SCOPE.name, SCOPE.version);
 }
 
-/** A wait throws its own `Lost` when its client is closed. @param {unknown} error @param {AbortSignal} [signal] */
+/**
+ * A `Lost` without a status means that the client was closed during the wait.
+ * @param {unknown} error @param {AbortSignal} [signal]
+ */
 function outcomeOf(error, signal) {
   if ((signal?.aborted && error === signal.reason) || (error instanceof Lost && !error.status)) return "given_up";
   if (error instanceof NoResult) return "skipped";
@@ -27,7 +30,7 @@ function outcomeOf(error, signal) {
 }
 
 /**
- * The span does not become the active one, because the timers of the renewals would inherit it.
+ * The span is not made active, because the renewal timers would inherit it.
  * @param {string[]} keys @param {AbortSignal | undefined} signal @param {() => any} ask
  */
 async function inSpan(keys, signal, ask) {
@@ -41,12 +44,12 @@ async function inSpan(keys, signal, ask) {
       if (outcome === "failed") {
         // Several of the client's error classes share one `name`.
         span.setAttribute("error.type", error instanceof Error ? error.constructor.name : "_OTHER");
-        // The message of the error may quote the note of a holder.
+        // Omit the error message, which may quote a holder's note.
         span.setStatus({ code: ERROR });
       }
       span.end();
     } catch {
-      // An error of a span processor would leave a hold that nobody releases.
+      // Ignore errors from a span processor, which would otherwise leak the hold.
     }
   }
   try {
@@ -62,7 +65,7 @@ async function inSpan(keys, signal, ask) {
 }
 
 /**
- * Asks for holds. `ask` gives a lease, several leases, or an answer that may have a `lease`.
+ * Wraps `ask` in a span. It returns a lease, several leases, or a response that may have a `lease`.
  * @template T @param {string | string[]} keys @param {{ signal?: AbortSignal }} options
  * @param {() => T} ask @returns {T | Promise<Awaited<T>>}
  */

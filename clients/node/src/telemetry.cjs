@@ -1,5 +1,5 @@
-// Converts the engine's metrics when they are collected. The program gives the objects of
-// prom-client and of OpenTelemetry, so the client and its bundles depend on neither.
+// Converts the engine's metrics when they are collected. The application passes in its prom-client
+// or OpenTelemetry objects, so the client and its bundles depend on neither.
 "use strict";
 
 const { load } = require("./addon.cjs");
@@ -9,13 +9,13 @@ const { SCOPE, useTracer } = require("./spans.cjs");
 /** @typedef {{ name: string, help: string, type: keyof typeof POINT_TYPES, series: Series[] }} Metric */
 /** @typedef {{ start_ms: number, bounds: number[], metrics: Metric[] }} Snapshot */
 
-/** `DataPointType`, `AggregationTemporality` and `ValueType` of OpenTelemetry. */
+/** OpenTelemetry's `DataPointType`, `AggregationTemporality` and `ValueType`. */
 const [POINT_TYPES, CUMULATIVE, DOUBLE] = [{ histogram: 0, gauge: 2, counter: 3 }, 1, 1];
 
 /** Marks our metrics in a registry, including those from another copy of this module. */
 const OURS = Symbol.for("leasehold.metric");
 
-/** The first snapshot switches the metrics of the process on. @returns {Snapshot} */
+/** The first snapshot enables metrics for the process. @returns {Snapshot} */
 const snapshot = () => JSON.parse(load("`usePrometheus`").metrics());
 
 /** @param {string} name @param {Series} series @param {number[]} bounds @returns {object[]} */
@@ -33,20 +33,20 @@ function samples(name, { labels, value, counts, sum }, bounds) {
 /** @param {import("../leasehold-client.mjs").PrometheusRegistry} registry */
 function usePrometheus(registry) {
   if (typeof registry?.registerMetric !== "function") throw new TypeError("`usePrometheus` expects `register` from prom-client, or a Registry");
-  /** @type {Promise<Snapshot> | undefined} A scrape asks all metrics at once, and they share a snapshot. */
+  /** @type {Promise<Snapshot> | undefined} Shared by all metrics in one scrape. */
   let taking;
   for (const { name, help, type } of snapshot().metrics) {
     if (registry.getSingleMetric?.(name)?.[OURS]) continue;
-    // A cluster adds the values of its workers, but a sum of terms is no term.
+    // A cluster sums its workers' values, which makes no sense for election terms.
     const aggregator = name === "leasehold_term" ? "max" : "sum";
-    // The class Histogram takes no counts of buckets. So this object has the methods of a metric.
+    // Implement the metric interface directly, because Histogram does not accept bucket counts.
     const metric = {
       name, help, type, aggregator, [OURS]: true,
       reset() {},
       async get() {
         const { bounds, metrics } = await (taking ??= Promise.resolve().then(snapshot).finally(() => (taking = undefined)));
         const values = metrics.find((it) => it.name === name)?.series.flatMap((it) => samples(name, it, bounds));
-        // A registry for OpenMetrics renames its counters.
+        // An OpenMetrics registry renames its counters.
         return { name: metric.name, help, type, aggregator, values };
       },
     };
@@ -57,7 +57,10 @@ function usePrometheus(registry) {
 /** @param {number} ms */
 const hrTime = (ms) => [Math.floor(ms / 1000), Math.floor(ms % 1000) * 1e6];
 
-/** The `MetricData` of OpenTelemetry. With a unit, an exporter could change the names. @param {Snapshot} taken */
+/**
+ * Builds OpenTelemetry's `MetricData`. Units are omitted, or an exporter could change the names.
+ * @param {Snapshot} taken
+ */
 function metricData({ start_ms, bounds, metrics }) {
   const [startTime, endTime] = [start_ms, Date.now()].map(hrTime);
   return metrics.filter(({ series }) => series.length > 0).map(({ name, help, type, series }) => ({
@@ -79,9 +82,9 @@ function useOpenTelemetry(provider) {
   try {
     snapshot();
   } catch {
-    scopes = () => []; // Without the engine, each client uses gateways, and these have the metrics.
+    scopes = () => []; // Without the engine, all clients use gateways, which export the metrics.
   }
-  // A reader puts the resource of its SDK in place of that of a producer.
+  // No resource is needed, because the reader replaces it with its SDK's.
   return { collect: async () => ({ resourceMetrics: { scopeMetrics: scopes() }, errors: [] }) };
 }
 

@@ -1,26 +1,26 @@
-// The clock, and the ways to wait.
+// The clock, timers and backoff.
 "use strict";
 
 const { builtin } = require("./host.cjs");
 
 const os = builtin("os");
 const { performance } = builtin("perf_hooks");
-// A test may replace the global timers. A lease goes by the real time all the same.
+// Tests may replace the global timers, but leases expire in real time.
 const { clearTimeout, setImmediate, setInterval, setTimeout } = builtin("timers");
 
-/** The longest sleep: a timer of more than 24 days fires at once. */
+/** The longest sleep. A timer of more than 24 days would fire immediately. */
 const DAY = 86_400_000;
 
-// `performance.now()` counts the time that the machine sleeps on macOS and Windows. libuv reads
-// `mach_continuous_time` there since 1.38.1, and `QueryPerformanceCounter` (`uv__hrtime`).
+// On macOS and Windows, `performance.now()` keeps running during suspend, because libuv's
+// `uv__hrtime` reads `mach_continuous_time` (since 1.38.1) or `QueryPerformanceCounter`.
 const countsSleep = process.platform === "darwin" || process.platform === "win32";
 
-// Elsewhere the uptime counts that time, but in steps of 10 ms or of a second. So it only corrects
-// the other clock.
+// Elsewhere, the uptime includes suspend but has a resolution of 10 ms or one second, so it is only
+// used to correct `performance.now()`.
 const offset = countsSleep ? 0 : os.uptime() * 1000 - performance.now();
 let asleep = 0;
 
-/** A clock that nobody sets and that also counts the time that the machine sleeps. */
+/** Returns the milliseconds on a monotonic clock that keeps running during suspend. */
 function now() {
   const awake = performance.now();
   if (countsSleep) return awake;
@@ -29,7 +29,7 @@ function now() {
   return awake + asleep;
 }
 
-/** Pauses that grow up to `longest`, and differ from client to client. */
+/** Exponential backoff with jitter, capped at `longest`. */
 class Pause {
   #next;
   #longest;
@@ -48,10 +48,10 @@ class Pause {
 }
 
 /**
- * Waits for a day at most, or throws the reason of the signal.
+ * Sleeps for at most a day, or rejects with the signal's reason.
  * @param {number} ms
  * @param {AbortSignal} [signal]
- * @param {(wake: () => void) => void} [give] Gets a function that ends the sleep early.
+ * @param {(wake: () => void) => void} [give] Receives a function that cuts the sleep short.
  * @returns {Promise<void>}
  */
 function sleep(ms, signal, give) {
@@ -70,9 +70,9 @@ function sleep(ms, signal, give) {
 }
 
 /**
- * Calls `late` after `ms` and after ten turns of the event loop. A busy loop runs its timers before
- * it reads its sockets, so a single timer would blame a gateway for the program's own work.
- * Returns a function that calls it off.
+ * Calls `late` once both `ms` and ten event loop iterations have passed. A busy loop runs timers
+ * before it reads sockets, so a single timer would blame a gateway for the application's own work.
+ * Returns a function that cancels the timeout.
  * @param {number} ms
  * @param {() => void} late
  */
@@ -88,7 +88,7 @@ function afterTurns(ms, late) {
 let anchor;
 let reasons = 0;
 
-/** Counts the waits and the blocks that keep the program alive. @param {1 | -1} change */
+/** Counts the waits and blocks that keep the process alive. @param {1 | -1} change */
 function keepAlive(change) {
   anchor ??= setInterval(() => {}, DAY);
   reasons += change;

@@ -1,8 +1,8 @@
-// Tells of trouble that callers outlast.
+// Emits warnings without delaying loss signals.
 //
-// A listener of warnings runs in the event loop, and may block it, for example if it ships its
-// lines over the network that has just failed. So a warning waits until each hold whose signal is
-// in use was renewed, or has signalled its loss.
+// A warning listener runs on the event loop and may block it, for example while sending over the
+// network that just failed. A warning therefore waits until each hold whose signal is in use has
+// either been renewed or signalled its loss.
 "use strict";
 
 const { Bag } = require("./bag.cjs");
@@ -10,10 +10,10 @@ const { now, setImmediate, setTimeout } = require("./time.cjs");
 
 /** @typedef {{ remaining(): number }} Hold */
 
-/** A hold with more time than this outlasts a listener. */
+/** Holds with more time left than this are assumed to outlast a blocking listener. */
 const FAR = 60_000;
 const LOOK = 50;
-/** So many warnings wait at most. */
+/** The maximum number of queued warnings. */
 const MOST = 1_000;
 
 /** @type {InstanceType<typeof Bag<Hold>>} The holds whose signal is in use. */
@@ -39,7 +39,7 @@ function warn(text) {
   setImmediate(look);
 }
 
-/** For a suspicious use of the API, which would repeat with every call. @param {string} text */
+/** For suspicious API usage, which would otherwise warn on every call. @param {string} text */
 function warnOnce(text) {
   if (!seen.has(text)) warn(text);
   seen.add(text);
@@ -47,7 +47,7 @@ function warnOnce(text) {
 
 function look() {
   for (const [hold, lostAt] of awaited) {
-    // The clock is read first, so that a pause here looks like no renewal.
+    // Read the clock first, so that a pause here cannot be mistaken for a renewal.
     const [time, left] = [now(), hold.remaining()];
     if (left <= 0 || time + left > lostAt + LOOK / 5) awaited.delete(hold);
   }
@@ -59,7 +59,7 @@ function look() {
 const watch = (hold) => watched.add(hold);
 
 /**
- * Call this at the loss or the end of a hold. The program may end next.
+ * Call this when a hold is lost or released. It flushes warnings, as the process may exit next.
  * @param {ReturnType<typeof watch> | undefined} entry
  */
 function unwatch(entry) {

@@ -1,4 +1,5 @@
-// The two ways to a store, as the client sees them: `http.cjs` and `native.cjs`.
+// The interface of the two transports ("ways"): gateways (`http.cjs`) and the engine
+// (`native.cjs`).
 
 import type {
   CredentialsCallback, FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions,
@@ -6,7 +7,7 @@ import type {
 
 export type { FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions };
 
-/** The options of a client that the native engine gets. */
+/** The client options that are passed to the native engine. */
 export interface StoreOptions {
   demand?: string;
   history?: boolean;
@@ -18,21 +19,21 @@ export interface StoreOptions {
   configured?: boolean;
 }
 
-/** The options of a call, for its way. */
+/** Lock options, as passed to a transport. */
 export interface Claiming extends LockOptions {
   /**
-   * The holds that cannot end before the call does. This reads the stack trace. So call it only if
-   * the key is not free, after an `await`, in a function that the caller awaits.
+   * Returns the holds that cannot be released before this call returns. It reads the stack trace,
+   * so call it only if the key is busy, after an `await`, in a function that the caller awaits.
    */
   within?: () => Lease[];
 }
 
-/** The options of `begin`, for its way. */
+/** Job options, as passed to a transport. */
 export interface Beginning extends JobOptions {
   migration?: true;
 }
 
-/** The options of an idempotency key, for its way. */
+/** Idempotency options, as passed to a transport. */
 export interface Once extends Omit<IdempotencyOptions, "payload"> {
   fingerprint?: string;
 }
@@ -43,13 +44,13 @@ export interface Transacting extends IdempotencyOptions {
   keys?: string | readonly string[];
 }
 
-/** The JSON of a gateway, or of the native engine. */
+/** A JSON response from a gateway or the native engine. */
 export type Answer = Record<string, any>;
 
-/** A result that is there at once has no promise, because `AsyncLocalStorage` makes promises slow. */
+/** Immediate results skip the promise, because `AsyncLocalStorage` makes promises slow. */
 type Soon<T> = T | Promise<T>;
 
-/** The end of a job's run. Without `ok`, the run is given back. */
+/** The outcome of a job run. Without `ok`, the job stays due. */
 export interface Outcome {
   ok?: boolean;
   code?: number | null;
@@ -57,37 +58,37 @@ export interface Outcome {
   reached_max_hold?: true;
 }
 
-/** A hold. Its way renews it until one of `release`, `end`, `finish` and `detach` is called. */
+/** A hold, which its transport renews until `release`, `end`, `finish` or `detach` is called. */
 export interface Lease {
   readonly key: string;
   readonly fence: number;
-  /** 0 after the loss, and after the end. */
+  /** Returns the milliseconds until the loss, or 0 once the hold is lost or released. */
   remaining(): number;
-  /** Calls `tell` at the loss. There is one listener at most. `left` is at most `remaining()`. */
+  /** Calls `tell` on loss. Only one listener is supported. `left` is at most `remaining()`. */
   watch(tell: () => void, left: number): void;
-  /** Returns whether the hold was still ours. */
+  /** Returns whether the lock was still held. */
   release(): Soon<boolean>;
   end(outcome: Outcome): Promise<void>;
-  /** Records the work for an idempotency key. It gets the options of its beginning again. */
+  /** Records an idempotency key's work as done. Takes the same options as `Way.idempotent`. */
   finish(result: string | undefined, options: Once): Promise<void>;
   proclaim(note: string): Promise<void>;
   detach(): string;
 }
 
 export interface Way {
-  /** Clients with the same name have the same locks. It may contain a password. */
+  /** Transports with the same name share their locks. The name may contain a password. */
   readonly name: string;
   acquire(key: string, options: Claiming): Soon<Lease>;
   acquireAll(keys: string[], options: Claiming): Promise<Lease[]>;
   acquireAny(keys: string[], options: LockOptions): Promise<Lease>;
-  /** Without a `lease`, the work is done. */
+  /** A result without a `lease` means that the work is already done. */
   idempotent(key: string, options: Once): Promise<{ lease?: Lease; result?: string | null }>;
   rebalance(key: string, fields: Answer, signal?: AbortSignal): Promise<Answer>;
   freeze(key: string, options: FreezeOptions): Promise<any[]>;
   unfreeze(key: string): Promise<boolean>;
   campaign(key: string, note: string, options: Claiming): Promise<Lease>;
   adopt(key: string, token: string): Promise<Lease>;
-  /** Without a `lease`, the answer says why there is no turn. */
+  /** A result without a `lease` says why the job was not started. */
   begin(key: string, options: Beginning): Promise<Answer & { lease?: Lease }>;
   take(key: string, rate: string, options: RateOptions): Promise<Answer>;
   leader(key: string): Promise<any>;
@@ -95,11 +96,11 @@ export interface Way {
   inspect(key: string): Promise<Answer>;
   history(key: string, at?: number, since?: number): Promise<Answer>;
   breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;
-  /** Counts an id that only its database knows. */
+  /** Counts a metric event for an id that is stored in the application's database. */
   count?(key: string, event: string): void;
-  /** Ends the open claims, and the waits for permits, with `closedDuringWait`. Later calls work. */
+  /** Aborts pending lock and permit waits with `closedDuringWait`. Later calls still work. */
   endWaits(): Soon<unknown>;
-  /** Ends what the holds of a client have left: holds that linger, or connections. */
+  /** Releases lingering holds, or closes connections. */
   close(): Soon<void>;
   follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;
 }
@@ -114,19 +115,19 @@ export type Ask = (
 ) => Promise<{ sent: number; answer: Answer }>;
 
 export interface Manner {
-  /** The end of the caller's wait. After it, the response timeout applies. */
+  /** When the caller's wait expires. After that, the response timeout applies. */
   until?: number;
-  /** Gets a successful answer that comes after the request was given up. */
+  /** Receives a successful response that arrives after the request was abandoned. */
   late?: (answer: Answer) => void;
-  /** Is called before the request is sent again, and may change its body. */
+  /** Called before the request is resent, and may change its body. */
   again?: () => void;
-  /** Uses the connection that is kept for renewals. */
+  /** Uses the connection that is reserved for renewals. */
   isRenewal?: boolean;
-  /** Begins so many gateways after the best one. */
+  /** How many gateways to skip, starting with the preferred one. */
   skip?: number;
 }
 
-// A module of CommonJS exports its classes as values only.
+// A CommonJS module exports its classes only as values.
 export type Calls = InstanceType<typeof import("./addon.cjs").Calls>;
 export type Endings = InstanceType<typeof import("./http/endings.cjs").Endings>;
 export type Exchange = InstanceType<typeof import("./http/connections.cjs").Exchange>;
@@ -136,7 +137,7 @@ export type LeaseholdError = InstanceType<typeof import("./errors.cjs").Leasehol
 export type Partition = InstanceType<typeof import("./held.cjs").Partition>;
 export type Renewals = InstanceType<typeof import("./http/renewals.cjs").Renewals>;
 
-/** The modules of Node that the client uses. */
+/** The built-in Node modules that the client uses. */
 export interface Builtins {
   async_hooks: typeof import("node:async_hooks");
   crypto: typeof import("node:crypto");

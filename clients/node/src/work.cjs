@@ -1,4 +1,4 @@
-// The functions that run under a hold: decorators, and the check of their results.
+// Decorators for functions that run under a hold, and checks on their results.
 "use strict";
 
 const { builtin } = require("./host.cjs");
@@ -8,7 +8,7 @@ const { types } = builtin("util");
 
 /** @typedef {string | ((...values: any[]) => string)} KeyOf */
 
-/** The work has only made something that would work after the hold. */
+/** The work returned something lazy, which would only run after the release. */
 class NotRun extends TypeError {}
 
 const GENERATOR = "the work is or returns a generator, which would run after the lock is released. " +
@@ -23,12 +23,18 @@ const isThenable = (value) => typeof value?.then === "function";
 /** @param {any} value @param {string[]} methods */
 const has = (value, ...methods) => methods.every((name) => typeof value?.[name] === "function");
 
-/** A query of knex, Drizzle, Postgres.js, Mongoose, Prisma, Kysely or TypeORM, which runs only on request. @param {any} it */
+/**
+ * Detects a lazy query from knex, Drizzle, Postgres.js, Mongoose, Prisma, Kysely or TypeORM.
+ * @param {any} it
+ */
 const isQuery = (it) => (isThenable(it)
   ? ["toSQL", "execute", "exec"].some((name) => has(it, name)) || it[Symbol.toStringTag] === "PrismaPromise"
   : has(it, "execute", "compile") || has(it, "execute", "getQuery"));
 
-/** Whether a result is a lazy query, or has one in its plain containers. @param {any} value @returns {boolean} */
+/**
+ * Whether a result is a lazy query, or contains one in plain containers.
+ * @param {any} value @returns {boolean}
+ */
 function hasQuery(value, seen = new Set()) {
   if (typeof value !== "object" || value === null || seen.has(value)) return false;
   seen.add(value);
@@ -43,12 +49,12 @@ function hasQuery(value, seen = new Set()) {
   }
 }
 
-/** Returns the result of some work, unless it is lazy. @template T @param {T} result */
+/** Returns the work's result, or throws if it is lazy. @template T @param {T} result */
 function finished(result) {
   if (typeof result !== "object" || result === null) return result;
   const has = (/** @type {string} */ name) =>
     name in result && typeof Reflect.get(result, name) === "function";
-  // A compiler may have made a plain object of the generator.
+  // A compiler may have turned the generator into a plain object.
   if (has("next") && has("throw")) throw new NotRun(GENERATOR);
   if (has("subscribe") && has("pipe") && has("forEach")) {
     throw new NotRun("the work returned an Observable, which would run after the lock is released. Await it with `lastValueFrom`.");
@@ -57,8 +63,8 @@ function finished(result) {
 }
 
 /**
- * Decorators that ran before keep their metadata on the function: the routes, the schedules and the
- * guards of NestJS, for example. They use the package reflect-metadata, or plain properties.
+ * Copies metadata that earlier decorators stored on the function, such as NestJS routes, schedules
+ * and guards. They use either reflect-metadata or plain properties.
  * @param {Function} from @param {Function} to
  */
 function copyMetadata(from, to) {
@@ -70,10 +76,10 @@ function copyMetadata(from, to) {
 }
 
 /**
- * A function that wraps a function, and is a decorator of methods in both of TypeScript's styles.
+ * Returns a function wrapper that also works as a method decorator in both TypeScript styles.
  * @param {KeyOf} key
  * @param {(key: string, work: () => unknown, call: (it: Function) => unknown) => Promise<unknown>}
- * around Its `call` gives the arguments of the work to another function.
+ * around Its `call` invokes another function with the work's arguments.
  */
 function decorator(key, around) {
   if (typeof key !== "function") checkKey(key);
@@ -86,7 +92,7 @@ function decorator(key, around) {
       const name = typeof key === "function" ? key.apply(this, values) : key;
       return around(name, () => work.apply(this, values), (it) => it.apply(this, values));
     }
-    // Frameworks look at the number of parameters.
+    // Frameworks inspect the parameter count.
     const looks = { name: { value: work.name }, length: { value: work.length } };
     copyMetadata(work, wrapped);
     return Object.defineProperties(wrapped, looks);

@@ -1,4 +1,4 @@
-// The body of a request, before or after a body parser.
+// Reads a request's body, whether or not a body parser has already run.
 "use strict";
 
 const { isOpaque, jsonOf } = require("../results.cjs");
@@ -8,7 +8,8 @@ const rules = require("./rules.cjs");
 /** @typedef {import("./stored.cjs").Answer} Answer */
 
 /**
- * Reads the body, and puts it back before the stream emits `end`. So a later parser finds it.
+ * Reads the body and puts it back before the stream emits `end`, so that a later parser can read
+ * it.
  * @param {Request} req @param {number} limit @returns {Promise<Buffer | Answer>}
  */
 const peek = (req, limit) => new Promise((resolve) => {
@@ -23,7 +24,7 @@ const peek = (req, limit) => new Promise((resolve) => {
     resolve(req.destroyed ? rules.BODY_INCOMPLETE : body);
     return true;
   };
-  // A read at the end of an empty body would emit `end`. The listener starts no read beside this one.
+  // Reading past an empty body would emit `end`. This read keeps the listener from starting one.
   if (!req.complete || Number(req.headers["content-length"]) > 0) req.read(0);
   if (!read()) req.on("readable", read).on("close", read);
 });
@@ -33,14 +34,14 @@ function parsed({ body, rawBody = body, headers, readableEnded, readableDidRead 
   const hasChunks = headers["transfer-encoding"] && (readableDidRead || !readableEnded);
   if (!hasChunks && !Number(headers["content-length"])) return Buffer.alloc(0);
   if (typeof rawBody === "string" || Buffer.isBuffer(rawBody)) return Buffer.from(rawBody);
-  // Other parsers keep a part elsewhere, such as the files of a form.
+  // Other parsers store part of the body elsewhere, such as a form's files.
   const json = /^[^;]*(json|urlencoded)/i.test(headers["content-type"] ?? "") && jsonOf(body, isOpaque);
   if (json) return Buffer.from(json);
   throw new TypeError("the request body was already consumed, and `req.body` may be incomplete. " +
     "Install `idempotencyMiddleware` before this body parser.");
 }
 
-/** The body, or a refusal. @param {Request} req @param {number} limit */
+/** Returns the body, or an error response. @param {Request} req @param {number} limit */
 async function bodyOf(req, limit) {
   if (Number(req.headers["content-length"]) > limit) return rules.BODY_TOO_LARGE;
   const isTaken = req.readableEnded || req.readableFlowing || req.readableEncoding;

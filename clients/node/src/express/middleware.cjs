@@ -1,4 +1,4 @@
-// The header Idempotency-Key: decides whether a request runs, is replayed, or is refused.
+// Idempotency-Key middleware, which decides whether to run, replay or reject a request.
 "use strict";
 
 const { InProgress, LeaseholdError, NoResult, PayloadMismatch } = require("../errors.cjs");
@@ -19,7 +19,7 @@ const { decode, encode, netstrings } = require("./stored.cjs");
 /** @typedef {ReturnType<typeof settingsOf>} Settings */
 /** @typedef {(error?: unknown) => void} Next */
 
-/** Frees the id. */
+/** Thrown by the work to release the id without recording a result. */
 class NotStored extends Error {}
 
 /** @type {WeakMap<Request, string>} */
@@ -63,7 +63,7 @@ function idempotencyMiddleware(client, options) {
 }
 
 /**
- * Returns nothing if the handler answers.
+ * Returns the response to send, or nothing if the handler responds.
  * @param {Settings} settings @param {Request} req @param {Response} res @param {Next} next
  * @returns {Promise<Answer | void>}
  */
@@ -73,7 +73,7 @@ async function serve(settings, req, res, next) {
   if (!given) return rules.KEY_INVALID;
   const caller = (await settings.caller(req, res)) ?? "";
   if (caller === "") return rules.CALLER_UNKNOWN;
-  // All objects have the same text, and all halves of surrogate pairs have the same UTF-8.
+  // Objects all stringify alike, and lone surrogates all encode alike, so callers would collide.
   if (typeof caller === "string" ? /\p{Surrogate}/u.test(caller) : !Number.isSafeInteger(caller)) {
     throw new TypeError(`${rules.NEEDS_CALLER}, as a string or an integer`);
   }
@@ -94,9 +94,9 @@ async function serve(settings, req, res, next) {
       next();
     });
     const { status, headers, body: sent } = /** @type {InstanceType<typeof Recorder>} */ (recorder);
-    // The handler goes on after a timeout. connect-timeout sets `timedout`, and leaves the status to the app.
+    // The handler keeps running after a timeout. connect-timeout sets `timedout`, but no status.
     const isTimeout = status === rules.TIMEOUT_STATUS || Reflect.get(req, "timedout");
-    // A parser gets no body after the client has left, so its refusal says nothing about the retry.
+    // A parser gets no body after a disconnect, so its rejection must not be replayed to a retry.
     const isUnread = status >= 400 && status < 500 && body.length > 0 && !req.socket.readable && !req.readableEnded;
     if (isUnread || (status && !stores(status))) {
       if (isTimeout) return rules.STORED_FORMAT;
@@ -118,7 +118,7 @@ async function serve(settings, req, res, next) {
 }
 
 /**
- * Runs or replays the request under the last id that stored redirects lead it to.
+ * Follows stored redirects, then runs or replays the request under the final id.
  * @param {Settings} settings @param {string} key @param {Buffer} payload
  * @param {InstanceType<typeof Address>} address @param {() => unknown} work
  */
@@ -133,7 +133,7 @@ async function follow({ client, keep, ttl }, key, payload, address, work) {
         throw error;
       });
     }
-    // Without a payload, the call reads the record of another query.
+    // Omit the payload to read the record of a different query.
     const stored = hasArrived && !(outcome instanceof PayloadMismatch) ? outcome :
       await client.withIdempotencyKey(id, () => Promise.reject(new NotStored()), options).catch((error) => {
         if (![NotStored, NoResult, InProgress].some((it) => error instanceof it)) throw error;

@@ -1,4 +1,4 @@
-// Passes a response on and copies it. The calls that complete it wait for the record.
+// Forwards and copies a response, delaying its final calls until the result is recorded.
 "use strict";
 
 const { clearTimeout, setTimeout } = require("../time.cjs");
@@ -6,7 +6,10 @@ const rules = require("./rules.cjs");
 
 /** @typedef {import("node:http").ServerResponse} Response */
 
-/** The headers of a response, with those of a call of `writeHead`. @param {Response} res @param {any} given */
+/**
+ * Merges a response's headers with those passed to `writeHead`.
+ * @param {Response} res @param {any} given
+ */
 function headersOf(res, given) {
   /** @param {any[][]} pairs @returns {string[][]} */
   const lines = (pairs) => pairs.flatMap(([name, it]) => [it].flat().map((one) => [name.toLowerCase(), String(one)]));
@@ -19,10 +22,10 @@ class Recorder {
   status = 0;
   headers = /** @type {string[][]} */ ([]);
   #chunks = /** @type {Buffer[]} */ ([]);
-  /** How many more bytes to copy. The last one shows that the body is too large. */
+  /** Bytes left to copy. The one extra byte reveals that the body is too large. */
   #room = rules.MAX_STORED_BODY + 1;
   #missing = Infinity;
-  /** @type {(() => unknown)[] | undefined} Undefined after the record. */
+  /** @type {(() => unknown)[] | undefined} Undefined once flushed. */
   #delayed = [];
   #res;
 
@@ -35,7 +38,7 @@ class Recorder {
       return destroy.call(res, error);
     };
     res.writeHead = (/** @type {any[]} */ ...values) => {
-      // An outer compression changes the headers in this call, and the body after it is copied.
+      // Copy the headers first: outer compression changes them here, but we copy the plain body.
       const headers = headersOf(res, values.find((it) => typeof it === "object"));
       Reflect.apply(writeHead, res, values);
       [this.status, this.headers] = [Number(res.statusCode), headers];
@@ -45,14 +48,14 @@ class Recorder {
     };
     for (const name of /** @type {const} */ (["flushHeaders", "write", "end"])) this.#intercept(name, onEnd);
 
-    // Express does not tell when a handler returns, so it may still work after its client has left.
+    // Express does not report when a handler returns, so it may still run after a disconnect.
     const { socket } = res.req;
     let isPiped = false;
     res.once("pipe", () => (isPiped = true)).once("close", () => {
       const isBroken = res.headersSent && (isPiped || !(socket.readableEnded || socket.errored));
       this.#unlessFlushed(isBroken ? 0 : rules.GRACE_SECONDS, () => onEnd(false));
     });
-    // `sendFile` closes its file if the client has left, and never ends the response.
+    // After a disconnect, `sendFile` closes its file but never ends the response.
     res.on("pipe", (source) => source.once("close", () => res.destroyed && !source.readableEnded && onEnd(false)));
   }
 
@@ -82,7 +85,7 @@ class Recorder {
         this.#room -= copy.length;
       }
       this.#missing = name === "end" ? 0 : this.#missing - chunk.length;
-      // No `drain` comes after the client has left, so a writer that waited for it would never end.
+      // No `drain` follows a disconnect, so a writer that waited for it would hang.
       if (this.#missing > 0) return pass() || (res.destroyed && this.#room > 0);
       this.#delayed.push(pass);
       this.#unlessFlushed(rules.RECORD_SECONDS, () => this.flush());
@@ -91,7 +94,7 @@ class Recorder {
     };
   }
 
-  /** Sends the end of the response. */
+  /** Sends the delayed end of the response. */
   flush() {
     const calls = this.#delayed ?? [];
     this.#delayed = undefined;

@@ -1,12 +1,15 @@
-// Tells a request that follows a stored redirect from a retry of the redirected request.
-// crates/operations/idempotency-header.toml explains the rule.
+// Distinguishes a request that follows a stored redirect from a retry of the original request. See
+// crates/operations/idempotency-header.toml for the rule.
 "use strict";
 
 const { fingerprintOf } = require("../payloads.cjs");
 const rules = require("./rules.cjs");
 const { decode, netstrings } = require("./stored.cjs");
 
-/** For patterns that match every string. @param {string} pattern @param {string} text */
+/**
+ * Returns the capture groups of a pattern that matches every string.
+ * @param {string} pattern @param {string} text
+ */
 const groups = (pattern, text) => Array.from(text.match(new RegExp(pattern, "s")) ?? [], (it) => it ?? "").slice(1);
 
 /** @param {string} text */
@@ -42,7 +45,7 @@ class Address {
   }
 
   /**
-   * The extra header to store if the response redirects to this path at another address.
+   * Returns a marker header to store if the response redirects to this path at another URL.
    * @param {number} status @param {string[][]} headers
    */
   mark(status, headers) {
@@ -57,7 +60,10 @@ class Address {
     return isElsewhere && unescape(path).endsWith(unescape(this.#path)) ? [[rules.REDIRECT_HEADER, this.#mark]] : [];
   }
 
-  /** The Location of a marked redirect that another address got for the same body. @param {unknown} stored */
+  /**
+   * Returns the Location of a marked redirect stored for the same body at a different URL.
+   * @param {unknown} stored
+   */
   onwardLocation(stored) {
     if (typeof stored !== "string" || !stored.match(rules.REDIRECT_PATTERN)) return undefined;
     const { headers } = decode(stored);

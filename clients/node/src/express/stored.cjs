@@ -1,4 +1,4 @@
-// The stored form of a response, which the middleware of Python and Go shares.
+// The stored response format, shared with the Python and Go middleware.
 "use strict";
 
 const { builtin } = require("../host.cjs");
@@ -14,7 +14,7 @@ const netstrings = (...parts) =>
 /** @param {string[][]} headers */
 const onlyLocation = (headers) => headers.filter(([name]) => name === "location" || name === rules.REDIRECT_HEADER);
 
-/** Undefined if the data is damaged or too large. @param {Buffer} body */
+/** Returns undefined if the data is corrupt or too large. @param {Buffer} body */
 function gunzip(body) {
   try {
     return body.length > 0 ? builtin("zlib").gunzipSync(body, { maxOutputLength: rules.MAX_DECOMPRESSED_BODY }) : undefined;
@@ -25,19 +25,25 @@ function gunzip(body) {
 
 /** @param {number} status @param {string[][]} headers @param {Buffer} body */
 function encode(status, headers, body) {
-  /** Undefined if it does not fit. @param {string[][]} kept @param {string} content */
+  /**
+   * Returns undefined if the record is too large.
+   * @param {string[][]} kept @param {string} content
+   */
   const record = (kept, content, format = rules.STORED_FORMAT) => {
     const lines = Buffer.from(kept.map(([name, value]) => `${name}:${value}\n`).join(""), "latin1");
     const text = `${format} ${status} ${lines.toString("base64")} ${content}`;
     return `"${text}"`.length <= MAX_RESULT_BYTES ? text : undefined;
   };
-  // A longer body is a truncated copy.
+  // A longer body has been truncated by the recorder.
   const whole = body.length > rules.MAX_STORED_BODY ? undefined : record(headers, body.toString("base64")) ??
     record(headers, builtin("zlib").gzipSync(body, { level: 9 }).toString("base64"), rules.COMPRESSED_FORMAT);
   return whole ?? record(onlyLocation(headers), "-") ?? record([], "-");
 }
 
-/** The response for a client with this Accept-Encoding. @param {unknown} stored @returns {Answer} */
+/**
+ * Rebuilds the response for a client whose Accept-Encoding is `accepted`.
+ * @param {unknown} stored @returns {Answer}
+ */
 function decode(stored, accepted = "") {
   const parts = typeof stored === "string" && stored.match(rules.STORED_PATTERN);
   if (!parts) return rules.OUTCOME_UNKNOWN;

@@ -1,4 +1,4 @@
-// Reads the answers of a gateway. Another program may have its address.
+// Reads and validates responses, which may come from a server that is not a gateway.
 "use strict";
 
 const { isCount } = require("../errors.cjs");
@@ -16,7 +16,7 @@ function isGrant(it) {
 /** @param {Answer | undefined} it */
 const isRenewed = (it) => isCount(it?.left_ms) || isCount(it?.problem?.status);
 
-/** Whether an answer has the fields that the callers of this path read. */
+/** Whether a response has the fields that this path's callers read. */
 function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
   const [kind, key, verb = kind] = path.split("?")[0].split("/");
   switch (verb) {
@@ -57,7 +57,7 @@ function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
 
 /**
  * @param {import("node:http").IncomingMessage} response
- * @param {string | null} path `null` takes any answer.
+ * @param {string | null} path `null` accepts any response.
  * @returns {Promise<{ status: number, answer: Answer }>}
  */
 async function read(response, path) {
@@ -72,7 +72,7 @@ async function read(response, path) {
   try {
     answer = JSON.parse(Buffer.concat(parts).toString());
   } catch {
-    // A proxy answered.
+    // The response came from a proxy.
   }
   if (answer === null || typeof answer !== "object") answer = {};
   const status = response.statusCode ?? 0;

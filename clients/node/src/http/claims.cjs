@@ -1,4 +1,4 @@
-// Asks the gateways until a lock, an office, the run of a job or an idempotency key is granted.
+// Polls the gateways until a lock, leadership, job run or idempotency key is granted.
 "use strict";
 
 const errors = require("../errors.cjs");
@@ -22,30 +22,36 @@ const {
 /** @typedef {import("../way.js").Answer} Answer */
 /** @typedef {import("../way.js").Claiming} Claiming */
 
-/** The longest wait of one request at the gateway. */
+/** The longest long poll. */
 const POLL = 50_000;
-/** The same for an id. A gateway may tell of an outage of its store only at the end of this wait. */
+/** The same for an id, since a gateway may only report a store outage after the poll. */
 const ID_POLL = 2_000;
 const TTL = 30_000;
-/** How long the release of a claim whose caller has gone is repeated. */
+/** How long to retry releasing an abandoned claim. */
 const TIDYING = 30_000;
 
-/** So many waiters inside of other holds ask a gateway themselves. Further ones queue. */
+/** How many nested waiters contact a gateway directly. Additional ones queue locally. */
 const MOST_INNER = 64;
-/** Waiters with only these fields queue in the client. The store must see one with `newest`. */
+/** Waiters with only these fields queue locally. The store must see any with `newest`. */
 const QUEUED = ["note", "shared", "slots", "stored_slots", "units"];
 
-/** Whether a claim goes on after this error. @param {import("../way.js").LeaseholdError} error */
+/** Whether to retry after this error. @param {import("../way.js").LeaseholdError} error */
 const passes = ({ status, answer }) => [409, 410, 429, ...AWAY].includes(status) &&
   !["disagrees", "deadlock", "superseded"].includes(problemOf(answer));
 
-/** Inside the command of a `leasehold run`, the name tells `why` that the run waits for us. */
+/**
+ * Returns the default owner name. Under `leasehold run` it includes the outer holder, so that
+ * `leasehold why` can see that the run waits for this process.
+ */
 function myself() {
   const [own, outer] = [`${os.hostname()}:${process.pid}`, process.env.LEASEHOLD_HOLDER];
   return outer && outer.length < 200 ? `${own} in ${outer}` : own;
 }
 
-/** The signal of the loss would come before the work began. @param {Claiming} options */
+/**
+ * Rejects a `maxHold` that would signal the loss before the work starts.
+ * @param {Claiming} options
+ */
 function checkMaxHold({ maxHold = Infinity, ttl = TTL }) {
   if (maxHold > ttl / 20) return;
   throw new Invalid("`maxHold` must be longer than the grace period, which is 5% of the TTL", 422);
@@ -53,10 +59,10 @@ function checkMaxHold({ maxHold = Infinity, ttl = TTL }) {
 
 class Claims {
   #link;
-  /** @type {InstanceType<typeof Queues<Promise<unknown>>>} They share the last try of a wait. */
+  /** @type {InstanceType<typeof Queues<Promise<unknown>>>} Waiters share a final attempt. */
   #queues = new Queues();
   #inner = 0;
-  #wasLate = false; // a grant came after its deadline
+  #wasLate = false; // whether a grant has arrived after its deadline
 
   /** @param {import("./leases.cjs").Link} link */
   constructor(link) {
@@ -64,7 +70,7 @@ class Claims {
   }
 
   /**
-   * One waiter of a key stands in the line of the store. When it holds, the next one follows it.
+   * Queues waiters locally, so that only one per key is in the store's queue at a time.
    * @param {"locks" | "elections"} kind @param {string} key @param {Answer} fields
    * @param {Claiming} options
    */
@@ -74,7 +80,7 @@ class Claims {
     const until = now() + wait;
     const ask = () => this.#ask(kind, key, fields, until, options);
     if (wait <= 0 || Object.keys(fields).some((name) => !QUEUED.includes(name))) return ask();
-    // Only a claim in the line of the store can name the holds around it.
+    // Only a request in the store's queue can report its enclosing holds.
     if (options.within && this.#inner < MOST_INNER) {
       this.#inner += 1;
       try {
@@ -89,8 +95,8 @@ class Claims {
     try {
       await place.turn(until, signal);
       if (now() < until) return await ask();
-      // The time has ended in the queue. The key may be free all the same, and an error names the
-      // holder. A crowd whose time ends together needs only one refusal.
+      // The wait timed out in the local queue. Try once, because the key may be free and the error
+      // should name the holder. Callers that time out together share one rejection.
       while (queue.news) {
         const error = await queue.news;
         signal?.throwIfAborted();
@@ -124,7 +130,7 @@ class Claims {
     try {
       for (;;) {
         signal?.throwIfAborted();
-        // Only a place tells a gateway that a retry is not the newest request.
+        // Get a queue token quickly, or the gateway would treat a retry as the newest request.
         const longest = Math.min(fields.newest && !body.place ? 1 : POLL, nesting.longest);
         const reply = await doubt.watch(() => this.#poll(path, body, signal, { until, late }, longest));
         const { answer } = reply;
@@ -132,7 +138,7 @@ class Claims {
           const { status } = reply;
           if (nesting.isUnknown(reply, body)) continue;
           if (status === 410 || (now() < until && doubt.isOwnNewer(reply))) {
-            // A place may remain after a change of the number of slots, or after it was superseded.
+            // A queue entry may remain after the slot count changed, or after it was superseded.
             if (body.place && (fields.stored_slots || fields.newest)) late({ ...body });
             if (body.place) [body.place, pause] = [null, new Pause(2_000)];
           } else if (!passes(reply)) throw reply;
@@ -141,7 +147,7 @@ class Claims {
           nesting.nameHolds(body);
         } else if (answer.token !== undefined) {
           const { place } = body;
-          body.place = answer.token; // released if the fence is too great
+          body.place = answer.token; // so that it is released if the fencing token is too large
           const lease = new GatewayLease(this.#link, kind, answer, reply.sent, ttl);
           // After a late grant, a new claim would supersede the callers that have arrived since.
           const isLate = answer.waited_ms > ttl || lease.remaining() <= 0;
@@ -193,9 +199,9 @@ class Claims {
         const lease = new GatewayLease(this.#link, "jobs", answer.turn, reply.sent, ttl);
         if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
       } else if (!doubt.addsRetry(answer)) {
-        // The others skip a job that a lost request holds, so this caller outlasts its lease.
+        // Others skip a job that a lost request holds, so wait for that lease to expire.
         until = doubt.outlast(answer, asked + wait);
-        const isHeld = answer.outcome === "running" || Boolean(answer.holder); // also by a freeze
+        const isHeld = answer.outcome === "running" || Boolean(answer.holder); // or frozen
         if (!isHeld || now() >= until) return { ...answer, lease: undefined };
       }
     }
@@ -211,7 +217,7 @@ class Claims {
     const [until, path, pause] = [now() + wait, pathOf("idempotency", key, "begin"), new Pause(2_000)];
     const doubt = new Doubt(key, body, options);
     for (let next, end = until; ; await sleep(Math.min(next, end) - now(), signal)) {
-      next = now() + pause.next(); // The wait at the gateway counts as a pause.
+      next = now() + pause.next(); // The long poll is part of the backoff.
       const reply = await doubt.watch(() => this.#poll(path, body, signal, { until, late }, ID_POLL));
       if (reply instanceof LeaseholdError) {
         const isBusy = reply instanceof InProgress;
@@ -227,8 +233,8 @@ class Claims {
   }
 
   /**
-   * A request that has failed gives up its places, and the next one has none. Only this client ends
-   * the places that it has sent, also those that are left after a grant.
+   * Acquires any member of a pool. After a failed request, it leaves all queues and starts over.
+   * Only this client removes the queue tokens that it has sent, including those left after a grant.
    * @param {string[]} keys @param {Claiming} options
    */
   async claimAny(keys, options) {
@@ -263,13 +269,13 @@ class Claims {
         } else if (answer.token === undefined) {
           keep(answer.places);
         } else {
-          keep([...answer.places, answer]); // the grant is released if its fence is too great
+          keep([...answer.places, answer]); // released if the fencing token is too large
           const lease = new GatewayLease(this.#link, "locks", answer, reply.sent, ttl);
           keep(answer.places);
           await leave();
           if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         }
-        // The response only names the holder of the first member, which rules out no lost request.
+        // The response only names the first member's holder, so a lost request may hold another.
         if (now() >= until) throw doubt.orElse(notAcquired(anyOf(keys), wait, { holder: answer.holder }), {});
         if (body.places.length === 0) await sleep(Math.min(pause.next(), until - now()), signal);
       }
@@ -280,7 +286,7 @@ class Claims {
   }
 
   /**
-   * Sends one request of a wait. Returns its reply or its error.
+   * Sends one long poll, and returns its reply or its error.
    * @param {string} path @param {Answer} body @param {AbortSignal | undefined} signal
    * @param {import("../way.js").Manner & { until: number }} manner
    */
@@ -292,19 +298,20 @@ class Claims {
   }
 
   /**
-   * Ends a grant or a place. Only the first attempt is awaited, and keeps the program alive.
+   * Releases a grant or queue position. Only the first attempt is awaited and keeps the process
+   * alive.
    * @param {import("./leases.cjs").Kind} kind @param {string} key @param {Answer} grant
    */
   async #giveBack(kind, key, grant, until = now() + TIDYING, pause = new Pause(2_000)) {
     await this.#link.ask(...ending(kind, key, grant), 2_000).catch(({ status }) => {
-      if (SETTLED.includes(status) || now() >= until) return; // its TTL ends it
+      if (SETTLED.includes(status) || now() >= until) return; // the TTL will expire it
       setTimeout(() => this.#giveBack(kind, key, grant, until, pause), pause.next()).unref();
     });
   }
 
   /**
-   * Releases a grant that came after its deadline, or after an abort. Throws unless the request
-   * should be repeated.
+   * Returns whether a grant is usable, and releases it if it came after its deadline or an abort.
+   * In that case, this throws unless the request should be retried.
    * @param {InstanceType<typeof GatewayLease>} lease
    * @param {number} until @param {AbortSignal} [signal]
    */
@@ -315,14 +322,14 @@ class Claims {
     signal?.throwIfAborted();
     const error = new Unavailable("the response took longer than the lease. Use a longer `ttl`.");
     if (now() >= until) throw error;
-    // The next grants probably come late, too.
+    // Warn once, because later grants will probably be late too.
     if (!this.#wasLate) warn(`a lock was granted too late to be used: ${error.message}`);
     this.#wasLate = true;
     return false;
   }
 }
 
-/** A claim that lapsed is no `Lost` for a caller that never held. */
+/** Reports an expired claim as `Unavailable`, not `Lost`, since the caller never held it. */
 function lapsed(/** @type {import("../way.js").LeaseholdError} */ error) {
   return error.status === 410 ? new Unavailable(error.message, 410, error.answer) : error;
 }

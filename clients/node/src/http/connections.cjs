@@ -1,4 +1,4 @@
-// The connections to a gateway. They stay open, and all clients of a thread share them.
+// Persistent connections to a gateway, shared by all clients in a thread.
 "use strict";
 
 const { builtin } = require("../host.cjs");
@@ -8,12 +8,12 @@ const dns = builtin("dns");
 const http = builtin("http");
 const https = builtin("https");
 
-/** How long a connection may take. A machine that is off does not refuse. */
+/** The connect timeout. A powered-off machine does not refuse connections. */
 const CONNECT = 5_000;
-/** A gateway closes a connection after 75 s without a request, and many proxies after 60 s. */
+/** A gateway closes idle connections after 75 s, and many proxies after 60 s. */
 const IDLE = 55_000;
 const MOST_IDLE = 16;
-/** How long a name may take before its last address is used. */
+/** How long a DNS lookup may take before the cached address is used. */
 const LOOKUP = 200;
 
 /** @typedef {{ ca?: string, cert?: string, key?: string }} Tls */
@@ -23,16 +23,16 @@ const pools = new Map();
 /** @type {WeakSet<object>} The sockets that have been connected. */
 const opened = new WeakSet();
 
-/** An agent stands for one connection here, and makes a new one if it has lost it. */
+/** A connection pool. Each agent manages one connection, and reconnects if it is lost. */
 class Pool {
   #url;
   #tls;
   #module;
   /** @type {import("node:http").Agent[]} */
   #idle = [];
-  /** @type {import("node:http").Agent | undefined} The connection for renewals. No waiter gets it. */
+  /** @type {import("node:http").Agent | undefined} The connection reserved for renewals. */
   #kept;
-  /** How many clients have wanted it, and are not closed. */
+  /** How many open clients need the renewal connection. */
   #keepers = 0;
   /** @type {Map<boolean, any[]>} The last result of a lookup, with and without `all`. */
   #found = new Map();
@@ -53,7 +53,7 @@ class Pool {
   }
 
   /**
-   * Sets a connection aside. A later one may fail for lack of descriptors.
+   * Reserves a connection for renewals, because opening one later may fail for lack of descriptors.
    * @param {boolean} isNewKeeper
    */
   keepOne(isNewKeeper) {
@@ -96,7 +96,8 @@ class Pool {
   }
 
   /**
-   * Lookups share four threads with `fs`, so slow files would hold up a renewal.
+   * Falls back to cached addresses. Lookups share four threads with `fs`, so slow file I/O could
+   * otherwise delay a renewal.
    * @type {import("node:net").LookupFunction}
    */
   #lookup = (host, options, done) => {
@@ -115,11 +116,11 @@ class Pool {
   };
 }
 
-/** A request, and its response. Call `finish` at its end. */
+/** One request and its response. Always call `finish` when done. */
 class Exchange {
-  /** Whether the gateway may have got the request. */
+  /** Whether the gateway may have received the request. */
   isSent = false;
-  /** Whether the connection is an old one, which the gateway may have closed just now. */
+  /** Whether the connection was reused, in which case the gateway may have just closed it. */
   isReused = false;
   #request;
   #giveBack;
@@ -148,8 +149,8 @@ class Exchange {
   }
 
   /**
-   * A gateway gives up when the sending side is closed. But a grant that is already on its way must
-   * arrive, or nobody could release it.
+   * Half-closes the connection, which aborts the gateway's wait. A grant that is already in flight
+   * must still arrive, or it could never be released.
    */
   hangUp() {
     this.#hasHungUp = true;
@@ -157,7 +158,7 @@ class Exchange {
     else this.finish(false);
   }
 
-  /** Lets the program end while the response is awaited. */
+  /** Lets the process exit while the response is pending. */
   unref() {
     this.#request.socket?.unref();
   }

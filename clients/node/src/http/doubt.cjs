@@ -12,19 +12,19 @@ const { isMainThread } = builtin("worker_threads");
 
 /** @typedef {import("../way.js").Answer} Answer */
 
-/** How many retries a job may get for lost requests, so that its caller gives up eventually. */
+/** Limits a job's retries for lost requests, so that the caller eventually gives up. */
 const MAX_EXTRA_RETRIES = 10;
 
-/** @type {Doubt | undefined} The last call of this process with `newest`. */
+/** @type {Doubt | undefined} This process's latest call with `newest`. */
 let newest;
 
-/** The state of one call. */
+/** Tracks one call's lost responses. */
 class Doubt {
   /** Whether a response was lost. */
   isLost = false;
-  /** Whether its request would have made a new claim. */
+  /** Whether a lost request would have made a new claim. */
   #hasLostClaim = false;
-  /** When a request that was lost, or repeated by a proxy, may last have taken the key. */
+  /** The latest time at which a lost or proxy-repeated request may have acquired the key. */
   #takenAt = -Infinity;
   #key;
   #body;
@@ -33,7 +33,7 @@ class Doubt {
 
   /** @param {string} key @param {Answer} body The fields of the call's requests. @param {{ owner?: string }} options */
   constructor(key, body, { owner }) {
-    // A whole fleet may share a chosen name, and worker threads share the default one.
+    // A whole fleet may share a custom name, and worker threads share the default one.
     this.#hasOwnName = owner === undefined && isMainThread;
     this.#key = key;
     this.#body = body;
@@ -64,14 +64,17 @@ class Doubt {
       ![...claims].some((it) => it instanceof GatewayLease && it.key === this.#key && it.remaining() > 0);
   }
 
-  /** Extends a wait until a hold of a lost request has expired. @param {Answer} answer @param {number} until */
+  /**
+   * Extends a wait until any hold created by a lost request has expired.
+   * @param {Answer} answer @param {number} until
+   */
   outlast(answer, until) {
     const expires = this.#takenAt + this.#body.ttl_ms + PROMPT;
     return expires > until && this.#mayHold(answer) ? expires : until;
   }
 
   /**
-   * Replaces a refusal that may wrongly say that another client is doing the work.
+   * Replaces a rejection that may wrongly claim that another client is doing the work.
    * @param {Error} refusal @param {Answer} answer
    */
   orElse(refusal, answer) {
@@ -85,7 +88,10 @@ class Doubt {
     return this.#hasLostClaim && newest === this && `${message} `.includes(`request from ${this.#body.owner} `);
   }
 
-  /** The store cannot tell a lost `begin` from a crash, and fails a job after four crashes. */
+  /**
+   * Allows an extra retry if a lost `begin` may have been counted as a crash. The store cannot tell
+   * them apart, and fails a job after four crashes.
+   */
   addsRetry(/** @type {Answer} */ { outcome, run }) {
     const body = this.#body;
     const isOwn = this.#takenAt > -Infinity && outcome === "failed" && run?.state === "died" &&

@@ -1,4 +1,4 @@
-// The requests that end holds. Thousands may come at once, as at `close`.
+// Throttles and retries the requests that finish holds. `close` may issue thousands at once.
 "use strict";
 
 const { Unavailable } = require("../errors.cjs");
@@ -6,7 +6,7 @@ const { SETTLED } = require("./gateways.cjs");
 const { Pause, now, setTimeout } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
-/** So many are sent at a time. Each needs a descriptor. */
+/** The maximum number of concurrent requests. Each needs a file descriptor. */
 const MOST = 32;
 
 class Endings {
@@ -14,15 +14,15 @@ class Endings {
   /** @type {Set<(silence?: Error) => void>} */
   #waiting = new Set();
   #answered = -Infinity;
-  /** @type {number[]} The deadlines of holds whose end no gateway has confirmed. */
+  /** @type {number[]} The deadlines of holds whose release no gateway has confirmed. */
   #unreleased = [];
   #trouble = "";
-  /** @type {Map<() => Promise<unknown>, number>} The releases to repeat, with their deadlines. */
+  /** @type {Map<() => Promise<unknown>, number>} The releases to retry, with their deadlines. */
   #repeats = new Map();
 
   /**
-   * Sends a request in its turn. If no gateway answers one, those in the queue fail with it. Each
-   * would wait for the silence otherwise.
+   * Sends a request when a slot is free. If no gateway responds, the queued requests fail too,
+   * instead of each waiting for its own timeout.
    * @template T @param {() => Promise<T>} ask @returns {Promise<T>}
    */
   async inTurn(ask) {
@@ -58,7 +58,7 @@ class Endings {
   }
 
   /**
-   * Repeats a failed release in the background.
+   * Retries a failed release in the background.
    * @param {string} key @param {number} deadline @param {Error} error
    * @param {() => Promise<unknown>} ask
    */
@@ -70,7 +70,7 @@ class Endings {
     void this.#repeatAll();
   }
 
-  /** Sends one request at a time. The program may end in each pause. */
+  /** Sends one request at a time. The backoff does not keep the process alive. */
   async #repeatAll() {
     const [repeats, pause] = [this.#repeats, new Pause(2_000)];
     let isDone = false;
@@ -84,7 +84,7 @@ class Endings {
     }
   }
 
-  /** Gives up the holds that are left, and tells of them. */
+  /** Stops retrying, and warns about the holds that were not released. */
   report() {
     this.#unreleased = [...this.#unreleased, ...this.#repeats.values()];
     this.#repeats = new Map();

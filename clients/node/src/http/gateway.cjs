@@ -1,4 +1,4 @@
-// One gateway: its requests, and how long they are awaited.
+// Requests to a single gateway, and their timeouts.
 "use strict";
 
 const { version } = require("../../package.json");
@@ -9,17 +9,19 @@ const { afterTurns, clearTimeout, now, setTimeout } = require("../time.cjs");
 /** @typedef {import("../way.js").Answer} Answer */
 
 const AGENT = `leasehold-client/${version} node/${process.versions.node}`;
-/** The response timeout. It is longer until the first answer, which needs a connection. */
+/**
+ * The response timeout, which is longer for the first response because that includes connecting.
+ */
 const [RESPONSE, FIRST_RESPONSE] = [1_000, 3_000];
-/** How long a request that was given up listens for a grant, to give it back. */
+/** How long an abandoned request waits for a late grant, in order to release it. */
 const LINGER = 30_000;
-/** After this time without an answer, a probe asks whether the gateway is at work. */
+/** How long to wait for a response before probing the gateway's health. */
 const SILENCE = 500;
 const PROBE = 2_500;
-/** The time between two probes during a wait. */
+/** The interval between probes during a wait. */
 const AGAIN = 5_000;
 
-/** A request without an answer. */
+/** A request received no response. */
 class Silence extends Error {
   /** @param {any} cause @param {import("../way.js").Exchange} exchange */
   constructor(cause, exchange) {
@@ -38,9 +40,9 @@ class Gateway {
   #timeout;
   #hasAnswered = false;
   #keepsConnection = false;
-  /** When an answer last showed that the store answers, too. */
+  /** When a response last proved that the store is responding too. */
   #served = -Infinity;
-  /** @type {Map<string, Promise<boolean>>} The requests of a moment share a probe. */
+  /** @type {Map<string, Promise<boolean>>} Concurrent requests share a probe. */
   #probes = new Map();
 
   /**
@@ -73,23 +75,23 @@ class Gateway {
     /** @type {import("node:http").OutgoingHttpHeaders} */
     const headers = { "User-Agent": AGENT };
     if (this.#token !== null) headers.Authorization = `Bearer ${this.#token}`;
-    // Some fields are null: they are left out.
+    // Omit null fields.
     const body = fields && JSON.stringify(fields, (_, value) => value ?? undefined);
     if (body) {
       headers["Content-Type"] = "application/json";
       headers["Content-Length"] = Buffer.byteLength(body);
     }
-    // `URL` would take a key like `..` for a part of the path.
+    // Avoid `URL`, which would normalize a key such as `..`.
     return { path: `${this.url.pathname.replace(/\/$/, "")}/${path}`, headers, body };
   }
 
-  /** Begins a request whose response has no end. @param {string} path */
+  /** Starts a request for an endless stream. @param {string} path */
   stream(path) {
     return this.#pool.send(this.message(`v1/${path}`, null), { isFresh: true });
   }
 
   /**
-   * Returns the status and the answer, or throws `Silence`.
+   * Returns the status and the response, or throws `Silence`.
    * @param {string} path
    * @param {Answer | null} body
    * @param {number} patience
@@ -154,8 +156,8 @@ class Gateway {
   }
 
   /**
-   * A gateway that waits for a lock is as silent as a frozen one. So another request looks whether
-   * it is at work, if the caller could go elsewhere. Returns a function that stops.
+   * Probes the gateway to distinguish a long poll from a freeze. This is only useful if there is
+   * another gateway to fail over to. Returns a function that stops the probes.
    * @param {(why: string) => void} giveUp
    */
   #watch(giveUp) {
@@ -172,8 +174,8 @@ class Gateway {
   }
 
   /**
-   * Gives up after `until`, once the gateway or its store has been silent for the response timeout.
-   * Returns a function that stops.
+   * After `until`, gives up once the gateway or its store has been silent for the response timeout.
+   * Returns a function that cancels this.
    * @param {number} until @param {(why: string) => void} giveUp
    */
   #limit(until, giveUp) {
@@ -187,7 +189,7 @@ class Gateway {
         stop = () => clearTimeout(timer);
         return;
       }
-      // The rest counts from this question, because the event loop may have stood still.
+      // Time the remainder from this probe, because the event loop may have been blocked.
       void this.#probe("readyz", timeout, 0);
       stop = afterTurns((timeout * 2) / 3, () => {
         if (this.#served > quiet) look();
@@ -199,8 +201,8 @@ class Gateway {
   }
 
   /**
-   * A proxy may not know the path, and a connection may fail. Neither says anything.
-   * @param {string} path @param {number} limit @param {number} counts How long a success counts.
+   * Checks health. An unknown path at a proxy or a failed connection is not treated as unhealthy.
+   * @param {string} path @param {number} limit @param {number} counts How long a success is cached.
    */
   #probe(path, limit, counts) {
     const known = this.#probes.get(path);
@@ -212,7 +214,7 @@ class Gateway {
     }).then(({ status }) => status !== 503, (silence) => !silence.isLate).then((isAtWork) => {
       stop();
       if (isAtWork && path === "readyz") this.#served = now();
-      // A gateway that was frozen may be back for the next request.
+      // Only cache successes, because a frozen gateway may recover before the next request.
       if (isAtWork && counts > 0) setTimeout(() => this.#probes.delete(path), counts).unref();
       else this.#probes.delete(path);
       return isAtWork;

@@ -1,4 +1,4 @@
-// The gateways of a client, which take each other's place.
+// Fails over between a client's gateways.
 "use strict";
 
 const { AWAY, Unavailable, errorOf, problemOf } = require("../errors.cjs");
@@ -8,25 +8,25 @@ const { warn } = require("../warnings.cjs");
 
 /** @typedef {import("../way.js").LeaseholdError} LeaseholdError */
 
-/** How long an answer may take besides the wait. */
+/** The time allowed for a response, in addition to the wait. */
 const ANSWER = 15_000;
-/** How long the end of a hold is repeated. */
+/** How long to retry a release. */
 const PROMPT = 5_000;
-/** While the store answers others, an answer may take so many response timeouts. */
+/** How many response timeouts one request may take while the store serves others. */
 const SLOWEST = 5;
-/** @type {(number | null)[]} Answers of the store, and mistakes of the caller. */
+/** @type {(number | null)[]} Final statuses: store decisions and caller errors. */
 const SETTLED = [409, 410, 422, 429, 501];
 /** Statuses from a proxy that can mean an outage. */
 const PASSING = [302, 307, 404, 408, 421, 429];
-/** Problems without an effect, except for a place. */
+/** Problems with no effect, except on a queue position. */
 const NOTHING_DONE = ["closing", "overloaded"];
 
 /** @param {string} kind @param {string} key @param {string} [verb] */
 const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? `/${verb}` : ""}`;
 
 /**
- * The URL of a gateway. A password in it is refused, because a gateway wants a token. The error of
- * `URL` would repeat the password.
+ * Parses a gateway address. A password is rejected, because gateways use tokens. The error from
+ * `URL` is hidden, because it would quote the password.
  * @param {string} address
  */
 function webAddress(address) {
@@ -34,13 +34,13 @@ function webAddress(address) {
     const url = new URL(address);
     if (["http:", "https:"].includes(url.protocol) && !url.href.includes("@")) return url;
   } catch {
-    // The error below says what is wrong.
+    // Reported below.
   }
   throw new TypeError("invalid address. Pass one store URL, or gateway addresses " +
     "such as http://127.0.0.1:7600 without a password.");
 }
 
-/** A renewal of many holds has the status 200 even if the gateway could renew none of them. */
+/** Converts a batch renewal in which every hold failed to an error, despite its status of 200. */
 function asOne(/** @type {{ status: number, answer: import("../way.js").Answer }} */ reply) {
   const { holds = [] } = reply.answer;
   const hasFailed = (/** @type {any} */ { problem }) =>
@@ -51,9 +51,9 @@ function asOne(/** @type {{ status: number, answer: import("../way.js").Answer }
 
 class Gateways {
   #all;
-  #best = 0; // the gateway that last carried out a request
+  #best = 0; // the gateway that last served a request
   #isInTrouble = false;
-  /** @type {Set<string>} The first segments of the paths that are known to lead to a gateway. */
+  /** @type {Set<string>} First path segments that are known to reach a gateway. */
   #routes = new Set();
   #responseTimeout;
 
@@ -78,8 +78,8 @@ class Gateways {
   }
 
   /**
-   * How long an answer may take besides the wait at the gateway.
-   * @param {number} left How much of the caller's wait is left then.
+   * Returns the time allowed for a response, in addition to the long poll.
+   * @param {number} left How much of the caller's wait will remain after the poll.
    */
   patience(left) {
     const slowest = SLOWEST * this.#responseTimeout;
@@ -87,8 +87,8 @@ class Gateways {
   }
 
   /**
-   * Tidies up after a claim that ends with this error. The claim waits only for gateways that
-   * answer, so that its caller finds the keys free.
+   * Cleans up after a failed acquisition. Unless the gateways are unavailable, this waits for the
+   * cleanup, so that the caller finds the keys free.
    * @param {Promise<unknown>} tidying @param {unknown} [error]
    */
   async tidyUp(tidying, error) {
@@ -97,19 +97,19 @@ class Gateways {
     await sleep(this.#responseTimeout, undefined, (wake) => void done.then(wake));
   }
 
-  /** The best one comes first. */
+  /** Returns the gateways in the order to try them. */
   inTurn(skip = 0) {
     const first = (this.#best + skip) % this.#all.length;
     return [...this.#all.slice(first), ...this.#all.slice(0, first)];
   }
 
   /**
-   * Asks the gateways in turn. Returns when the request was sent, and the answer. `isDoubtful` in
-   * the answer says that a gateway may have carried out the request, and its answer was lost.
+   * Tries each gateway in turn, and returns the send time and the response. `isDoubtful` in the
+   * response means that a gateway may have executed the request but its response was lost.
    * @type {import("../way.js").Ask}
    */
   ask = async (path, body, patience, signal, manner = {}) => {
-    const terms = body?.lock ?? body; // a pool has the options of its members in `lock`
+    const terms = body?.lock ?? body; // a pool's lock options are in `lock`
     const [begun, wait, route] = [now(), terms?.wait_ms ?? 0, path.split("/")[0]];
     const turns = this.inTurn(manner.skip).map((gateway) => ({ gateway, isFresh: false }));
     let [trouble, refusal] = /** @type {LeaseholdError[]} */ ([]);
@@ -119,8 +119,8 @@ class Gateways {
       if (index > 0) manner.again?.();
       const sent = now();
       const waited = Math.min(wait, sent - begun);
-      if (wait > 0) terms.wait_ms = Math.round(wait - waited); // the rest of the wait
-      // A request with a place has the same grant at each gateway, which the caller may get.
+      if (wait > 0) terms.wait_ms = Math.round(wait - waited); // minus the time already waited
+      // A queue token (`place`) gets the same grant at every gateway, so the caller may use it.
       const late = body?.place ? undefined : manner.late;
       const how = { ...manner, late, isFresh, hasOthers: this.#all.length > 1 };
       let reply;
@@ -154,9 +154,9 @@ class Gateways {
       }
       trouble = errorOf(status, answer);
       if (SETTLED.includes(status)) throw trouble;
-      // The gateway may lack a token or a path that the others have.
+      // This gateway may lack a token or path that the others have.
       if (!AWAY.includes(status)) refusal = trouble;
-      // The claim goes on at the next gateway.
+      // Keep the queue position at the next gateway.
       if (answer.place && body && "place" in body) body.place = answer.place;
       delete answer.place; // it is a secret, and callers log the error
     }
@@ -164,8 +164,8 @@ class Gateways {
   };
 
   /**
-   * Tells once of trouble, before the next attempt. Otherwise callers would wait for a mistyped
-   * address.
+   * Logs one warning per outage before a retry, so that a mistyped address does not cause a silent
+   * wait.
    * @param {LeaseholdError} error
    */
   outlasts({ status, message }) {

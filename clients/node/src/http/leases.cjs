@@ -1,4 +1,4 @@
-// A hold at the gateways, and its end.
+// A lease held through gateways, and the requests that finish it.
 "use strict";
 
 const { Lost, lost, ours } = require("../errors.cjs");
@@ -12,19 +12,19 @@ const { Pause, now, setTimeout, sleep } = require("../time.cjs");
 /** @typedef {import("../way.js").Lease} Lease */
 /** @typedef {"locks" | "elections" | "jobs"} Kind */
 /**
- * @typedef {object} Link The parts of the HTTP way that its calls share.
+ * @typedef {object} Link The state that the gateway transport's calls share.
  * @property {import("../way.js").Gateways} gateways
  * @property {import("../way.js").Renewals} renewals
  * @property {import("../way.js").Endings} endings
  * @property {import("../way.js").Ask} ask
  */
 
-/** The part of a time that has passed for certain, if another clock measured it. */
+/** The fraction of a duration that has certainly elapsed, if another clock measured it. */
 const TRUSTED = 0.9;
 const ENDS_BY = { locks: "release", elections: "resign", jobs: "end" };
 
 /**
- * The path and the body of the request that ends a grant or a place.
+ * Returns the path and body of the request that releases a grant or queue position.
  * @param {Kind} kind @param {string} key @param {Answer} grant
  * @param {import("../way.js").Outcome} outcome
  * @returns {[string, Answer]}
@@ -55,7 +55,7 @@ class GatewayLease {
    */
   constructor(link, kind, grant, sent, ttl) {
     const { key, fence, token } = grant;
-    // JSON.parse rounds greater numbers, and a rounded fence protects nothing.
+    // JSON.parse rounds larger numbers, and a rounded fencing token is unsafe.
     if (!Number.isSafeInteger(fence)) throw new RangeError("the fencing token exceeds Number.MAX_SAFE_INTEGER");
     /** @type {string} */
     this.key = key;
@@ -92,7 +92,7 @@ class GatewayLease {
     term.isLost = true;
   }
 
-  /** Signals the loss a grace before this time, and ends the hold then, even if its work hangs. */
+  /** Signals a loss one grace period before `maxHold`, then releases even if the work hangs. */
   limit(maxHold = Infinity) {
     if (maxHold === Infinity) return this;
     this.#term.longest = now() + maxHold;
@@ -136,7 +136,7 @@ class GatewayLease {
           return isOurs && (answer.held || isDoubtful || answer.isDoubtful);
         } catch (thrown) {
           const error = ours(thrown);
-          // The lease ends by itself.
+          // The lease expires by itself.
           if (SETTLED.includes(error.status)) return isOurs;
           if (now() >= until) {
             const ask = () => this.#askToEnd(2_000);
@@ -152,13 +152,16 @@ class GatewayLease {
     }
   }
 
-  /** The renewals go on until the end is recorded. @param {import("../way.js").Outcome} outcome */
+  /**
+   * Records the outcome. Renewals continue until then.
+   * @param {import("../way.js").Outcome} outcome
+   */
   async end(outcome) {
     const { isUsedUp } = this.#term;
     this.#isEnding = true;
     this.#outcome = isUsedUp ? { ok: false, reached_max_hold: true } : outcome;
     const pause = new Pause(500);
-    // A program that gives its work back wants to end, and the lease may be long.
+    // Limit retries without an outcome: the process wants to exit, and the lease may be long.
     const left = Math.min(this.remaining(), "ok" in outcome ? Infinity : PROMPT);
     const until = isUsedUp ? Math.min(this.#term.deadline, now() + PROMPT) : now() + left;
     try {
@@ -170,7 +173,7 @@ class GatewayLease {
         if (error === null) return;
         const { message, status, answer } = error;
         if (status === 422 && this.#outcome.reached_max_hold) {
-          this.#outcome = { ok: false }; // a gateway of 0.2.0
+          this.#outcome = { ok: false }; // a 0.2.0 gateway rejects the field
           continue;
         }
         if (status === 422 && this.#outcome.failure_reason) {

@@ -1,18 +1,18 @@
-// A claim through gateways that waits inside of other holds.
+// Deadlock detection for gateway requests that wait while holding other locks.
 "use strict";
 
 const { warn } = require("../warnings.cjs");
 
 /** @typedef {import("../way.js").Answer} Answer */
 
-/** The first request waits so long without naming the holds. */
+/** How long the first request waits without listing the enclosing holds. */
 const QUIET = 100;
-/** How many holds a gateway takes. */
+/** The maximum number of holds that a gateway accepts. */
 const MOST = 128;
 
 /**
- * Names the holds in the requests of one claim, and reads what the answers say about them. A free
- * lock needs only the first request, which is the same as without them.
+ * Lists the enclosing holds in one call's requests, and handles deadlock reports. The first request
+ * omits them, so acquiring a free lock costs nothing extra.
  */
 class Nesting {
   #key;
@@ -27,12 +27,12 @@ class Nesting {
     this.#fails = Boolean(failOnDeadlock);
   }
 
-  /** The longest wait of the next request. */
+  /** The maximum wait for the next request. */
   get longest() {
     return this.#within ? QUIET : Infinity;
   }
 
-  /** Call this after an answer that is no grant, in the function that awaited it. */
+  /** Call this after a response without a grant, from the function that awaited it. */
   nameHolds(/** @type {Answer} */ body) {
     const leases = this.#within?.().slice(-MOST) ?? [];
     this.#within = undefined;
@@ -42,7 +42,7 @@ class Nesting {
   }
 
   /**
-   * Whether a gateway of an earlier release refused the fields. The wait goes on without them.
+   * Whether an older gateway rejected the fields. If so, the wait continues without them.
    * @param {import("../way.js").LeaseholdError} error @param {Answer} body
    */
   isUnknown(error, body) {

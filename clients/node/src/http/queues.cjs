@@ -1,14 +1,14 @@
-// The callers of one client that wait for the same thing. Only the first one asks a gateway.
+// Local queues, so that only the first of a client's callers for the same thing contacts a gateway.
 "use strict";
 
 const { now, sleep } = require("../time.cjs");
 
 let tickets = 0;
 
-/** A number for the order of arrival. */
+/** Returns a sequence number that records arrival order. */
 const ticket = () => (tickets += 1);
 
-/** @template News The knowledge that the callers of a queue share. */
+/** @template News The latest outcome, shared by a queue's callers. */
 class Queues {
   /** @type {Map<string, { places: Place<News>[], news?: News }>} */
   #all = new Map();
@@ -47,7 +47,7 @@ class Place {
   }
 
   /**
-   * Waits until this caller may ask. Returns false if its time ends first.
+   * Waits until this caller may send a request. Returns false if `until` passes first.
    * @param {number} until @param {AbortSignal} [signal]
    */
   async turn(until, signal) {
@@ -59,7 +59,7 @@ class Place {
     return true;
   }
 
-  /** The next callers may ask at the same time if their sizes fit into `room`. */
+  /** Leaves the queue, and admits as many following callers as fit into `room`. */
   leave(room = 0) {
     const { places } = this.queue;
     places.splice(places.indexOf(this), 1);

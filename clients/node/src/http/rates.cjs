@@ -1,4 +1,4 @@
-// Permits of a rate, from the gateways.
+// Rate limiting through gateways.
 "use strict";
 
 const { AWAY, Invalid, isCount, ours, problemOf } = require("../errors.cjs");
@@ -8,9 +8,9 @@ const { Pause, now, sleep } = require("../time.cjs");
 
 /** @typedef {import("../way.js").Answer} Answer */
 
-/** With `away: "open"`: how long gateways that are away are not asked. */
+/** With `away: "open"`, how long unreachable gateways are skipped. */
 const ALONE_FOR = 1_000;
-/** The longest wait of one request. */
+/** The longest long poll. */
 const POLL = 20_000;
 const ENDLESS = 1e12;
 
@@ -28,8 +28,8 @@ const UNITS = [
 const PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
 
 /**
- * The milliseconds of a rate's period, or NaN. Only an open limiter needs them, because it must work
- * without any gateway. `clients/cases/rates.txt` compares this parser with that of the engine.
+ * Parses a rate's period to milliseconds or NaN, for a fail-open limiter that has no gateway to do
+ * it. `clients/cases/rates.txt` checks this parser against the engine's.
  * @param {string} period
  */
 function lengthOf(period) {
@@ -43,11 +43,11 @@ function lengthOf(period) {
   return length;
 }
 
-/** The rate that this process keeps to while the store is away (GCRA). */
+/** The local limiter (GCRA) that this process uses while the store is unreachable. */
 class Meter {
   #each;
   #limit;
-  /** When the whole burst is back. */
+  /** When the burst is fully refilled. */
   fullAt = -Infinity;
 
   /** @param {string} rate @param {number} [burst] */
@@ -90,8 +90,8 @@ class Rates {
   }
 
   /**
-   * Callers ask at the same time until one is refused. From then on they queue, and the first of
-   * them waits at a gateway.
+   * Callers send requests concurrently until one is denied. They then queue locally, and only the
+   * first one waits at a gateway.
    * @param {string} key @param {string} rate @param {import("../way.js").RateOptions} options
    * @returns {Promise<Answer>}
    */
@@ -126,7 +126,7 @@ class Rates {
         due = now() + decision.retry_after_ms;
         if (decision.allowed || due > until) return decision;
         const news = { refusal: decision, due };
-        // Only a wait at the gateway keeps the turn, so it begins at once.
+        // Start the long poll immediately, because only that holds a position at the gateway.
         if (place === null) due = 0;
         place ??= join();
         place.queue.news = news;
@@ -145,7 +145,7 @@ class Rates {
     signal?.throwIfAborted();
     if (meter && now() < this.#aloneUntil) return meter.take(body.permits);
     const total = waits ? Math.ceil(Math.min(Math.max(0, until - now()), ENDLESS)) : 0;
-    // An open limiter must soon learn that the store is away.
+    // A fail-open limiter must detect an outage quickly.
     const left = Math.min(total, meter ? ALONE_FOR : POLL);
     const sent = { ...body, wait_ms: left || undefined, total_wait_ms: total > left ? total : undefined };
     const end = meter ? now() + left : until;
@@ -160,13 +160,13 @@ class Rates {
       if (problemOf(error.answer) === "exceeded" && isCount(decision?.retry_after_ms)) {
         return { ...decision, allowed: false };
       }
-      // The gateway may be too old for a wait, or have too many waiters.
+      // The gateway may be too old to support waiting, or have too many waiters.
       const isFull = error.status === 429 || problemOf(error.answer) === "overloaded";
       if (left && (isFull || error.message.includes("expected one of"))) {
         this.#pollsUntil = now() + POLL;
         return this.#ask(key, body, until, signal, meter, false);
       }
-      // A gateway that refuses its store's login will not be back by itself.
+      // Do not fail open if the store rejects the gateway's credentials, as that will not recover.
       const isAway = AWAY.includes(error.status) && problemOf(error.answer) !== "store-failed";
       if (!meter || !isAway) throw error;
       this.#link.gateways.outlasts(error);

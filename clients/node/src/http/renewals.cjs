@@ -1,24 +1,24 @@
-// One timer renews all holds of a client at its gateways, and signals their loss.
+// A single timer that renews all of a client's gateway holds and signals their loss.
 "use strict";
 
 const { errorOf, ours } = require("../errors.cjs");
 const { ANSWER } = require("./gateways.cjs");
 const { Pause, clearTimeout, now, setTimeout } = require("../time.cjs");
 
-/** Timers do not count the time that the machine sleeps, so the clock is read so often. */
+/** The interval between clock checks, because timers do not count system suspend. */
 const LOOK = 1_000;
-/** A gateway takes 256 KiB, and answers when it has renewed all holds of a request. */
+/** Batch limits. A gateway accepts 256 KiB, and responds only after renewing the whole batch. */
 const [MOST_BYTES, MOST_HOLDS] = [200_000, 500];
 
-/** The time of a hold. */
+/** A hold's deadline and renewal schedule. */
 class Term {
-  /** How many of its renewals have no answer yet. */
+  /** The number of renewals in flight. */
   asking = 0;
   isLost = false;
   onLoss = () => {};
-  /** The end of `maxHold`. */
+  /** When `maxHold` expires. */
   longest = Infinity;
-  /** Is called at the signal of `maxHold`. */
+  /** Called when the loss is signalled because of `maxHold`. */
   onUsedUp = () => {};
 
   /**
@@ -35,12 +35,12 @@ class Term {
     this.due = now() + Math.min(ttl / 3, this.remaining() / 2);
   }
 
-  /** The signal comes a little before the deadline, so that there is time to stop. */
+  /** The loss is signalled slightly before the deadline, so that the work has time to stop. */
   get lostAt() {
     return Math.min(this.deadline, this.longest) - this.ttl / 20;
   }
 
-  /** Whether `maxHold` has ended it before its lease did. */
+  /** Whether the hold reached `maxHold` before its lease expired. */
   get isUsedUp() {
     return this.longest <= this.deadline && this.lostAt <= now();
   }
@@ -51,7 +51,7 @@ class Term {
 }
 
 /**
- * A gateway waits for each hold up to a third of its TTL, so a request has holds of one TTL.
+ * Batches holds by TTL, because a gateway waits up to a third of the TTL for each hold.
  * @param {Term[]} terms
  */
 function* batches(terms) {
@@ -71,7 +71,7 @@ function* batches(terms) {
 }
 
 class Renewals {
-  /** @type {Set<Term>} It keeps them from the garbage collector. */
+  /** @type {Set<Term>} Also keeps them from being garbage collected. */
   #terms = new Set();
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
@@ -105,7 +105,7 @@ class Renewals {
     if (term.isUsedUp) term.onUsedUp();
   }
 
-  /** @param {string} key @param {{ fence: number | null }[]} holders The answer of a break. */
+  /** @param {string} key @param {{ fence: number | null }[]} holders The broken holds. */
   loseBroken(key, holders) {
     for (const term of this.#terms) {
       if (term.hold.key === key && holders.some(({ fence }) => fence === term.fence)) this.lose(term);
@@ -122,14 +122,14 @@ class Renewals {
     this.#timer = setTimeout(() => this.#look(), Math.max(1, wakes - time)).unref();
   }
 
-  /** It waits for no gateway, because a gateway may never answer. */
+  /** Signals losses and starts due renewals. It awaits nothing, as a gateway may never respond. */
   #look() {
     this.#wakes = Infinity;
     const time = now();
     for (const term of this.#terms) if (term.lostAt <= time) this.lose(term);
     const terms = [...this.#terms];
     if (terms.some(({ due }) => due <= time)) {
-      // Holds that are due soon join the request.
+      // Include holds that are due soon.
       for (const batch of batches(terms.filter(({ due, ttl }) => due - ttl / 12 <= time))) {
         void this.#renew(batch);
       }
@@ -141,7 +141,7 @@ class Renewals {
   /** @param {Term[]} batch */
   async #renew(batch) {
     const { ttl } = batch[0];
-    // Without an answer, the next gateway is asked too. The first answer counts if it still comes.
+    // If a renewal is still pending, try the next gateway too. A late response is still used.
     const manner = { isRenewal: true, skip: Math.max(...batch.map(({ asking }) => asking)) };
     for (const term of batch) [term.asking, term.due] = [term.asking + 1, now() + ttl / 6];
     const body = { holds: batch.map(({ hold }) => hold) };
@@ -166,7 +166,7 @@ class Renewals {
       this.#gateways.outlasts(errorOf(problem.status, problem));
       return this.#askAgain(term);
     }
-    // A renewal that ends after the loss changes nothing.
+    // A late renewal cannot revive a lost hold.
     if (result.key !== term.hold.key || term.remaining() <= 0) return;
     term.deadline = Math.max(term.deadline, sent + result.left_ms);
     term.due = Math.max(term.due, sent + term.ttl / 3);
@@ -174,7 +174,7 @@ class Renewals {
 
   /** @param {Term} term */
   #askAgain(term) {
-    // Another request may have renewed it meanwhile.
+    // Another request may have renewed it in the meantime.
     if (term.remaining() > term.ttl * 0.7) return;
     term.due = now() + term.pause.next();
     this.#plan(term.due);

@@ -1,4 +1,4 @@
-// The events of a key, from one gateway after the other.
+// A key's event stream, which fails over between gateways.
 "use strict";
 
 const { read } = require("./answers.cjs");
@@ -6,13 +6,13 @@ const { AWAY, LeaseholdError, errorOf } = require("../errors.cjs");
 const { Pause, afterTurns, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
-/** The gateway says something every 15 s. */
+/** The idle timeout. A gateway sends data every 15 s. */
 const SILENT = 30_000;
-/** The head of the response does not wait for the store. */
+/** The timeout for response headers, which do not depend on the store. */
 const HEAD = 5_000;
 
 /**
- * Yields the data of each event, as text, until the stream ends.
+ * Yields each event's data as a string, until the stream ends.
  * @param {import("../way.js").Exchange} exchange
  */
 async function* lines(exchange) {
@@ -34,7 +34,7 @@ async function* lines(exchange) {
     listen();
     let text = "";
     for await (const part of response.setEncoding("utf8")) {
-      heard(); // the caller may take its time with an event
+      heard(); // stop the timeout while the caller processes events
       const all = (text + part).split("\n");
       text = all.pop() ?? "";
       for (const line of all) if (line.startsWith("data: ")) yield line.slice("data: ".length);
@@ -64,7 +64,7 @@ async function* follow(gateways, path, signal) {
     let [works, trouble] = [false, "the event stream was empty"];
     try {
       for await (const event of lines(exchange)) {
-        const isKnown = !works && event === last; // the first event of a new stream is often known
+        const isKnown = !works && event === last; // a new stream often repeats the last event
         works = true;
         if (isKnown) continue;
         [last, pause] = [event, new Pause(2_000)];
@@ -76,7 +76,7 @@ async function* follow(gateways, path, signal) {
         const isRestarting = error.status === 404 && last && !error.answer.type;
         if (!isRestarting) throw error;
       }
-      trouble = /** @type {Error} */ (error).message; // another gateway goes on
+      trouble = /** @type {Error} */ (error).message; // try the next gateway
     } finally {
       signal?.removeEventListener("abort", stop);
       stop();

@@ -1,4 +1,4 @@
-// The two adapters for other libraries: an ORM that owns the transaction, and one reserved connection.
+// Adapters for other libraries: an ORM that owns the transaction, or one reserved connection.
 "use strict";
 
 const { warnOnce } = require("../warnings.cjs");
@@ -16,8 +16,9 @@ const ignore = () => {};
 const isPostgresJs = (/** @type {unknown} */ sql) => typeof sql === "function" && has(sql, "unsafe");
 
 /**
- * Most libraries still run statements after the rollback has been sent. Prisma, Sequelize and knex
- * reject them, and TypeORM has `guardRollback`, so the work gets their object as it is.
+ * Guards the work's transaction object, because most libraries still run statements after a
+ * rollback. Prisma, Sequelize and knex reject them, and TypeORM has `guardRollback`, so their
+ * objects are passed through unchanged.
  * @param {any} tx @returns {Omit<Scope, "run">}
  */
 function lendTransaction(tx) {
@@ -93,7 +94,7 @@ function ormAdapter(given) {
 }
 
 /**
- * TypeORM's `save` commits unless its query runner knows about the transaction.
+ * Uses TypeORM's own methods, because `save` commits unless its query runner knows the transaction.
  * @param {any} runner @param {Session["run"]} run
  */
 const throughTypeOrm = (runner, run) => ({
@@ -106,8 +107,8 @@ const throughTypeOrm = (runner, run) => ({
 });
 
 /**
- * A reserved connection of Postgres.js 3 silently reconnects in autocommit mode. The `state` of its
- * results then changes.
+ * A reserved Postgres.js 3 connection silently reconnects in autocommit mode. This detects that
+ * from the `state` of its results.
  * @param {any} sql @param {Scope["run"]} run @param {import("./sessions.cjs").Statements} statements
  * @param {() => void} checkHolds @returns {Promise<Scope>}
  */
@@ -134,7 +135,7 @@ async function guardReserved(sql, run, statements, checkHolds) {
 /** @param {import("../../leasehold-client.mjs").SqlAdapter<any>} given @returns {Database} */
 function connectionAdapter(given) {
   const [dialect, { connection }] = [dialectOf(given.dialect), given];
-  // These are the pools of pg, mysql2 and knex. A probe would miss them while they have only one connection.
+  // Detect pg, mysql2 and knex pools, which a probe would miss while they have only one connection.
   if ("totalCount" in connection || has(connection, "getConnection", "releaseConnection") || connection.client?.pool) {
     throw new TypeError("the adapter's `connection` is a pool, so part of the work could commit on its own. " +
       "Use `{ dialect, transaction, run }`, or reserve one connection and run every statement on it.");

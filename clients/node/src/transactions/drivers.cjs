@@ -1,4 +1,5 @@
-// Recognizes the database that a caller passes, and runs statements with `pg` and `mysql2`.
+// Detects the kind of database object that a caller passes, and runs statements on `pg` and
+// `mysql2`.
 "use strict";
 
 const { warn } = require("../warnings.cjs");
@@ -24,7 +25,8 @@ function checkCall(name, [query]) {
 }
 
 /**
- * An event `error` without a listener would end the process. The next statement reports the error.
+ * Wraps a connection. It listens for `error`, which would otherwise crash the process, and leaves
+ * the next statement to report the error.
  * @param {string} dialect @param {any} connection @param {Session["run"]} query @param {(isBroken: boolean) => void} close
  * @returns {Session}
  */
@@ -54,7 +56,7 @@ function sessionOf(dialect, connection, query, close) {
 
 /** @param {any} given @param {boolean} isPool @returns {Database} */
 function pg(given, isPool) {
-  // The pool emits the errors of the connections that it got back.
+  // The pool emits errors for its idle connections.
   if (isPool && given.listenerCount("error") === 0) {
     given.on("error", (/** @type {Error} */ error) => warn(`the pg pool lost a connection: ${error.message}`));
   }
@@ -84,7 +86,7 @@ function mysql2(given, isPool) {
       else if (isPool) connection.release();
     });
   };
-  // Each call of `promise()` makes a new wrapper of the same connection.
+  // Each `promise()` call creates a new wrapper for the same connection.
   const source = isPool ? { pool: given.pool ?? given } : { single: given.connection ?? given };
   return { dialect: dialectOf("mysql"), ...source, open };
 }

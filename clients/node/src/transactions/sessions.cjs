@@ -1,4 +1,4 @@
-// What drivers and adapters have in common: the shape of a session, and BEGIN and COMMIT for those without an ORM.
+// Shared by drivers and adapters: the session types, and BEGIN and COMMIT when there is no ORM.
 "use strict";
 
 const { SQL_DIALECTS } = require("./sql.cjs");
@@ -23,7 +23,7 @@ const { firstValue } = require("./statements.cjs");
 /**
  * @typedef {object} Database
  * @property {Dialect} dialect
- * @property {object} [single] The connection, unless the caller gave a pool or an ORM.
+ * @property {object} [single] The connection, unless the caller passed a pool or an ORM.
  * @property {object} [pool]
  * @property {boolean} [isAdapter] Whether user code runs the statements, perhaps outside the transaction.
  * @property {boolean} [isOrm] Whether user code also begins and ends the transaction.
@@ -78,7 +78,7 @@ function lend(connection, isGuarded, check) {
  * @param {object} own What differs between libraries.
  * @param {() => unknown} [own.begin]
  * @param {(sql: "COMMIT" | "ROLLBACK") => unknown} [own.end]
- * @param {() => void} [own.discard] Is called if the connection must not be used again.
+ * @param {() => void} [own.discard] Called if the connection must not be used again.
  */
 async function transact(dialect, scope, body, own) {
   const run = async (/** @type {string} */ sql) => scope.run(sql, []);

@@ -1,4 +1,4 @@
-// Runs the generated statements of one transaction, and reads their answers and their errors.
+// Runs one transaction's generated statements, and interprets their results and errors.
 "use strict";
 
 const { CommitUnknown, Conflict, Invalid, NoResult, PayloadMismatch, Stale, TransactionError } = require("../errors.cjs");
@@ -8,7 +8,7 @@ const { SQL_PROBLEMS } = require("./sql.cjs");
 
 /** @typedef {{ run(sql: string, parameters: string[]): unknown }} Session */
 
-/** Any connection of a pool may have got the BEGIN. Most pools have at most ten. */
+/** Any pooled connection may have received the BEGIN. Most pools have at most ten. */
 const POOL_ROLLBACKS = 16;
 const PROBLEMS = Object.fromEntries(SQL_PROBLEMS.map((problem) => [problem.name, problem]));
 
@@ -26,14 +26,18 @@ const KINDS = {
 /** @param {unknown} text */
 const hex = (text) => Buffer.from(String(text)).toString("hex");
 
-/** The first value of a row, of a list of rows, or of a result with `rows`. @param {any} row @returns {string} */
+/**
+ * Returns the first value of a row, a list of rows, or a result with `rows`.
+ * @param {any} row @returns {string}
+ */
 function firstValue(row) {
   if (builtin("util").types.isUint8Array(row)) return Buffer.from(row).toString();
   return typeof row === "object" && row !== null ? firstValue(row.rows ?? Object.values(row)[0]) : String(row);
 }
 
 /**
- * The database's own code and message. An ORM's wrapper has another code, and may quote the parameters.
+ * Returns the database's own code and message. An ORM's wrapper has a different code, and may quote
+ * the parameters.
  * @param {any} error @param {string} dialect @returns {string}
  */
 function describe(error, dialect, depth = 4) {
@@ -83,10 +87,11 @@ class Statements {
     return Object.assign(error, { problem: code }, cause === undefined ? {} : { cause });
   }
 
-  /** The error to report for an error of the driver. @param {string} phase @param {any} cause @param {string} [key] */
+  /** Translates a driver error. @param {string} phase @param {any} cause @param {string} [key] */
   explain(phase, cause, key) {
     const { name, errors, refusedCommits } = this.#dialect;
-    // Sequelize and TypeORM run hooks after the commit. A statement that fails there says nothing about it.
+    // Sequelize and TypeORM run hooks after the commit, so a hook's failed statement proves
+    // nothing.
     const sql = cause?.sql ?? cause?.query;
     const isOfHook = phase === "commit" && typeof sql === "string" && !/^commit/i.test(sql);
     const description = isOfHook || cause instanceof TransactionError ? "" : describe(cause, name);
@@ -104,7 +109,7 @@ class Statements {
   /** An ORM may join an outer transaction, turn the call into a savepoint, or begin nothing. @param {Session} session */
   async requireNewTransaction(session) {
     try {
-      // PostgreSQL rejects this in a savepoint and after the first query. MySQL cannot tell.
+      // PostgreSQL rejects this in a savepoint or after the first query. MySQL has no such check.
       if (this.#dialect.name === "postgres") await session.run("SET TRANSACTION NOT DEFERRABLE", []);
     } catch (cause) {
       throw /^\[25(001|P02)/.test(describe(cause, "postgres")) ? this.problem("open", { cause }) : cause;
@@ -116,14 +121,15 @@ class Statements {
   }
 
   /**
-   * A pool may give one connection to statements in a row, but gives two to simultaneous statements.
-   * This runs inside the transaction, because a proxy such as PgBouncer may do the same outside it.
+   * Detects a pool by sending two statements at once, since sequential ones may share a connection.
+   * This runs inside the transaction, because outside it a proxy such as PgBouncer acts like a
+   * pool.
    * @param {Session} session @param {string} identify
    */
   async refusePool(session, identify) {
     const atOnce = (/** @type {number} */ length, /** @type {string} */ sql) =>
       Promise.allSettled(Array.from({ length }, async () => session.run(sql, [])));
-    // A single connection may refuse the second statement.
+    // A single connection may reject the second statement.
     const ids = (await atOnce(2, identify)).flatMap((it) => (it.status === "fulfilled" ? firstValue(it.value) : []));
     if (new Set(ids).size < 2) return;
     await atOnce(POOL_ROLLBACKS, "ROLLBACK");

@@ -1,4 +1,4 @@
-// The steps of a fenced transaction, as `crates/operations/TRANSACTIONS.md` describes them.
+// The steps of a fenced transaction. See `crates/operations/TRANSACTIONS.md`.
 "use strict";
 
 const { awaitedBy, blocks } = require("../blocks.cjs");
@@ -34,7 +34,7 @@ const { types } = builtin("util");
  * Releases the leases after the block.
  */
 
-/** @type {WeakSet<object>} The connections of the present calls. Two probes could pass each other. */
+/** @type {WeakSet<object>} Connections in use. Two concurrent probes could miss each other. */
 const inUse = new WeakSet();
 /** @type {WeakMap<object, object | undefined>} The pool of each hold whose work has begun. */
 const pools = new WeakMap();
@@ -63,7 +63,7 @@ function hasUnfulfilled(result) {
 const isLoss = (error, { signal }) => signal.aborted && (error?.name === "AbortError" ? error.cause : error) === signal.reason;
 
 /**
- * Waits for a connection of a pool, unless one of the signals aborts.
+ * Waits for a pooled connection, unless one of the signals aborts.
  * @param {import("./sessions.cjs").Database} pool @param {(AbortSignal | undefined)[]} signals
  * @returns {Promise<Session>}
  */
@@ -129,7 +129,7 @@ class TransactionCall {
 
   /** @param {Locks} locks @param {Work} work */
   async run(locks, work) {
-    let hasBegun = false; // An error of the work may be about another id.
+    let hasBegun = false; // An error from the work may concern a different id.
     const outcome = await this.#underLocks(locks, (held) => {
       hasBegun = true;
       locks.count("first");
@@ -168,16 +168,16 @@ class TransactionCall {
     }
   }
 
-  /** An inner transaction would commit alone, or wait for the connection of the outer one for ever. */
+  /** Rejects a nested transaction, which would commit alone or wait for the outer connection. */
   async #refuseOuterTransaction() {
     const { pool } = this.#database;
     const hasPool = (/** @type {{ held: object }} */ { held }) => pools.get(held) === pool;
     if (!pool || !blocks().some(hasPool)) return;
-    await sleep(0, this.#lockOptions.signal); // The callers begin to await this call.
+    await sleep(0, this.#lockOptions.signal); // Let the callers start to await this call.
     if (awaitedBy(blocks()).some(hasPool)) throw this.#statements.problem("open");
   }
 
-  /** Locks the id and then the keys, within one wait. @param {Locks} locks */
+  /** Locks the id and then the keys, all within one `wait`. @param {Locks} locks */
   async #lock(locks) {
     const [id, options] = [this.#id, this.#lockOptions];
     const keys = this.#keys.filter((key) => key !== id);
@@ -195,7 +195,7 @@ class TransactionCall {
     try {
       return [own, ...await locks.acquire(keys, { ...options, wait: Math.max(0, Math.ceil(until - now())) })];
     } catch (error) {
-      // A store that is away must not prolong the wait. If the release fails, the TTL frees the id.
+      // An unreachable store must not prolong the wait. If the release fails, the TTL frees the id.
       const releasing = (async () => own.release())().catch(() => {});
       if (!(error instanceof Unavailable)) await releasing;
       throw error;
@@ -207,7 +207,7 @@ class TransactionCall {
     const { single } = this.#database;
     try {
       this.#session ??= await borrow(this.#database, [held.signal, this.#lockOptions.signal]);
-      // The program may have begun a transaction during the wait.
+      // The application may have started a transaction during the wait.
       if (single) await this.#statements.runPhase(this.#session, "probe");
       return await this.#transact(this.#session, held, work);
     } catch (cause) {
@@ -243,7 +243,8 @@ class TransactionCall {
     const statements = this.#statements;
     statements.newAttempt();
     if (this.#database.isOrm) await statements.requireNewTransaction(scope);
-    // If an earlier attempt did commit, it stored our tokens, and smaller ones are stale. An id has its own row for this.
+    // Detect whether an earlier attempt committed: it would have stored our tokens, making lower
+    // ones stale. With an id, the id's row shows this instead.
     if (this.#mayBeCommitted && this.#id === undefined) await statements.runPhase(scope, "before", {}, (key) => held.fences[key] - 1);
     const done = await statements.runPhase(scope, "before", {}, (key) => held.fences[key]);
     if (done) return done;
@@ -270,7 +271,7 @@ class TransactionCall {
     return { result, stored };
   }
 
-  /** Some SQLite drivers cut a string at NUL. */
+  /** Some SQLite drivers truncate strings at NUL. */
   get #storesNul() {
     return this.#database.dialect.storesNul && this.#database.dialect.name !== "sqlite";
   }
@@ -283,7 +284,10 @@ class TransactionCall {
     return mayBePartial ? this.#statements.problem("ended", { cause }) : cause;
   }
 
-  /** Promises a rollback only if the transaction is still open. @param {Scope} scope @param {unknown} [cause] */
+  /**
+   * Reports a rollback only if the transaction is still open.
+   * @param {Scope} scope @param {unknown} [cause]
+   */
   async #explainLoss(scope, cause) {
     const problem = await this.#statements.runPhase(scope, "verify")
       .then(() => "lost", (error) => (error?.problem === "ended" ? "ended" : "lost-unverified"));
