@@ -38,21 +38,21 @@ class Error(Exception):
 
 
 class NotAcquired(Error):
-    """The lock was not free, or was not granted in time. Nothing is held."""
+    """The lock was busy, or was not granted in time. Nothing is held."""
 
 
 class Nested(NotAcquired):
-    """An outer block of the same thread or task holds the key, so the wait would never end, or the
-    job would never run."""
+    """An enclosing block in the same thread or task holds the key, so the call would wait forever
+    or the job would never run."""
 
 
 class Deadlock(NotAcquired):
-    """The wait was part of a deadlock, and had `fail_on_deadlock`. Leave the blocks around it, so
-    that the others can go on, and begin again."""
+    """A wait with `fail_on_deadlock` was part of a deadlock. Exit the enclosing blocks so that the
+    other clients can continue, then retry."""
 
 
 class InProgress(NotAcquired):
-    """Another caller does the work for this idempotency key, and may still fail. So do not
+    """Another caller is doing the work for this idempotency key and may still fail, so do not
     acknowledge the message."""
 
 
@@ -61,55 +61,57 @@ class _NestedInProgress(Nested, InProgress):
 
 
 class PayloadMismatch(Error):
-    """The idempotency key was used with another payload. Give each message an id of its own."""
+    """The idempotency key was already used with a different payload. Use a unique id for each
+    message."""
 
 
 class Superseded(Error):
-    """A newer request for the lock has come, or one with a greater `sequence` has had the lock. Do
-    not do the work."""
+    """A newer request for the lock has arrived, or one with a higher `sequence` has already held
+    it. Do not do the work."""
 
 
 class Cancelled(Exception):
-    """`cancel` ended the wait. Nothing is held. This is not an `Error`, because nothing failed."""
+    """The wait was aborted by `cancel`. Nothing is held. This is not an `Error`, because nothing
+    failed."""
 
 
 class Lost(Error):
-    """The lock was lost: somebody else may hold it now, or soon."""
+    """The lock was lost. Another client may hold it now or soon."""
 
 
 class Stale(Lost):
-    """The resource has seen a greater fencing token: a later holder has written to it."""
+    """The resource has seen a higher fencing token, so a later holder has written to it."""
 
 
 class Conflict(Error):
-    """A transaction met another one in the database. Nothing is written, so try again."""
+    """The transaction conflicted with a concurrent one. Nothing was written, so retry the call."""
 
 
 class CommitUnknown(Error):
-    """A commit was not confirmed, so the work may have taken effect. Only a call with an
-    idempotency key is safe to repeat."""
+    """The commit was not confirmed, so the work may have taken effect. Retrying is only safe with
+    an idempotency key."""
 
 
 class TransactionError(Error):
-    """The connection, the tables or the work do not allow a fenced transaction. The message names
-    the cure."""
+    """The connection, tables or work do not allow a fenced transaction. The message explains how to
+    fix it."""
 
 
 class JobFailed(Error):
-    """The job failed, and is not repeated in this period or for this version."""
+    """The job failed, and will not be retried in this period or for this version."""
 
 
 class JobMissed(Error):
-    """The job is not done, and may not begin. `answer["reason"]` says whether it was "missed", or
-    its version is "paused" or "too_soon". `answer["times"]` has the times of a missed job."""
+    """The job is not done and cannot start. `answer["reason"]` is "missed", or for a version
+    "paused" or "too_soon". For a missed job, `answer["times"]` contains its times."""
 
 
 class Invalid(Error):
-    """A key, a rate, a time or another argument is not valid."""
+    """A key, rate, duration or other argument is invalid."""
 
 
 class NoResult(Invalid):
-    """The work for this idempotency key is done, but its result is not stored or cannot be read.
+    """The work for this idempotency key is done, but its result was not stored or cannot be read.
     Acknowledge the message."""
 
     problem = "no-result"
@@ -121,19 +123,19 @@ class NoResult(Invalid):
 
 
 class Unavailable(Error):
-    """The store or the gateways do not answer. The same call may succeed later."""
+    """The store or the gateways are not responding. The same call may succeed later."""
 
 
 class Denied(Error):
-    """The store or the gateway refuses the credentials or the request."""
+    """The store or gateway rejected the credentials or the request."""
 
 
 class Unsupported(Error):
-    """The store cannot do this, or the native package is missing."""
+    """The store does not support this, or the native package is missing."""
 
 
 class Disagrees(Error):
-    """Others use the key with another number of slots."""
+    """Other clients use the key with a different number of slots."""
 
 
 KINDS: dict[str, type[Error]] = {
