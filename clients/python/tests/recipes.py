@@ -193,7 +193,8 @@ class PartitionsTest(SiteTest):
             self.second.break_lock("one/0")
             self.assertTrue(ends.get(timeout=PATIENCE))
             until(lambda: len(fences) == 3)
-            self.assertEqual(len(self.second.break_lock("one")), 1)
+            # A worker that updates its note briefly has two holds on the group.
+            self.assertIn(len(self.second.break_lock("one")), (1, 2))
             until(lambda: self.second.is_locked("one") and self.second.is_locked("one/0"))
         self.stop.set()
         self.assertFalse(ends.get(timeout=PATIENCE))
