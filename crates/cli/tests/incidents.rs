@@ -97,6 +97,17 @@ fn unrecorded_runs_fail_only_a_request_with_since() {
 }
 
 #[test]
+fn history_may_be_turned_off_for_every_job() {
+    let lab = Lab::new();
+    assert_eq!(lab.run(&["history"]).code, Some(1), "an empty store may have lost its data");
+    lab.run(&["once", "report", "--every", "1h", "--no-history", "--", "true"]);
+    let listed = lab.run(&["history"]);
+    assert!(listed.stdout.contains("may not have been recorded"), "{listed:?}");
+    assert_eq!((listed.code, &incidents(&lab)["is_complete"]), (Some(0), &json!(false)));
+    assert_eq!(lab.run(&["history", "--since", "1h"]).code, Some(1));
+}
+
+#[test]
 fn a_key_for_each_order_leaves_a_small_redis_its_locks() {
     let redis = Redis::options().config("maxmemory-policy", "noeviction").start();
     let lab = Lab::at(redis.url());

@@ -19,6 +19,7 @@ use crate::session::Handle;
 
 /// The gap before recording started. The CLI matches this wording in gateway responses.
 pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
+const NOTHING_RECORDED: &str = "no client has recorded anything in this store";
 /// How many watched keys are read concurrently.
 const AT_ONCE: usize = 16;
 /// The CLI also matches this wording in gateway responses.
@@ -207,6 +208,11 @@ impl Incidents {
                 "the job list is incomplete, or you lack permission to read it",
             ));
         }
+        // A store with jobs is not empty or misspelled. Its clients have history turned off.
+        if self.began.is_none() && jobs.is_some_and(|jobs| !jobs.found.is_empty()) {
+            let gaps = self.gaps.iter_mut().filter(|(_, why)| *why == NOTHING_RECORDED);
+            gaps.for_each(|(_, why)| *why = UNRECORDED);
+        }
         let oldest = self.now.saturating_sub(Duration::from_millis(HOLD_AGE));
         let mut unreported = Vec::new();
         for job in jobs.iter().flat_map(|jobs| &jobs.found) {
@@ -361,7 +367,7 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
     let gaps = [
         (Some(now.saturating_sub(HOLD_AGE)), "incidents are kept for 30 days"),
         (ledger.since, RECORDING_STARTED),
-        (ledger.since.is_none().then_some(ALWAYS), "no client has recorded anything in this store"),
+        (ledger.since.is_none().then_some(ALWAYS), NOTHING_RECORDED),
         (Some(log.cut), "older incidents did not fit, or could not be written"),
         (Some(ledger.full_until), "the history was full, so crashed holders may be missing"),
         (crowded, "there were too many holds to track, so crashed holders may be missing"),
