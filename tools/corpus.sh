@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Runs the programs in clients/corpus against a release and against this checkout, and compares them.
 #     tools/corpus.sh [COMMIT [LANGUAGE…]]    by default, the previous release and all languages
+# For the previous release and all languages, it then runs that release's own tests against this checkout.
 # To skip a Rust build, name a directory of existing binaries in LEASEHOLD_RELEASE_BUILT (for the
 # release) or LEASEHOLD_BUILT (for this checkout).
 set -euo pipefail
 release_built=${LEASEHOLD_RELEASE_BUILT:+$(realpath -e "$LEASEHOLD_RELEASE_BUILT")}
 built=${LEASEHOLD_BUILT:+$(realpath -e "$LEASEHOLD_BUILT")}
 if [[ ${1-} == -* ]]; then
-    sed -n '2,5s/^# //p' "$0" >&2
+    sed -n '2,6s/^# //p' "$0" >&2
     exit 64
 fi
 cd "$(dirname "$0")/.."
@@ -89,5 +90,8 @@ for language in "${languages[@]}"; do
         compare "$language"
     fi
 done
+if (($# < 2)) && [[ $(latest_release) == "$commit"* ]]; then
+    tools/release-tests.sh "$commit" "$built" || fail "the tests of $commit found differences"
+fi
 echo "$same unchanged, $fixed fixed, $failed failed. The full output is in $results."
 ((failed == 0))
