@@ -107,7 +107,9 @@ impl Client {
                 let guards = guards?;
                 cooling.locks = &[];
                 if busy.is_some() {
-                    few.iter().for_each(|lock| self.hot_keys.remember(lock.key(), clock::now()));
+                    for lock in few {
+                        self.hot_keys.remember(lock.key(), clock::now());
+                    }
                 }
                 guards
             }

@@ -16,8 +16,8 @@ from django.core.management import call_command
 from django.db import IntegrityError, connection, connections, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
 from leasehold_client import TransactionError
-from leasehold_client.transactions import for_django
 from leasehold_client.django import client
+from leasehold_client.transactions import for_django
 
 MESSAGE = {"id": "same in each test", "from": 1, "to": 2, "amount": 3}
 MUTEX = client.mutex("made before the test database")
