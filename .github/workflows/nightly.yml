@@ -51,7 +51,7 @@ jobs:
         env:
           LEASEHOLD_SIMULATION_SECONDS: 900
       - name: Simulated quorums
-        run: cargo test --locked -p leasehold-core --test quorum
+        run: cargo test --locked -p leasehold-core quorum::
         env:
           LEASEHOLD_QUORUM_SEEDS: 1000000
       # Without PROPTEST_RNG_SEED, each run draws a new seed.

@@ -5,9 +5,9 @@ use std::time::Duration;
 use leasehold_core::queue::{IdleStep, Queue, Ticket};
 use leasehold_core::{Lease, Moment};
 
-use crate::message::Message;
-use crate::rules::{Assumption, Breach, Resource, Rules, TICK, moment};
-use crate::server::{Life, Server};
+use crate::model::message::Message;
+use crate::model::rules::{Assumption, Breach, Resource, Rules, TICK, moment};
+use crate::model::server::{Life, Server};
 
 /// How many fences a process reserves when it passes a hold on.
 const RESERVED: u64 = 2;

@@ -11,7 +11,7 @@ use foldhash::quality::FixedState;
 use leasehold_core::quorum::{Attempt, Ballot, Step, Vote};
 use leasehold_core::{ClaimId, Fence, Fences};
 
-use crate::server::Server;
+use crate::quorum::server::Server;
 
 const SERVERS: usize = 3;
 const CLAIMS: usize = 2;

@@ -6,8 +6,8 @@
 use leasehold_core::quorum::{Ballot, Beat, Renewal, Verdict, Vote, majority, proposal};
 use leasehold_core::{ClaimId, Fence};
 
-use crate::exhaustive::visit;
-use crate::server::Server;
+use crate::quorum::exhaustive::visit;
+use crate::quorum::server::Server;
 
 const SERVERS: usize = 3;
 const HOLDER: ClaimId = ClaimId::from_random([1; 16]);

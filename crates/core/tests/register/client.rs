@@ -9,7 +9,9 @@ use leasehold_core::register::{
 };
 use leasehold_core::{Ahead, Claim, ClaimId, Enter, Fence, Key, Left, Note, Place, Record, Terms};
 
-use crate::world::{Breach, GO, RESOLUTION, Rule, TTL, Value, World, Write, holds, moment};
+use crate::register::world::{
+    Breach, GO, RESOLUTION, Rule, TTL, Value, World, Write, holds, moment,
+};
 
 const LEASE: Duration = Duration::from_secs(TTL);
 

@@ -2,8 +2,8 @@
 
 use leasehold_core::register::View;
 
-use crate::client::observe;
-use crate::world::{Breach, Company, GO, GO_ID, RESOLUTION, Rule, TTL, Value, World};
+use crate::register::client::observe;
+use crate::register::world::{Breach, Company, GO, GO_ID, RESOLUTION, Rule, TTL, Value, World};
 
 /// Reads the register, and deletes it later if it was idle.
 #[derive(Default)]

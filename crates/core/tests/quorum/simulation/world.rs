@@ -11,7 +11,7 @@ use leasehold_core::quorum::{
 use leasehold_core::{ClaimId, Fence, Fences};
 
 use super::judge::{Grant, Numbers, judge};
-use crate::server::Server;
+use crate::quorum::server::Server;
 
 pub(crate) const TTL: u64 = 1_000_000;
 const DRIFT: u64 = 50_000; // parts in a million, of every clock
