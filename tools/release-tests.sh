@@ -42,6 +42,8 @@ prepare_tree() {
     git archive "$commit" -- "${PRODUCT[@]}" | tar -t | grep -v '/$' | (cd "$tree" && xargs -d '\n' rm)
     git ls-files -z -- "${PRODUCT[@]}" | tar -c --null -T - | tar -x -C "$tree"
     ln -s "$built" "$tree/target/debug"
+    # This test needs a helper binary that only the release builds. clients/mixed covers the same.
+    rm -f "$tree/clients/python/tests/native/exclusion.py"
     printf '#!/bin/sh\nexec "%s" "$@"\n' "$PWD/tools/wheels.sh" >"$tree/tools/wheels.sh"
     # The release's API listings lack later additions. The `upgrade` tests check them instead.
     echo '#!/bin/sh' >"$tree/tools/client-api.sh"
