@@ -1,6 +1,6 @@
 //! A store wrapper that injects faults on demand by dropping, hanging or delaying calls.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -102,7 +102,12 @@ struct Switches {
     always: HashMap<Call, Fault>,
     once: HashMap<Call, Fault>,
     log: Vec<Sent>,
+    /// The most recent grants of single claims.
+    grants: VecDeque<(Key, Fence, ClaimId)>,
 }
+
+/// How many grants [`Chaos::claim_of`] can look up.
+const REMEMBERED_GRANTS: usize = 256;
 
 /// An entry in the call log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -188,6 +193,21 @@ impl Chaos {
     pub async fn landed(&self, count: usize) {
         let mut landings = self.shared.landed.subscribe();
         let _ = landings.wait_for(|landed| *landed >= count).await;
+    }
+
+    /// Returns the id of the claim that was recently granted this token, or that reserved it.
+    pub(crate) fn claim_of(&self, key: &Key, fence: Fence) -> Option<ClaimId> {
+        let switches = self.switches();
+        let earlier = switches.grants.iter().filter(|it| it.0 == *key && it.1 <= fence);
+        earlier.max_by_key(|(_, fence, _)| *fence).map(|(.., id)| *id)
+    }
+
+    fn remember(&self, claim: &Claim, place: &Place) {
+        if let Place::Held(fence) = place {
+            let grants = &mut self.switches().grants;
+            grants.truncate(REMEMBERED_GRANTS - 1);
+            grants.push_front((claim.key.clone(), *fence, claim.id));
+        }
     }
 
     fn switches(&self) -> MutexGuard<'_, Switches> {
@@ -313,12 +333,13 @@ impl Store for Chaos {
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        let (session, claim) = (session.clone(), claim.clone());
+        let (session, sent) = (session.clone(), claim.clone());
         self.through(
             Call::Enter,
-            move |store| async move { store.enter(&session, &claim, enter).await },
+            move |store| async move { store.enter(&session, &sent, enter).await },
         )
         .await
+        .inspect(|place| self.remember(claim, place))
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
@@ -331,9 +352,10 @@ impl Store for Chaos {
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Changed, |store| async move { store.changed(&session, &claim).await })
+        let (session, sent) = (session.clone(), claim.clone());
+        self.through(Call::Changed, |store| async move { store.changed(&session, &sent).await })
             .await
+            .inspect(|place| place.iter().for_each(|place| self.remember(claim, place)))
     }
 
     async fn disturbed(&self, session: &SessionId) {

@@ -7,6 +7,10 @@ use std::fmt;
 use leasehold_core::line::Share;
 use leasehold_core::{Fence, Key, Moment};
 
+/// How the description of an overlap begins, for two conflicting holds and for a full semaphore.
+pub(crate) const TWO_HOLDERS: &str = "two holders at once";
+pub(crate) const TOO_MANY_HOLDERS: &str = "too many holders at once";
+
 /// One hold as observed by its holder, timed with a clock that all holders share.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Held {
@@ -38,7 +42,8 @@ impl fmt::Display for Violation {
             Self::Overlap(a, b) => {
                 let (key, both) = (&a.key, a.to.min(b.to).since(a.from.max(b.from)));
                 let fences = format!("the tokens {} and {}", a.fence, b.fence);
-                write!(f, "too many holders at once: {key} was held under {fences} for {both:.1?}")
+                let what = if a.excludes(b) { TWO_HOLDERS } else { TOO_MANY_HOLDERS };
+                write!(f, "{what}: {key} was held under {fences} for {both:.1?}")
             }
             Self::Fence(a, b) => {
                 let fences = format!("token {}, and later under {}", a.fence, b.fence);

@@ -109,7 +109,7 @@
 //! | variable | meaning |
 //! |---|---|
 //! | `LEASEHOLD_TURMOIL_ROUNDS` | the number of fault bursts (default: 2). For hundreds, use `cargo test`, which does not time out long tests |
-//! | `LEASEHOLD_TURMOIL_SEED` | the seed of an earlier run, to repeat its faults |
+//! | `LEASEHOLD_TURMOIL_SEED` | the seed of an earlier run, to repeat its faults. The default is derived from `PROPTEST_RNG_SEED` if that is set, and random otherwise |
 //!
 //! # Timing
 //!

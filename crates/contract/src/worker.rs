@@ -86,8 +86,7 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
             [url, "toil", ttl, seed, file, linger @ ..] => {
                 let seed = seed.parse().expect("a number");
                 let linger = linger.first().map_or(Duration::ZERO, |linger| millis(linger));
-                let builder = Client::builder().shared_store(connect(url)?);
-                toil(builder.ttl(millis(ttl)).linger(linger).build()?, seed, Path::new(file)).await
+                toil(connect(url)?, millis(ttl), linger, seed, Path::new(file)).await
             }
             [url, "churn", ttl, rate, keys] => {
                 let rate = rate.parse().expect("a number of locks a second");

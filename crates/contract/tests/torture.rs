@@ -12,7 +12,7 @@ use leasehold_contract::turmoil::{Fault, Plan, Report, any_seed, torture};
 use leasehold_contract::worker::command as worker;
 use leasehold_contract::{Bench, Link, Reach, Server};
 use leasehold_core::Key;
-use leasehold_testbed::{Memory, Redis, RedisQuorum};
+use leasehold_testbed::{Memory, Redis, RedisQuorum, next_seed};
 
 const TTL: Duration = Duration::from_secs(1);
 /// Only a test that fails goes on for so long.
@@ -39,7 +39,7 @@ impl Forgetful {
     }
 
     async fn tortured(&self, rounds: u32, faults: &[Fault]) -> Report {
-        let (seed, time, faults) = (any_seed(), Duration::ZERO, faults.to_vec());
+        let (seed, time, faults) = (next_seed(), Duration::ZERO, faults.to_vec());
         torture(self, &Plan { seed, ttl: TTL, processes: 6, rounds, time, faults }).await
     }
 
@@ -125,7 +125,7 @@ async fn processes_exclude_each_other_while_redis_forgets() {
 }
 
 /// Two hold at once, or a release finds out that the hold had ended.
-const LOST: [&str; 2] = ["too many holders at once", "ended a hold before its deadline"];
+const LOST: [&str; 2] = ["holders at once", "ended a hold before its deadline"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_redis_that_forgets_without_grace_is_found_out() {

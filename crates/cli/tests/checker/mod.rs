@@ -5,8 +5,7 @@ mod replicated;
 
 use std::time::Duration;
 
-use leasehold_contract::turmoil::any_seed;
-use leasehold_testbed::Server;
+use leasehold_testbed::{Server, next_seed};
 use serde_json::Value;
 
 use self::replicated::{ReplicatedPostgres, ReplicatedRedis};
@@ -23,9 +22,8 @@ fn number(variable: &str) -> Option<u64> {
 
 /// Runs one seed. `disturb` gets a number that grows from the seed.
 fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) -> Value {
-    let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
+    let seed = next_seed();
     let seconds = number("LEASEHOLD_TURMOIL_SECONDS").unwrap_or(10);
-    println!("{name}: LEASEHOLD_TURMOIL_SEED={seed}");
     let lab = Lab::at(url);
     let mut command = lab.leasehold(&[&["torture", "--json", "--strict"], options].concat());
     command.args(["--seed", &seed.to_string(), "--for", &format!("{seconds}s"), "--history"]);

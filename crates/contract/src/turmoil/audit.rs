@@ -16,9 +16,10 @@ use leasehold_core::waiter::LEASE;
 
 use super::caller::Caller;
 use super::frontend::{Claim, Outcome, Purpose};
-use super::mix::{Feature, LONG_KEYS, LONG_TTL, RATE};
+use super::mix::{Feature, LONG_KEYS, LONG_TTL, Quota, RATE};
 use super::notes::Notes;
 use super::observation::Event;
+use super::probe::PROBE_KEYS;
 use super::resource::KEYS;
 use super::workload::Workload;
 use crate::actor::key;
@@ -44,16 +45,16 @@ impl Audit<'_> {
         let idle_since = clock::now();
         let has_limits = workload.features.contains(&Feature::RateLimits);
         let limits = workload.rate_limits();
-        // The probes compete with each other for the first permits.
+        // The requests compete with each other for the first permits.
         let queue = Duration::from_secs(callers.len() as u64) / RATE;
-        let mut probes = Vec::new();
-        for (key, burst) in limits.iter().filter(|_| has_limits) {
-            let limit = (key.as_str(), *burst);
-            probes.extend(
+        let mut requests = Vec::new();
+        for (key, quota) in limits.iter().filter(|_| has_limits) {
+            let limit = (key.as_str(), *quota);
+            requests.extend(
                 callers.iter().map(|it| self.until_permitted(it, limit, idle_since + queue)),
             );
         }
-        let (is_free, permitted) = tokio::join!(self.until_free(idle_since), join_all(probes));
+        let (is_free, permitted) = tokio::join!(self.until_free(idle_since), join_all(requests));
         self.notes.count("audits");
         let mut is_fine = is_free && permitted.into_iter().all(|is_permitted| is_permitted);
         for caller in callers.iter().filter(|it| it.frontend.waits_for_jobs()) {
@@ -131,7 +132,7 @@ impl Audit<'_> {
     /// Finds a key that the paused workload still holds or waits for, and its owner.
     async fn leftover(&self) -> leasehold::Result<Option<(Key, String)>> {
         for key in self.store.keys("").await? {
-            if key.as_str().starts_with(LONG_KEYS) {
+            if [LONG_KEYS, PROBE_KEYS].iter().any(|prefix| key.as_str().starts_with(prefix)) {
                 continue;
             }
             // The library's workers keep running.
@@ -148,7 +149,7 @@ impl Audit<'_> {
     async fn until_permitted(
         &self,
         caller: &Caller,
-        limit: (&str, u32),
+        limit: (&str, Quota),
         idle_since: Moment,
     ) -> bool {
         loop {

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::frontend::{Call, Claim, Claimed, Frontend, Lease, Outcome, Problem, Purpose};
 use super::log::{Step, StepKind};
-use super::mix::RATE;
+use super::mix::Quota;
 use super::notes::Notes;
 use super::observation::Event;
 use super::resource::{Addition, KEYS, Numbers};
@@ -203,16 +203,16 @@ impl Caller {
     /// Returns whether the rate limit granted the permits.
     pub(super) async fn take(
         &self,
-        (key, burst): (&str, u32),
+        (key, quota): (&str, Quota),
         permits: u32,
         wait: Duration,
     ) -> Result<bool, Problem> {
-        let fields = json!({ "rate": format!("{RATE}/s"), "burst": burst, "permits": permits });
+        let fields = json!({ "rate": quota.rate(), "burst": quota.burst, "permits": permits });
         let sent = clock::now();
         let allowed = self.ask(wait, self.frontend.take(key, fields, wait)).await?;
         if allowed {
             self.notes.count("permit_grants");
-            self.notes.observe(key, sent, Event::Permitted { permits, burst });
+            self.notes.observe(key, sent, Event::Permitted { permits, quota });
         }
         Ok(allowed)
     }

@@ -7,13 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{Fence, Moment, clock};
+use leasehold::{Moment, clock};
 use leasehold_system::control::{self, Victim};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Child;
 use tokio::task::JoinHandle;
 
-use super::Plan;
 use super::caller::Caller;
 use super::frontend::LINEUP;
 use super::judge::{BrokenHold, RunHistory};
@@ -22,6 +21,7 @@ use super::notes::Notes;
 use super::programs::{Driver, Launcher, Programs};
 use super::resource::{KEYS, NumberFile, Numbers};
 use super::workload::Workload;
+use super::{Plan, worker};
 use crate::actor::{SOON, is_of_test_runner};
 use crate::{Bench, Link, Weather};
 
@@ -101,6 +101,7 @@ impl<'a> Fleet<'a> {
     }
 
     fn worker(&self, process: usize, seed: u64, link: Option<&dyn Link>) -> Command {
+        self.notes.history().owners.insert(process, worker::owner(seed));
         let mut command = if let Some(link) = link {
             link.worker()
         } else {
@@ -140,11 +141,21 @@ impl<'a> Fleet<'a> {
         self.notes.history().forgot.push(span);
     }
 
-    /// Records that an operator is about to revoke the hold with this fencing token.
-    pub(super) fn breaks(&self, key: &str, fence: Fence) {
+    /// Records that an operator is about to revoke a hold.
+    pub(super) fn breaks(&self, broken: BrokenHold) {
+        let BrokenHold { key, fence, claim, owner, .. } = &broken;
         self.tell(None, &format!("breaks a hold of {key} for"));
-        let broken = BrokenHold { key: key.to_owned(), fence, at: clock::now() };
-        self.notes.history().broken.push(broken);
+        let details = format!("token {fence} is claim {} ({owner})", claim.to_hex());
+        let mut history = self.notes.history();
+        history.faults.push((broken.at, details));
+        history.broken.push(broken);
+    }
+
+    /// Records that the store has confirmed the latest revocation.
+    pub(super) fn has_broken(&self) {
+        if let Some(broken) = self.notes.history().broken.last_mut() {
+            broken.confirmed = Some(clock::now());
+        }
     }
 
     pub(super) fn size(&self) -> usize {

@@ -5,12 +5,13 @@ use std::fmt;
 use std::time::Duration;
 
 use leasehold::{Fence, Key, Moment, Released};
+use leasehold_core::ClaimId;
 use leasehold_core::line::Share;
 
 use super::log::{Span, Step, StepKind};
 use super::observation::Observation;
 use super::resource::Addition;
-use crate::history::{self, Held, Violation};
+use crate::history::{self, Held, TOO_MANY_HOLDERS, TWO_HOLDERS, Violation};
 
 /// Everything recorded during a run. Every process has a unique number, including replacements for
 /// killed ones.
@@ -20,6 +21,8 @@ pub(crate) struct RunHistory {
     pub(crate) steps: Vec<(usize, Step)>,
     /// The writes made under locks, in their true order.
     pub(crate) additions: Vec<Addition>,
+    /// The owner name under which each process takes its locks.
+    pub(crate) owners: HashMap<usize, String>,
     /// For each killed process, a time when it was known to be dead.
     pub(crate) killed: HashMap<usize, Moment>,
     /// When each process was paused or had a network fault.
@@ -53,8 +56,12 @@ pub(crate) struct BrokenHold {
     pub(crate) key: String,
     /// The fencing token that the store reported for the hold.
     pub(crate) fence: Fence,
+    pub(crate) claim: ClaimId,
+    pub(crate) owner: String,
     /// A time before the revocation.
     pub(crate) at: Moment,
+    /// When the store confirmed the revocation.
+    pub(crate) confirmed: Option<Moment>,
 }
 
 impl fmt::Display for RunHistory {
@@ -79,6 +86,7 @@ impl fmt::Display for RunHistory {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules {
+    pub(crate) ttl: Duration,
     /// How long a key with a waiter may stay idle during a calm period: a TTL, plus the store's
     /// lapse delay, plus slack for a busy machine.
     pub(crate) patience: Duration,
@@ -113,6 +121,13 @@ pub(crate) struct Breach {
     pub(crate) why: String,
     /// Where it occurs in the history.
     pub(crate) incident: Option<Incident>,
+}
+
+impl Breach {
+    /// Whether this is a violation of mutual exclusion.
+    pub(crate) fn is_overlap(&self) -> bool {
+        [TWO_HOLDERS, TOO_MANY_HOLDERS].iter().any(|overlap| self.why.starts_with(overlap))
+    }
 }
 
 /// The key and time span of a notable event.
@@ -154,6 +169,7 @@ struct TurnHistory {
     /// When the wait ended, with or without a grant.
     answered: Option<Moment>,
     fence: Option<Fence>,
+    claim: Option<ClaimId>,
     /// The span during which the lock was certainly held.
     held: Option<Span>,
     /// The deadline of the last successful check.
@@ -172,12 +188,18 @@ struct TurnHistory {
 ///
 /// # Errors
 ///
-/// Returns the first violation.
+/// Returns the most serious violation. Overlapping holds come first, because a store that causes
+/// them usually breaks other rules too.
 pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breach> {
+    let turns = turns(history, rules)?;
+    let holds: Vec<Held> = turns.iter().filter_map(|turn| turn.hold(history, rules)).collect();
+    let (count, checked) = (holds.len(), history::check(holds));
+    if let Err(overlap @ Violation::Overlap(..)) = checked {
+        return Err(overlap.into());
+    }
     if let Some(failure) = history.failures.first() {
         return Err(Breach { why: failure.clone(), incident: None });
     }
-    let turns = turns(history, rules)?;
     for turn in &turns {
         if let Some(at) = turn.missed.filter(|at| turn.ended.is_none_or(|ended| *at < ended))
             && !may_have_had_a_broken_grant(turn, &turns, history)
@@ -192,9 +214,8 @@ pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breac
     if let Some((_, again)) = successions(&turns).find(|(turn, next)| turn.fence == next.fence) {
         return Err(again.breach("a fencing token was issued twice", again.wait()));
     }
-    let holds: Vec<Held> = turns.iter().filter_map(|turn| turn.hold(history, rules)).collect();
-    let count = holds.len();
-    history::check(holds)?;
+    checked?;
+    history.broken.iter().try_for_each(|broken| check_break(broken, &turns, history, rules))?;
     let idle = longest_idle(history, &turns, rules)?.map_or(Duration::ZERO, |gap| gap.time());
     let losses = turns.iter().filter_map(|turn| Some((turn.lost?, turn.deadline)));
     let late = losses.clone().filter(|(noticed, deadline)| noticed > deadline).count();
@@ -273,15 +294,38 @@ fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach>
     Ok(turns)
 }
 
-/// Whether an operator revoked an unobserved grant while this turn was waiting. If that grant was
-/// this turn's, a late notification makes the client abandon the claim's next hold.
+/// Checks that a holder could not renew its lock after the store had confirmed the break.
+fn check_break(
+    broken: &BrokenHold,
+    turns: &[TurnHistory],
+    history: &RunHistory,
+    rules: Rules,
+) -> Result<(), Breach> {
+    let turn = turns.iter().find(|turn| turn.key == broken.key && turn.fence == Some(broken.fence));
+    let Some((turn, confirmed)) = turn.zip(broken.confirmed) else { return Ok(()) };
+    let span = Span { from: broken.at, to: turn.deadline };
+    // A crash or a failover may undo the break.
+    let may_undo = |fault: &Span| Span { to: fault.to + rules.patience, ..*fault }.meets(span);
+    if turn.deadline > confirmed + rules.ttl && !history.disturbed.iter().any(may_undo) {
+        return Err(turn.breach("a broken lock was renewed", span));
+    }
+    Ok(())
+}
+
+/// Whether an operator revoked a grant of this turn's claim before the turn had seen it. The claim
+/// then enters again, and a late notification of the break makes the client abandon its next hold.
 fn may_have_had_a_broken_grant(
     turn: &TurnHistory,
     turns: &[TurnHistory],
     history: &RunHistory,
 ) -> bool {
-    history.broken.iter().any(|BrokenHold { key, fence, at }| {
-        *key == turn.key
+    history.broken.iter().any(|BrokenHold { key, fence, claim, owner, at, .. }| {
+        // Engines and gateways do not reveal their claim ids, so their owner names have to do.
+        let is_other =
+            |(process, name): (&usize, &String)| *process != turn.process && name == owner;
+        let is_own = turn.claim.map_or(!history.owners.iter().any(is_other), |own| own == *claim);
+        is_own
+            && *key == turn.key
             && turn.wait().meets(Span { from: *at, to: *at })
             && !turns.iter().any(|other| other.key == *key && other.fence == Some(*fence))
     })
@@ -295,7 +339,7 @@ fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
         let forgot = history.forgot.iter().filter(|span| span.meets(whole));
         turn.ended = forgot.map(|span| span.from).min();
     }
-    for BrokenHold { key, fence, at } in &history.broken {
+    for BrokenHold { key, fence, at, .. } in &history.broken {
         // The store may report a token reserved for later tasks in the process, and those tasks may
         // pass the hold along until the process learns of the revocation. This therefore marks all
         // of the process's turns, up to another process's next token.
@@ -325,6 +369,7 @@ impl TurnHistory {
             wanted,
             answered: None,
             fence: None,
+            claim: None,
             held: None,
             deadline: Moment::from_nanos(0),
             lost: None,
@@ -363,6 +408,7 @@ impl TurnHistory {
             StepKind::GaveUp => self.answered = Some(at),
             StepKind::Lost => self.lost = Some(at),
             StepKind::Leaving => self.leaves = true,
+            StepKind::Claim(id) => self.claim = Some(*id),
             StepKind::Left { found: Some(Released::Lost) } if at + rules.grace < self.deadline => {
                 self.missed = Some(at);
             }

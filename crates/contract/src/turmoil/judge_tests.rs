@@ -3,6 +3,7 @@
 use super::*;
 
 const RULES: Rules = Rules {
+    ttl: Duration::from_nanos(40),
     patience: Duration::from_nanos(100),
     grace: Duration::from_nanos(5),
     frees_at_once: false,
@@ -60,7 +61,7 @@ fn a_good_history_is_accepted_and_counted() {
 
 #[test]
 fn two_that_hold_at_once_are_refused() {
-    refused(&history(&but(6, "2 0 19 held 2 70")), "too many holders");
+    refused(&history(&but(6, "2 0 19 held 2 70")), "two holders");
 }
 
 #[test]
@@ -69,7 +70,7 @@ fn two_may_hold_after_the_store_forgot_but_fences_grow() {
     forgot.forgot.push(span(15, 17));
     judge(&forgot, RULES).unwrap();
     forgot.forgot[0] = span(21, 25);
-    refused(&forgot, "too many holders");
+    refused(&forgot, "two holders");
     let mut falls = history(&but(2, "1 0 10 held 3 50"));
     falls.forgot.push(span(15, 17));
     refused(&falls, "did not increase");
@@ -77,7 +78,14 @@ fn two_may_hold_after_the_store_forgot_but_fences_grow() {
 
 /// At time 15, an operator revokes the hold on `k` with this token.
 fn broken(lines: &[&str], fence: u64) -> RunHistory {
-    let broken = BrokenHold { key: "k".to_owned(), fence: Fence::new(fence), at: at(15) };
+    let broken = BrokenHold {
+        key: "k".to_owned(),
+        fence: Fence::new(fence),
+        claim: ClaimId::from_random([0x11; 16]),
+        owner: "engine".to_owned(),
+        at: at(15),
+        confirmed: Some(at(16)),
+    };
     RunHistory { broken: vec![broken], ..history(lines) }
 }
 
@@ -87,10 +95,10 @@ fn a_broken_hold_may_overlap_with_the_next_one() {
     assert_eq!(judge(&broken(&early, 1), RULES).unwrap().stale, 1);
     let mut of_another_key = broken(&early, 1);
     of_another_key.broken[0].key = "j".to_owned();
-    refused(&of_another_key, "too many holders");
+    refused(&of_another_key, "two holders");
     let mut later = broken(&early, 1);
     later.broken[0].at = at(21);
-    refused(&later, "too many holders");
+    refused(&later, "two holders");
     judge(&broken(&but(5, "1 0 22 left lost"), 1), RULES).unwrap();
 }
 
@@ -106,7 +114,39 @@ fn a_break_of_an_unseen_grant_excuses_only_a_loss() {
     before_the_wait.broken[0].at = at(4);
     refused(&before_the_wait, why);
     lines.extend(["3 0 7 want 1 1 k", "3 0 35 held 4 70", "3 0 36 leaving", "3 0 37 left held"]);
-    refused(&broken(&lines, 2), "too many holders");
+    refused(&broken(&lines, 2), "two holders");
+}
+
+#[test]
+fn a_break_of_another_claim_excuses_no_loss() {
+    let mut lines = but(9, "2 0 42 left lost");
+    lines[6] = "2 0 30 held 3 70";
+    let with_claim = |step| broken(&[&lines[..], &[step]].concat(), 2);
+    judge(&with_claim("2 0 42 claim 11111111111111111111111111111111"), RULES).unwrap();
+    let why = "ended a hold before its deadline";
+    refused(&with_claim("2 0 42 claim 22222222222222222222222222222222"), why);
+    let owned_by = |process| RunHistory {
+        owners: [(process, "engine".to_owned())].into(),
+        ..broken(&lines, 2)
+    };
+    judge(&owned_by(2), RULES).unwrap();
+    refused(&owned_by(3), why);
+}
+
+#[test]
+fn a_broken_hold_must_not_be_renewed() {
+    judge(&broken(&but(3, "1 0 20 good 56"), 1), RULES).unwrap();
+    let mut renewed = broken(&but(3, "1 0 20 good 57"), 1);
+    refused(&renewed, "a broken lock was renewed");
+    renewed.disturbed.push(span(17, 18));
+    judge(&renewed, RULES).unwrap();
+}
+
+#[test]
+fn two_holders_are_reported_before_their_cause() {
+    let mut lines = but(6, "2 0 19 held 2 70");
+    lines[5] = "1 0 22 left lost";
+    refused(&history(&lines), "two holders");
 }
 
 #[test]
@@ -125,7 +165,7 @@ fn a_broken_hold_may_pass_on_within_its_process() {
     for shown in [1, 2, 8] {
         judge(&broken(&lines, shown), RULES).unwrap();
     }
-    refused(&history(&lines), "too many holders");
+    refused(&history(&lines), "two holders");
 }
 
 #[test]
@@ -175,7 +215,7 @@ fn an_early_grant_after_a_kill_is_refused_unless_death_frees() {
     let lines: Vec<&str> = GOOD.into_iter().filter(|line| !line.starts_with("1 0 2")).collect();
     let mut killed = history(&lines);
     killed.killed.insert(1, at(25));
-    refused(&killed, "too many holders");
+    refused(&killed, "two holders");
     judge(&killed, Rules { frees_at_once: true, ..RULES }).unwrap();
     let mut after_the_release = history(&GOOD[..]);
     after_the_release.killed.insert(1, at(25));
@@ -191,7 +231,7 @@ fn a_grant_before_the_deadline_of_a_holder_that_lost_is_refused() {
         history(&lines)
     };
     judge(&lost("1 0 25 lost"), RULES).unwrap();
-    refused(&lost("1 0 60 lost"), "too many holders");
+    refused(&lost("1 0 60 lost"), "two holders");
 }
 
 #[test]

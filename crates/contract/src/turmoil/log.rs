@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use leasehold::{Fence, Moment, Released};
+use leasehold_core::ClaimId;
 use leasehold_core::line::Share;
 
 /// One step of a turn, which is a lock request and the resulting hold.
@@ -33,6 +34,8 @@ pub(crate) enum StepKind {
     /// The release returned before `at`. `found` is whether the lock was still held, or `None`
     /// without a response.
     Left { found: Option<Released> },
+    /// The id of the turn's claim. Library workers report it if their release finds the lock lost.
+    Claim(ClaimId),
     /// The turn gave up without a grant.
     GaveUp,
     /// The library returned an error instead of continuing.
@@ -54,6 +57,7 @@ impl fmt::Display for Step {
             StepKind::Left { found: Some(Released::Held) } => f.write_str("left held"),
             StepKind::Left { found: Some(Released::Lost) } => f.write_str("left lost"),
             StepKind::Left { found: None } => f.write_str("left unknown"),
+            StepKind::Claim(id) => write!(f, "claim {}", id.to_hex()),
             StepKind::GaveUp => f.write_str("gave-up"),
             StepKind::Failed { why } => write!(f, "failed {}", why.replace('\n', " ")),
         }
@@ -96,6 +100,7 @@ impl Step {
                     _ => return None,
                 },
             },
+            "claim" => StepKind::Claim(ClaimId::from_hex(rest)?),
             "gave-up" => StepKind::GaveUp,
             "failed" => StepKind::Failed { why: rest.to_owned() },
             _ => return None,
@@ -138,6 +143,7 @@ mod tests {
             StepKind::Left { found: Some(Released::Held) },
             StepKind::Left { found: Some(Released::Lost) },
             StepKind::Left { found: None },
+            StepKind::Claim(ClaimId::from_random([7; 16])),
             StepKind::GaveUp,
             StepKind::Failed { why: "a long story".to_owned() },
         ] {

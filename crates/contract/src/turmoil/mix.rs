@@ -1,4 +1,4 @@
-//! The features that a seed selects for the engines and gateways, and their parameters.
+//! The features that the engines and gateways use in each round, and their parameters.
 
 use std::time::Duration;
 
@@ -14,13 +14,31 @@ pub(super) const LONG_KEYS: &str = "long/";
 /// No request waits for longer than this many TTLs.
 pub(super) const LONGEST_WAIT: u32 = 3;
 
-/// Permits per second, for both rate limits.
+/// Permits per second, for the rate limits with waiters.
 pub(super) const RATE: u32 = 10;
-/// A burst that refills in two seconds, so waiters get their permits.
-pub(super) const SMALL_BURST: u32 = 2 * RATE;
-/// A burst that refills in ten minutes. A waiter for the full burst is never served, and must not
-/// block others after it is gone.
-pub(super) const LARGE_BURST: u32 = 600 * RATE;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Quota {
+    /// The time to earn one permit.
+    pub(super) interval: Duration,
+    pub(super) burst: u32,
+}
+
+impl Quota {
+    /// Refills in two seconds, so waiters get their permits.
+    pub(super) const SMALL: Self =
+        Self { interval: Duration::from_millis(1000 / RATE as u64), burst: 2 * RATE };
+    /// Refills in ten minutes. A waiter for the full burst is never served, and must not block
+    /// others after it is gone.
+    pub(super) const LARGE: Self = Self { burst: 600 * RATE, ..Self::SMALL };
+    /// Earns no permit during the lag that the limiter is allowed, so its bound is exact.
+    pub(super) const SLOW: Self = Self { interval: Duration::from_mins(1), burst: 10 };
+
+    /// The rate, as a request states it.
+    pub(super) fn rate(self) -> String {
+        format!("{}/h", Duration::from_hours(1).as_millis() / self.interval.as_millis())
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Feature {
@@ -36,25 +54,31 @@ pub(super) enum Feature {
 }
 
 impl Feature {
-    /// Every run uses the first three, if the store supports them. Each of the others is part of
-    /// two runs in three, because features that are always on can mask each other's bugs.
-    pub(super) fn select(seed: u64, guarantees: &Guarantees, lingers: bool) -> Vec<Self> {
-        let mut random = Random::new(!seed);
-        let mut drawn = || !random.bits().is_multiple_of(3);
+    /// The features that the store supports.
+    pub(super) fn supported(guarantees: &Guarantees, lingers: bool) -> Vec<Self> {
         let has_records = guarantees.has(Property::Records);
         let all = [
             (Self::Locks, true),
             (Self::Batches, true),
             (Self::LongTtls, guarantees.shortens),
-            (Self::SeveralKeys, drawn()),
-            (Self::IdempotencyKeys, drawn() && has_records),
-            (Self::Jobs, drawn() && has_records),
-            (Self::RateLimits, drawn() && has_records),
+            (Self::SeveralKeys, true),
+            (Self::IdempotencyKeys, has_records),
+            (Self::Jobs, has_records),
+            (Self::RateLimits, has_records),
             // A lingering lock may be reused after a freeze.
-            (Self::Freezes, drawn() && guarantees.freezes && !lingers),
-            (Self::Partitions, drawn() && guarantees.has(Property::Counting)),
+            (Self::Freezes, guarantees.freezes && !lingers),
+            (Self::Partitions, guarantees.has(Property::Counting)),
         ];
         all.into_iter().filter_map(|(feature, is_on)| is_on.then_some(feature)).collect()
+    }
+
+    /// The first round uses every feature. After that, all but the first three skip every third
+    /// round, because features that are always on can mask each other's bugs.
+    pub(super) fn is_used(self, seed: u64, round: u32) -> bool {
+        let phase = Random::new(!seed.wrapping_mul(16).wrapping_add(self as u64)).bits() % 3;
+        matches!(self, Self::Locks | Self::Batches | Self::LongTtls)
+            || round == 0
+            || u64::from(round % 3) != phase
     }
 
     pub(super) const fn name(self) -> &'static str {
@@ -81,20 +105,16 @@ pub(super) fn has_batches(url: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use leasehold::store::Store as _;
-    use leasehold::stores::Memory;
-
     use super::*;
 
     #[test]
-    fn a_seed_repeats_its_mix_and_seeds_differ() {
-        let guarantees = Memory::new().guarantees();
-        let mix = |seed| Feature::select(seed, &guarantees, false);
-        assert_eq!(mix(7), mix(7));
-        let with = |feature| (0..100).filter(|seed| mix(*seed).contains(&feature)).count();
-        assert_eq!([Feature::Batches, Feature::LongTtls].map(with), [100; 2]);
-        for feature in [Feature::Jobs, Feature::RateLimits, Feature::Partitions] {
-            assert!((50..85).contains(&with(feature)), "{feature:?}");
+    fn every_seed_rotates_through_all_features() {
+        let rounds = |feature: Feature, seed| [0, 1, 2, 3].map(|it| feature.is_used(seed, it));
+        for seed in 0..100 {
+            assert_eq!(rounds(Feature::Batches, seed), [true; 4]);
+            let [first, later @ ..] = rounds(Feature::SeveralKeys, seed);
+            assert!(first && later.iter().filter(|is_used| **is_used).count() == 2, "{seed}");
         }
+        assert!((0..100).any(|seed| rounds(Feature::Jobs, seed) != rounds(Feature::Freezes, seed)));
     }
 }

@@ -12,6 +12,7 @@ mod nemesis;
 mod notes;
 mod observation;
 mod order;
+mod probe;
 mod programs;
 mod resource;
 mod rules;
@@ -38,8 +39,9 @@ pub(crate) use self::worker::toil;
 
 use self::fleet::Fleet;
 use self::judge::{Breach, Rules, RunHistory, closest, judge};
-use self::mix::{Feature, LONGEST_WAIT};
+use self::mix::{Feature, LONGEST_WAIT, has_batches};
 use self::nemesis::Nemesis;
+use self::probe::Probe;
 use self::rules::Tolerance;
 use self::workload::Workload;
 
@@ -51,6 +53,9 @@ const SLACK_OF_THE_SUITE: Duration = Duration::from_secs(12);
 
 /// How many rounds a run may add to reach a batch and a shortened lease.
 const EXTRA_ROUNDS: u32 = 3;
+
+/// How many probes send the same requests at once, on a store that batches them.
+const PROBE_BATCH: usize = 8;
 
 /// The configuration of a checker run.
 #[derive(Debug, Clone)]
@@ -110,9 +115,10 @@ pub async fn torture_with_linger(bench: &dyn Bench, plan: &Plan, linger: Duratio
 /// Like [`torture`], but most processes are engines (`leasehold pipe`) and gateways (`leasehold
 /// serve`), which this process drives.
 ///
-/// The seed selects their features and adds harsher faults. After each round of faults, the
-/// workload pauses: every lock must then become free, and every rate limit must grant a permit.
-/// The run leaves the records of its jobs, idempotency keys and rate limits in the store.
+/// They rotate through all features that the store supports, and get harsher faults. This process
+/// also sends the store late and stale requests, and checks that it rejects them. After each round
+/// of faults, the workload pauses: every lock must then become free, and every rate limit must grant
+/// a permit. The run leaves its records in the store.
 ///
 /// # Panics
 ///
@@ -127,8 +133,8 @@ pub async fn torture_programs(
     let guarantees = store.guarantees();
     // A dead waiter may block others for as long as it has waited.
     let rules = rules_for(&guarantees, plan, linger + plan.ttl * LONGEST_WAIT + SLACK_OF_THE_SUITE);
-    let features = Feature::select(plan.seed, &guarantees, !linger.is_zero());
-    let workload = Arc::new(Workload::new(features, &guarantees));
+    let features = Feature::supported(&guarantees, !linger.is_zero());
+    let workload = Arc::new(Workload::new(features, plan.seed, &guarantees));
     let coverage =
         |history: &RunHistory| Coverage::of(history, &workload.features, &programs.store);
     let end = clock::now() + plan.time;
@@ -138,17 +144,24 @@ pub async fn torture_programs(
         let (workload, notes) = (Arc::clone(&workload), fleet.notes().clone());
         watcher.spawn(audit::watch_leases(Arc::clone(&store), workload, notes));
     }
+    for copies in std::iter::once(1).chain(has_batches(&programs.store).then_some(PROBE_BATCH)) {
+        let (store, notes) = (Arc::clone(&store), fleet.notes().clone());
+        let name = format!("{}/{copies}", workload.run);
+        let probe = Probe { store, notes, ttl: plan.ttl, name, copies };
+        watcher.spawn(probe.run(plan.seed ^ copies as u64));
+    }
     let mut nemesis = Nemesis::new(bench, fleet, plan, rules.patience);
     nemesis.choose_hazards();
     let (mut round, mut extra) = (0, 0);
     loop {
         nemesis.burst(round).await;
+        let needs_disturbance = nemesis.disturb_at_least(programs.disturbances).await;
         nemesis.calm().await;
         round += 1;
         if !nemesis.audit(&workload).await {
             break;
         }
-        if round >= plan.rounds && clock::now() >= end {
+        if round >= plan.rounds && clock::now() >= end && !needs_disturbance {
             let history = nemesis.fleet().notes().history();
             let is_covered = coverage(&history).warnings.is_empty();
             if is_covered || !history.errors.is_empty() || extra == EXTRA_ROUNDS {
@@ -167,7 +180,10 @@ pub async fn torture_programs(
     let (patience, clock_uncertainty) = (rules.patience, guarantees.clock_uncertainty);
     let check =
         |may_forget| rules::check(&history, Tolerance { patience, clock_uncertainty, may_forget });
-    let judged = judge(&history, rules).and_then(|verdict| check(true).map(|()| verdict));
+    let judged = match (judge(&history, rules), check(true)) {
+        (Err(first), Err(second)) if second.is_overlap() && !first.is_overlap() => Err(second),
+        (judged, checked) => judged.and_then(|verdict| checked.map(|()| verdict)),
+    };
     let mut coverage = coverage(&history);
     if let (Ok(_), Err(Breach { why, .. })) = (&judged, check(false)) {
         coverage.warnings.push(format!("the store lost data when it was disturbed: {why}"));
@@ -179,7 +195,7 @@ pub async fn torture_programs(
 fn rules_for(guarantees: &Guarantees, plan: &Plan, slack: Duration) -> Rules {
     let patience = plan.ttl + guarantees.lapse_delay + slack;
     let frees_at_once = guarantees.has(Property::FreesAtOnce);
-    Rules { patience, grace: worker::grace(plan.ttl), frees_at_once }
+    Rules { ttl: plan.ttl, patience, grace: worker::grace(plan.ttl), frees_at_once }
 }
 
 async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Duration) -> Report {
@@ -212,10 +228,9 @@ async fn report(
         Ok(_) => {
             closest(history, rules).map(|(what, incident)| Scene::new(history, what, &incident))
         }
-        Err(breach) => breach
-            .incident
-            .as_ref()
-            .map(|incident| Scene::of_breach(history, &breach.why, incident)),
+        Err(breach) => {
+            breach.incident.as_ref().map(|incident| Scene::of_breach(history, breach, incident))
+        }
     };
     let emptied = fleet::until_empty(&*bench.handle(), rules.patience).await;
     let verdict = judged.map_err(|breach| breach.why).and_then(|verdict| {
@@ -258,7 +273,11 @@ pub fn any_seed() -> u64 {
 
 /// Runs the checker as a suite case.
 pub(crate) async fn run(bench: &dyn Bench) {
-    let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
+    // `./test` fixes the seed. The offset gives each store different faults.
+    let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();
+    let offset: u64 = package.bytes().map(u64::from).sum();
+    let fixed = || Some(number("PROPTEST_RNG_SEED")?.wrapping_add(offset));
+    let seed = number("LEASEHOLD_TURMOIL_SEED").or_else(fixed).unwrap_or_else(any_seed);
     // The test runner shows this if the case fails.
     println!("LEASEHOLD_TURMOIL_SEED={seed}");
     let ttl = usual_ttl(&bench.handle().guarantees());

@@ -4,12 +4,14 @@ use std::time::Duration;
 
 use leasehold::store::Store;
 use leasehold::{Moment, Property, clock};
+use leasehold_core::Party;
 use leasehold_core::backoff::Random;
 use leasehold_proxy::Proxy;
 
 use super::Plan;
 use super::audit::Audit;
 use super::fleet::Fleet;
+use super::judge::BrokenHold;
 use super::log::Span;
 use super::order;
 use super::resource::KEYS;
@@ -341,11 +343,19 @@ impl<'a> Nemesis<'a> {
             // The judge identifies a hold by its token, which is ambiguous for shared holds.
             let line = store.inspect(&key).await?;
             let alone = line.holders.iter().find(|holder| holder.units == holder.limit);
-            let Some((claim, fence)) = alone.and_then(|it| it.claim.zip(it.fence)) else {
+            let Some(Party { claim: Some(claim), fence: Some(fence), owner, .. }) = alone else {
                 continue;
             };
-            self.fleet.breaks(name, fence);
-            if store.revoke(&key, &claim).await? {
+            self.fleet.breaks(BrokenHold {
+                key: (*name).to_owned(),
+                fence: *fence,
+                claim: *claim,
+                owner: owner.as_str().to_owned(),
+                at: clock::now(),
+                confirmed: None,
+            });
+            if store.revoke(&key, claim).await? {
+                self.fleet.has_broken();
                 return Ok(true);
             }
         }
@@ -391,6 +401,17 @@ impl<'a> Nemesis<'a> {
             }
         }
         self.fleet.post(at).silent = matches!(weather, Weather::Held | Weather::Swallowed);
+    }
+
+    /// Disturbs the service once if that has happened fewer than `count` times. Returns whether it
+    /// is still too few.
+    pub(super) async fn disturb_at_least(&mut self, count: u32) -> bool {
+        let before = self.faults.disturbances;
+        if before < count && self.kinds.contains(&Fault::Service) {
+            self.disturb_service().await;
+        }
+        // The count stays the same if the bench has no disturbance.
+        (before + 1..count).contains(&self.faults.disturbances)
     }
 
     /// Injects a temporary fault into the service itself.

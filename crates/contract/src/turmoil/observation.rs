@@ -5,6 +5,7 @@ use std::time::Duration;
 use leasehold::{Fence, Moment};
 
 use super::log::Span;
+use super::mix::Quota;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Observation {
@@ -23,8 +24,8 @@ pub(crate) enum Event {
     Completed { fence: Fence, result: Option<String> },
     /// A process was told that the work is already done.
     Replayed { result: Option<String> },
-    /// A rate limit with this burst granted permits.
-    Permitted { permits: u32, burst: u32 },
+    /// A rate limit granted permits.
+    Permitted { permits: u32, quota: Quota },
     /// The key was frozen for the whole span.
     Frozen,
     /// The store reported this remaining lease for a holder.
@@ -35,4 +36,6 @@ pub(crate) enum Event {
     Starved { why: String, idle_since: Moment },
     /// The hosts that waited for a job did not take over from its interrupted runner.
     Stranded { why: String },
+    /// A probe got a response that violates a rule.
+    Probed { why: String },
 }

@@ -38,13 +38,17 @@ pub struct Programs {
     pub env: Vec<(OsString, OsString)>,
     /// The [linger](leasehold::ClientBuilder::linger) of the workers and the engines.
     pub linger: Duration,
+    /// The run continues until it has called [`Bench::disturb`](crate::Bench::disturb) this often,
+    /// provided that its plan includes [`Fault::Service`](super::Fault::Service).
+    pub disturbances: u32,
 }
 
 impl Programs {
     /// Tests one binary, without linger.
     pub fn new(store: impl Into<String>, program: impl Into<PathBuf>) -> Self {
         let (store, program) = (store.into(), program.into());
-        Self { store, program, previous: None, env: Vec::new(), linger: Duration::ZERO }
+        let (previous, env, linger) = (None, Vec::new(), Duration::ZERO);
+        Self { store, program, previous, env, linger, disturbances: 0 }
     }
 }
 
@@ -61,7 +65,7 @@ impl std::fmt::Debug for Programs {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Coverage {
-    /// The features that the seed selected.
+    /// The features that the run used.
     pub features: Vec<&'static str>,
     /// How often the run reached each situation, such as `batches` or `late_requests`.
     pub reached: BTreeMap<&'static str, u64>,
@@ -92,7 +96,7 @@ impl Launcher {
         (process, seed): (usize, u64),
         url: Option<&str>,
     ) -> (Child, JoinHandle<()>, Driver) {
-        let Programs { store, program, previous, env, linger } = &self.programs;
+        let Programs { store, program, previous, env, linger, .. } = &self.programs;
         let previous = previous.as_ref().filter(|_| role.prefers_previous);
         let mut command = Command::new(previous.unwrap_or(program));
         for (name, _) in std::env::vars_os() {
@@ -103,6 +107,7 @@ impl Launcher {
         command.envs(env.iter().cloned());
         let age = if previous.is_some() { "previous " } else { "" };
         let owner = format!("{OWNER}{age}{} {process}", role.name);
+        self.notes.history().owners.insert(process, owner.clone());
         let notes = self.notes.clone();
         let log = Box::new(move |line| notes.history().logs.push((clock::now(), process, line)));
         log(format!("started as {owner}"));

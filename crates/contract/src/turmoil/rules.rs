@@ -11,7 +11,6 @@ use leasehold::{Fence, Moment};
 
 use super::judge::{Breach, Incident, RunHistory};
 use super::log::{Span, StepKind};
-use super::mix::RATE;
 use super::observation::{Event, Observation};
 
 /// The largest `lag` that `docs/limiter.md` allows under "Accuracy".
@@ -47,23 +46,22 @@ struct KeyHistory<'a> {
     tolerance: Tolerance,
 }
 
-/// Returns the first violation.
+/// Returns the first violation, or the first one with two holders if there is one.
 pub(super) fn check(history: &RunHistory, tolerance: Tolerance) -> Result<(), Breach> {
     let grants = grants(history);
     let mut by_key: BTreeMap<&str, Vec<&Observation>> = BTreeMap::new();
     for observation in &history.observations {
         by_key.entry(&observation.key).or_default().push(observation);
     }
-    for (key, observations) in &by_key {
+    let breaches = by_key.iter().filter_map(|(key, observations)| {
         let grants = grants.get(key).map(Vec::as_slice).unwrap_or_default();
         let one = KeyHistory { grants, observations, disturbed: &history.disturbed, tolerance };
         let violation = observations.iter().find_map(|it| Some((one.violation(it)?, it.span)));
-        if let Some((why, span)) = violation.or_else(|| one.excess_permits()) {
-            let incident = Some(Incident { key: (*key).to_owned(), span });
-            return Err(Breach { why: format!("{why}, key {key}"), incident });
-        }
-    }
-    Ok(())
+        let (why, span) = violation.or_else(|| one.excess_permits())?;
+        let incident = Some(Incident { key: (*key).to_owned(), span });
+        Some(Breach { why: format!("{why}, key {key}"), incident })
+    });
+    breaches.min_by_key(|breach| !breach.is_overlap()).map_or(Ok(()), Err)
 }
 
 fn grants(history: &RunHistory) -> HashMap<&str, Vec<Grant>> {
@@ -118,6 +116,7 @@ impl KeyHistory<'_> {
                 format!("a rate limit is starved: {why} {idle:.1?} after the last waiter left")
             }),
             Event::Stranded { why } => Some(format!("an interrupted job is stuck: {why}")),
+            Event::Probed { why } => (!self.was_disturbed(*span, *span)).then(|| why.clone()),
             Event::Completing { .. } | Event::Permitted { .. } => None,
         }
     }
@@ -174,7 +173,7 @@ impl KeyHistory<'_> {
     /// burst after the store has lost data.
     fn excess_permits(&self) -> Option<(String, Span)> {
         let permitted = self.observations.iter().filter_map(|it| match it.event {
-            Event::Permitted { permits, burst } => Some((it.span, permits, burst)),
+            Event::Permitted { permits, quota } => Some((it.span, permits, quota)),
             _ => None,
         });
         let mut permitted: Vec<_> = permitted.collect();
@@ -182,12 +181,12 @@ impl KeyHistory<'_> {
         let lag = LAG + self.tolerance.clock_uncertainty;
         for (first, ..) in permitted.iter().step_by(permitted.len().div_ceil(WINDOWS).max(1)) {
             let mut total = 0;
-            for (span, permits, burst) in permitted.iter().filter(|it| it.0.from >= first.from) {
+            for (span, permits, quota) in permitted.iter().filter(|it| it.0.from >= first.from) {
                 total += u128::from(*permits);
                 let window = Span { from: first.from, to: span.to };
                 let time = window.to.since(window.from);
-                let allowed = ((time + lag) * RATE).as_secs() + u64::from(*burst) + 2;
-                if total <= u128::from(allowed) {
+                let earned = (time + lag).as_nanos() / quota.interval.as_nanos();
+                if total <= earned + u128::from(quota.burst) + 1 {
                     continue;
                 }
                 if self.was_disturbed(window, window) {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::turmoil::log::Step;
+use crate::turmoil::mix::{Quota, RATE};
 
 const STRICT: Tolerance = Tolerance {
     patience: Duration::from_secs(20),
@@ -106,7 +107,7 @@ fn a_holder_must_not_keep_its_shortened_lease() {
 #[test]
 fn a_rate_limit_must_not_exceed_its_rate() {
     let taking = |permits, response_time| {
-        let event = Event::Permitted { permits, burst: 20 };
+        let event = Event::Permitted { permits, quota: Quota::SMALL };
         history(&[], (100..130).map(|at| (at - response_time, at, event.clone())).collect())
     };
     check(&taking(RATE, 0), STRICT).unwrap();
@@ -116,8 +117,26 @@ fn a_rate_limit_must_not_exceed_its_rate() {
 }
 
 #[test]
+fn a_slow_rate_limit_tolerates_only_one_extra_permit() {
+    let take = |permits| (1, 2, Event::Permitted { permits, quota: Quota::SLOW });
+    check(&history(&[], vec![take(Quota::SLOW.burst), take(1)]), STRICT).unwrap();
+    let two = history(&[], vec![take(Quota::SLOW.burst), take(2)]);
+    rejected(&two, "a rate limit was exceeded");
+}
+
+#[test]
+fn only_a_disturbance_excuses_what_a_probe_found() {
+    let mut probed = history(&[], vec![(10, 15, Event::Probed { why: "revived".to_owned() })]);
+    probed.disturbed = vec![span(16, 17)];
+    rejected(&probed, "revived");
+    probed.disturbed = vec![span(12, 13)];
+    check(&probed, STRICT).unwrap();
+}
+
+#[test]
 fn idle_time_does_not_add_to_the_burst() {
-    let burst = |second| (second, second, Event::Permitted { permits: 100, burst: 100 });
+    let quota = Quota { burst: 100, ..Quota::SMALL };
+    let burst = |second| (second, second, Event::Permitted { permits: 100, quota });
     check(&history(&[], vec![burst(0), burst(500)]), STRICT).unwrap();
     rejected(&history(&[], vec![burst(0), burst(500), burst(501)]), "a rate limit was exceeded");
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold::{Fence, Moment};
 
-use super::judge::{Incident, RunHistory};
+use super::judge::{Breach, Incident, RunHistory};
 use super::log::{Span, Step, StepKind};
 
 /// The maximum number of processes in a diagram. Holders take priority.
@@ -61,11 +61,11 @@ pub struct Bar {
 }
 
 impl Scene {
-    pub(super) fn of_breach(history: &RunHistory, why: &str, incident: &Incident) -> Self {
+    pub(super) fn of_breach(history: &RunHistory, breach: &Breach, incident: &Incident) -> Self {
         // Omit the details after the colon, which are also in the history.
-        let short = why.split(':').next().unwrap_or_default();
+        let short = breach.why.split(':').next().unwrap_or_default();
         let scene = Self::new(history, format!("A rule was broken: {short}"), incident);
-        Self { is_overlap: short == "too many holders at once", ..scene }
+        Self { is_overlap: breach.is_overlap(), ..scene }
     }
 
     /// Builds the timeline around `incident`.
@@ -129,7 +129,8 @@ fn bars(history: &RunHistory, key: &str) -> BTreeMap<(usize, u64), Bar> {
             StepKind::Leaving => {
                 (bar.held_until, bar.deadline) = (Some(*at), None);
             }
-            StepKind::Lost | StepKind::Left { .. } | StepKind::Want { .. } => {}
+            StepKind::Lost | StepKind::Left { .. } | StepKind::Want { .. } | StepKind::Claim(_) => {
+            }
         }
     }
     for ((process, _), bar) in &mut bars {

@@ -1,15 +1,18 @@
 //! The fleet's library worker, which takes random locks and reports each step until told to stop.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Client, Error, ErrorKind, Guard, Lock, Property, Result, clock};
+use leasehold::store::Store;
+use leasehold::{Client, Error, ErrorKind, Guard, Lock, Property, Released, Result, clock};
 use leasehold_core::backoff::Random;
 use leasehold_core::line::Share;
 use tokio_util::sync::CancellationToken;
 
 use super::log::{Step, StepKind};
 use super::resource::{Addition, KEYS, Numbers};
+use crate::Chaos;
 use crate::actor::say;
 
 /// The number of concurrent lock requests per process.
@@ -22,11 +25,26 @@ pub(super) fn grace(ttl: Duration) -> Duration {
     ttl / 20
 }
 
+/// The owner name of the worker with this seed.
+pub(super) fn owner(seed: u64) -> String {
+    format!("worker {seed}")
+}
+
 /// Makes holders ignore lock loss, so that a test can verify that the judge catches it.
 const CARELESS: &str = "LEASEHOLD_TURMOIL_CARELESS";
 
 /// Takes locks and increments the file's counters until standard input is closed.
-pub(crate) async fn toil(client: Client, seed: u64, numbers: &Path) -> Result<()> {
+pub(crate) async fn toil(
+    store: Arc<dyn Store>,
+    ttl: Duration,
+    linger: Duration,
+    seed: u64,
+    numbers: &Path,
+) -> Result<()> {
+    // A guard does not reveal its claim id, so this wrapper records it. It injects no faults.
+    let store = &Chaos::new(store);
+    let builder = Client::builder().store(store.clone()).owner(&owner(seed));
+    let client = builder.ttl(ttl).linger(linger).build()?;
     let end = CancellationToken::new();
     let ended = end.clone();
     let careless = std::env::var_os(CARELESS).is_some();
@@ -44,7 +62,7 @@ pub(crate) async fn toil(client: Client, seed: u64, numbers: &Path) -> Result<()
                     break;
                 }
                 let (client, random) = (&client, &mut random);
-                Turn { client, numbers, number: turn, random, careless }.take().await?;
+                Turn { client, store, numbers, number: turn, random, careless }.take().await?;
             }
             Ok::<(), Error>(())
         }
@@ -60,6 +78,7 @@ pub(crate) async fn toil(client: Client, seed: u64, numbers: &Path) -> Result<()
 /// One lock request and the resulting hold.
 struct Turn<'a> {
     client: &'a Client,
+    store: &'a Chaos,
     numbers: &'a Numbers,
     number: u64,
     random: &'a mut Random,
@@ -171,7 +190,11 @@ impl Turn<'_> {
             drop(guard);
             return;
         }
+        let claim = self.store.claim_of(guard.key(), fence);
         let found = guard.release().await.ok();
+        if let Some(claim) = claim.filter(|_| found == Some(Released::Lost)) {
+            self.note(StepKind::Claim(claim));
+        }
         self.note(StepKind::Left { found });
     }
 }

@@ -16,10 +16,10 @@ use tokio::task::JoinSet;
 use super::caller::{Caller, Hold};
 use super::frontend::{Call, Claim, Outcome, Purpose, millis};
 use super::log::Span;
-use super::mix::{Feature, LARGE_BURST, LONG_KEYS, LONG_TTL, LONGEST_WAIT, SMALL_BURST};
+use super::mix::{Feature, LONG_KEYS, LONG_TTL, LONGEST_WAIT, Quota};
 use super::observation::Event;
 use super::resource::KEYS;
-use crate::actor::random_bytes;
+use crate::actor::{random_bytes, sleep_until};
 
 const MUTEX: Purpose = Purpose::Lock(Share::MUTEX);
 /// How many locks a process requests at once to form a batch.
@@ -29,12 +29,13 @@ const GROUP: &str = "group";
 /// The state that the loops of all processes share.
 pub(super) struct Workload {
     pub(super) features: Vec<Feature>,
+    seed: u64,
     /// Whether the store has semaphores and read-write locks.
     counts: bool,
     has_records: bool,
     began: Moment,
     /// Part of each key that has a record, so that records of an earlier run cannot interfere.
-    run: String,
+    pub(super) run: String,
     /// Each round uses a new key for long TTLs, because a killed holder blocks it for a long time.
     round: AtomicU32,
     /// Each freeze has its own key, because a late `unfreeze` would lift a later freeze.
@@ -45,10 +46,11 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    pub(super) fn new(features: Vec<Feature>, guarantees: &Guarantees) -> Self {
+    pub(super) fn new(features: Vec<Feature>, seed: u64, guarantees: &Guarantees) -> Self {
         let [a, b, c, d, ..] = random_bytes();
         Self {
             features,
+            seed,
             counts: guarantees.has(Property::Counting),
             has_records: guarantees.has(Property::Records),
             began: clock::now(),
@@ -68,8 +70,12 @@ impl Workload {
             loops.spawn(async move {
                 loop {
                     let running = workload.running.read().await;
-                    let pause = workload.operate(feature, &caller).await;
+                    if feature.is_used(workload.seed, workload.round.load(Ordering::Relaxed)) {
+                        workload.operate(feature, &caller).await;
+                    }
                     drop(running);
+                    let pause =
+                        if feature == Feature::Batches { caller.ttl } else { caller.ttl / 3 };
                     // sleep: this sets the pace of the workload.
                     tokio::time::sleep(caller.some(pause)).await;
                 }
@@ -97,13 +103,12 @@ impl Workload {
         self.has_records.then(|| format!("job/{}/audit/{round}/{}", self.run, caller.process))
     }
 
-    /// The key and the burst of each rate limit.
-    pub(super) fn rate_limits(&self) -> [(String, u32); 2] {
-        [SMALL_BURST, LARGE_BURST].map(|burst| (format!("rate/{}/{burst}", self.run), burst))
+    /// The key and the quota of each rate limit that has waiters.
+    pub(super) fn rate_limits(&self) -> [(String, Quota); 2] {
+        [Quota::SMALL, Quota::LARGE].map(|it| (format!("rate/{}/{}", self.run, it.burst), it))
     }
 
-    /// Runs one operation, and returns the longest pause before the next one.
-    async fn operate(&self, feature: Feature, caller: &Caller) -> Duration {
+    async fn operate(&self, feature: Feature, caller: &Caller) {
         match feature {
             Feature::Locks => self.lock_contended(caller).await,
             Feature::Batches => lock_batch(caller).await,
@@ -111,11 +116,11 @@ impl Workload {
             Feature::SeveralKeys => lock_several(caller).await,
             Feature::IdempotencyKeys => self.work_once(caller, Purpose::IdempotencyKey).await,
             Feature::Jobs => self.work_once(caller, Purpose::Job).await,
+            Feature::RateLimits if caller.below(2) == 0 => self.race_for_permits(caller).await,
             Feature::RateLimits => self.take_permits(caller).await,
             Feature::Freezes => self.freeze_or_pass(caller).await,
             Feature::Partitions => self.own_partitions(caller).await,
         }
-        if feature == Feature::Batches { caller.ttl } else { caller.ttl / 3 }
     }
 
     /// Competes with the library's workers.
@@ -156,19 +161,31 @@ impl Workload {
         caller.complete(hold, outcome).await;
     }
 
+    /// Asks a new rate limit for more than half of its burst, at the same instant as other
+    /// processes, and then again. Only one request may succeed.
+    async fn race_for_permits(&self, caller: &Caller) {
+        let interval = caller.ttl / 2;
+        let race = clock::now().since(self.began).as_nanos() / interval.as_nanos() + 1;
+        sleep_until(self.began + interval * u32::try_from(race).unwrap_or_default()).await;
+        let (key, quota) = (format!("rate/{}/race/{race}", self.run), Quota::SLOW);
+        for _ in 0..2 {
+            let _ = caller.take((&key, quota), quota.burst / 2 + 1, Duration::ZERO).await;
+        }
+    }
+
     async fn take_permits(&self, caller: &Caller) {
         let [(small, _), (large, _)] = self.rate_limits();
-        let (small, large) = ((small.as_str(), SMALL_BURST), (large.as_str(), LARGE_BURST));
+        let (small, large) = ((small.as_str(), Quota::SMALL), (large.as_str(), Quota::LARGE));
         // The outcomes are in the history. The first request empties the large bucket.
-        let _ = caller.take(large, LARGE_BURST * 99 / 100, Duration::ZERO).await;
+        let _ = caller.take(large, Quota::LARGE.burst * 99 / 100, Duration::ZERO).await;
         for limit in [small, large, small] {
             let _ = caller.take(limit, 1 + caller.below(3), Duration::ZERO).await;
         }
         // Up to 0.2.2, a dead waiter keeps its whole reservation, whichever release reads it.
         let (limit, permits) = match caller.below(4) {
             _ if caller.is_previous => (small, 1),
-            0 => (large, LARGE_BURST),
-            1 => (small, 1 + caller.below(SMALL_BURST)),
+            0 => (large, Quota::LARGE.burst),
+            1 => (small, 1 + caller.below(Quota::SMALL.burst)),
             _ => return,
         };
         let mut is_pausing = self.is_pausing.subscribe();

@@ -1,0 +1,62 @@
+//! Sends the store the requests that a correct client only sends after a badly timed stall, such as
+//! a renewal of an expired claim, a write by a former holder or a stale compare-and-set.
+//!
+//! The fleet would need hours to send each of them by chance. A probe runs in the parent process
+//! without network faults, so it knows which requests the store has executed, and in which order.
+
+mod episode;
+mod model;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use leasehold::clock;
+use leasehold::store::Store;
+use leasehold_core::backoff::Random;
+use tokio::time::timeout;
+
+use self::episode::{Episode, Stop};
+use super::notes::Notes;
+use super::observation::Event;
+use crate::actor::{SOON, sleep_until};
+
+/// The prefix of all keys that probes use.
+pub(super) const PROBE_KEYS: &str = "probe/";
+
+pub(super) struct Probe {
+    pub(super) store: Arc<dyn Store>,
+    pub(super) notes: Notes,
+    pub(super) ttl: Duration,
+    /// Part of each key, so that the records of other probes and earlier runs cannot interfere.
+    pub(super) name: String,
+    /// How many episodes send the same requests at once, which makes the store batch them.
+    pub(super) copies: usize,
+}
+
+impl Probe {
+    /// Runs episodes until the future is dropped. Their claims then expire within a TTL.
+    pub(super) async fn run(self, seed: u64) {
+        let mut random = Random::new(seed);
+        for number in 0_u64.. {
+            let (seed, began) = (random.bits(), clock::now());
+            let prefix = |copy| format!("{PROBE_KEYS}{}/{number}/{copy}", self.name);
+            join_all((0..self.copies).map(|copy| self.episode(prefix(copy), seed))).await;
+            // Episodes fail immediately while the store is down.
+            sleep_until(began + self.ttl / 2).await;
+        }
+    }
+
+    async fn episode(&self, prefix: String, seed: u64) {
+        let began = clock::now();
+        let mut episode = Episode::new(&*self.store, &prefix, self.ttl, seed);
+        if let Ok(Err(Stop::Violation(why))) =
+            timeout(self.ttl * 10 + SOON, episode.run(&self.notes)).await
+        {
+            self.notes.observe(&prefix, began, Event::Probed { why });
+        }
+        // If this fails, the sessions expire.
+        let closing = episode.sessions.iter().map(|(session, _)| self.store.close(session));
+        let _ = timeout(self.ttl, join_all(closing)).await;
+    }
+}
