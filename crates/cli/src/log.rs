@@ -1,6 +1,7 @@
 //! Prints the library's log to stderr. By default, warnings look like the CLI's own messages. Each
 //! `-v` adds a log level, with timestamps and targets.
 
+use std::collections::HashSet;
 use std::fmt::{Debug, Write as _};
 
 use parking_lot::Mutex;
@@ -11,7 +12,7 @@ use tracing_subscriber::fmt::{self, format::FmtSpan};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use crate::args::Common;
+use crate::args::{Args, Verb};
 use crate::otel;
 use crate::output::Output;
 use crate::stderr::LogWriter;
@@ -25,7 +26,7 @@ pub(crate) fn cause_of_loss() -> String {
 }
 
 /// Installs the tracing subscriber.
-pub(crate) fn begin(common: &Common, output: Output) {
+pub(crate) fn begin(Args { common, verb, .. }: &Args, output: Output) {
     let level = match (common.quiet, common.verbose) {
         (true, _) => LevelFilter::ERROR,
         (false, 0) => LevelFilter::WARN,
@@ -38,7 +39,9 @@ pub(crate) fn begin(common: &Common, output: Output) {
     let registry = tracing_subscriber::registry().with(traces);
     let registry = registry.with(Losses.with_filter(LevelFilter::WARN));
     if common.verbose == 0 {
-        registry.with(ShortMessages(output).with_filter(level)).init();
+        // `torture` opens the store many times, and each handle warns about the same settings.
+        let printed = matches!(verb, Verb::Torture(_)).then(Mutex::default);
+        registry.with(ShortMessages { output, printed }.with_filter(level)).init();
     } else {
         // Waits, holds and renewals are only logged as spans, not as events.
         let messages = fmt::layer().with_span_events(FmtSpan::CLOSE).with_ansi(output.has_colour());
@@ -54,7 +57,11 @@ pub(crate) fn begin(common: &Common, output: Output) {
 }
 
 /// Prints the library's warnings in the CLI's own format.
-struct ShortMessages(Output);
+struct ShortMessages {
+    output: Output,
+    /// The messages so far, if each should be printed only once.
+    printed: Option<Mutex<HashSet<String>>>,
+}
 
 impl<S: Subscriber> Layer<S> for ShortMessages {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
@@ -64,10 +71,13 @@ impl<S: Subscriber> Layer<S> for ShortMessages {
             return;
         }
         let text = format!("{message}{details}");
+        if self.printed.as_ref().is_some_and(|printed| !printed.lock().insert(text.clone())) {
+            return;
+        }
         if *event.metadata().level() == Level::ERROR {
-            self.0.error(text);
+            self.output.error(text);
         } else {
-            self.0.warn(text);
+            self.output.warn(text);
         }
     }
 }

@@ -47,7 +47,7 @@ fn main() -> ExitCode {
     };
     let output = Output::new(&args.common);
     if !args.verb.has_own_log() {
-        log::begin(&args.common, output);
+        log::begin(&args, output);
     }
     let is_for_eval = matches!(&args.verb, Verb::Acquire(acquire) if acquire.shell);
     let outcome = start(args, output);

@@ -6,16 +6,17 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
-use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
+use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper, next_seed};
 use serde_json::Value;
 
 use crate::lab::{Finished, LEASEHOLD, Lab, PATIENCE, Process, eventually, within};
 
-const SEED_OF_ALL_FEATURES: &str = "2";
+fn start(lab: &Lab, options: &[&str]) -> Process {
+    lab.start(&[&["torture", "--seed", &next_seed().to_string()], options].concat())
+}
 
 fn torture(lab: &Lab, options: &[&str]) -> Finished {
-    // Longer than the patience of other tests with the program.
-    lab.start(&[&["torture", "--json"], options].concat()).finish_slowly()
+    start(lab, &[&["--json"], options].concat()).finish_slowly()
 }
 
 /// Repeats a torture until its report has an event that is only likely. `has_event` judges each
@@ -88,7 +89,8 @@ fn a_store_that_loses_locks_does_not_pass() {
     );
     let report = done.json();
     assert_eq!(done.code, Some(2), "{done:?}");
-    assert!(report["broken"].is_string() && report["disturbances"].as_u64() > Some(0), "{done:?}");
+    assert!(report["broken"].as_str().unwrap().contains("holders at once"), "{done:?}");
+    assert!(report["disturbances"].as_u64() > Some(0), "{done:?}");
 
     let history = std::fs::read_to_string(lab.path("leasehold-torture.txt")).unwrap();
     assert!(history.contains("disturbs the service"), "{history}");
@@ -133,7 +135,7 @@ fn the_pause_after_a_crash_of_postgres_breaks_no_rule() {
     assert_eq!(lab.run(&["run", "k", "--ttl", "12s", "--", "true"]).code, Some(0));
     let script = "echo > asked; until test -e crashed; do sleep 0.01; done";
     let options = ["--faults", "disturb", "--disturb", script, "--for", "1s", "--workers", "3"];
-    let running = lab.start(&[&["torture", "--json"], &options[..]].concat());
+    let running = start(&lab, &[&["--json"], &options[..]].concat());
     lab.wait_for("asked");
     postgres.kill();
     postgres.start_again();
@@ -147,7 +149,7 @@ fn the_pause_after_a_crash_of_postgres_breaks_no_rule() {
 #[test]
 fn the_mixed_workload_leaves_no_lock_and_no_record() {
     let redis = Redis::start();
-    let options = ["--seed", SEED_OF_ALL_FEATURES, "--faults", "kill", "--for", "3s", "--strict"];
+    let options = ["--faults", "kill", "--for", "3s", "--strict"];
     let done = torture(&Lab::at(redis.url()), &options);
     let report = done.json();
     assert_eq!(done.code, Some(0), "{done:?}");
@@ -173,6 +175,43 @@ fn a_gap_in_the_coverage_only_fails_a_strict_run() {
         assert_eq!(done.code, Some(code), "{done:?}");
         assert!(done.stderr.contains("never reached a shortened lease"), "{done:?}");
     }
+}
+
+const SHORT_RUN: [&str; 6] = ["--faults", "disturb", "--for", "1s", "--workers", "3"];
+
+#[test]
+fn a_disturbance_that_always_fails_only_fails_a_strict_run() {
+    let lab = Lab::new();
+    for (strict, code) in [(&[][..], 0), (&["--strict"][..], 2)] {
+        let commands = ["--disturb", "true", "--disturb", "./misspelled.sh --password secret"];
+        let done = start(&lab, &[&SHORT_RUN[..], &commands, strict].concat()).finish_slowly();
+        assert_eq!(done.code, Some(code), "{done:?}");
+        assert!(done.stderr.contains("--disturb command 2 failed every time"), "{done:?}");
+        assert_eq!(done.stdout.starts_with("Failed because of --strict"), code == 2, "{done:?}");
+        assert!(!done.stderr.contains("secret") && !done.stdout.contains("secret"), "{done:?}");
+    }
+}
+
+/// A failover script may fail while the previous failover is still in progress.
+#[test]
+fn a_disturbance_that_fails_sometimes_passes_a_strict_run() {
+    let lab = Lab::new();
+    let script = "test ! -e once && touch once";
+    let options = [&SHORT_RUN[..], &["--strict", "--disturb", script]].concat();
+    let done = torture(&lab, &options);
+    assert_eq!(done.code, Some(0), "{done:?}");
+    assert!(done.json()["failed_disturbances"].as_u64() > Some(0), "{done:?}");
+}
+
+#[test]
+fn a_clean_run_warns_once_and_says_what_it_left_out() {
+    let redis = Redis::start();
+    redis.cli(&["CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "volatile-lru"]);
+    let options = ["--faults", "break", "--for", "1s", "--workers", "3"];
+    let done = start(&Lab::at(redis.url()), &options).finish_slowly();
+    assert_eq!(done.code, Some(0), "{done:?}");
+    assert_eq!(done.stderr.matches("Redis evicts keys").count(), 1, "{done:?}");
+    assert!(done.stdout.contains("No restart or failover was tested"), "{done:?}");
 }
 
 #[test]
@@ -354,7 +393,7 @@ pub(crate) fn passes_with_a_restart(url: String, server: &leasehold_testbed::Ser
     let lab = Lab::at(url);
     let script = "echo > asked; until test -e restarted; do sleep 0.05; done";
     let options = ["--disturb", script, "--faults", "disturb", "--for", "4s", "--workers", "3"];
-    let running = lab.start(&[&["torture", "--json"], &options[..]].concat());
+    let running = start(&lab, &[&["--json"], &options[..]].concat());
     lab.wait_for("asked");
     server.kill();
     server.start_again();

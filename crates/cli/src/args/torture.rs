@@ -16,11 +16,12 @@ use crate::exit;
 /// during another holder's lease, fencing tokens kept increasing, waiters were served in FIFO
 /// order, and nothing stayed locked.
 ///
-/// Besides locks, semaphores and read-write locks, the seed selects a mix of multi-key locks,
+/// Besides locks, semaphores and read-write locks, the workload rotates through multi-key locks,
 /// idempotency keys, jobs, rate limits, freezes and partitions. For these, the test checks that
 /// completed work never runs again, frozen keys are not granted, and rate limits neither exceed
-/// their rate nor stop granting permits. Some processes are gateways, which listen on 127.0.0.1
-/// without authentication and can only reach the test's keys.
+/// their rate nor stop granting permits. It also sends late renewals and stale writes, which the
+/// store must reject. Some processes are gateways, which listen on 127.0.0.1 without authentication
+/// and can only reach the test's keys.
 ///
 /// Exclusive holders also increment a counter in a file. The file accepts stale writes from paused
 /// processes, so it loses updates. The same writes go to a resource that checks fencing tokens,
@@ -38,8 +39,8 @@ use crate::exit;
 /// With --json: {"store", "seed", "ttl_ms", "broken", "holds", "hand_offs", "lost", "late",
 /// "stale", "longest_idle_ms", "quarantine_ms", "writes", "lost_additions", "stale_writes_refused",
 /// "stale_writes_accepted", "killed", "stopped", "stopped_past_the_ttl", "breaks",
-/// "network_faults", "disturbances", "not_promised", "features", "reached", "warnings"}. `broken`
-/// is null, or describes the broken rule.
+/// "network_faults", "disturbances", "failed_disturbances", "not_promised", "features", "reached",
+/// "warnings"}. `broken` is null, or describes the broken rule.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct TortureArgs {
@@ -71,16 +72,18 @@ pub(crate) struct TortureArgs {
     pub(crate) faults: Vec<FaultKind>,
     /// A shell command that disturbs the store, such as 'systemctl restart redis'
     ///
-    /// If you pass several commands, they run in turn.
+    /// If you pass several commands, they run in turn. The mixed workload continues until each has
+    /// run at least once.
     #[arg(long, value_name = "SCRIPT", aliases = ["restart", "failover"])]
     pub(crate) disturb: Vec<String>,
-    /// Use the seed of an earlier test, to get the same features and similar faults
+    /// Use the seed of an earlier test, to get a similar workload and similar faults
     #[arg(long, value_name = "N")]
     pub(crate) seed: Option<u64>,
     /// Treat warnings as failures
     ///
     /// The test warns if it never reached a batch or a shortened lease on a store that has them, if
-    /// a request failed unexpectedly, or if --disturb made the store forget completed work.
+    /// a request failed unexpectedly, if a --disturb command failed every time, or if --disturb
+    /// made the store forget completed work.
     #[arg(long)]
     pub(crate) strict: bool,
     /// The leasehold binary for the engines and gateways [default: this one]
@@ -102,7 +105,7 @@ pub(crate) struct TortureArgs {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Workload {
-    /// A random mix of features, through the library, client engines and gateways
+    /// All features in rotation, through the library, client engines and gateways
     Mixed,
     /// Only locks, semaphores and read-write locks, through the library
     Locks,

@@ -4,74 +4,30 @@
 mod bench;
 mod mixed;
 mod picture;
+mod summary;
 
-use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold::Client;
 use leasehold::store::{Guarantees, Store};
-use leasehold::{Client, Properties, Property};
 use leasehold_contract::Bench as _;
-use leasehold_contract::turmoil::{
-    self, Coverage, Fault, Faults, Plan, Programs, Report, Verdict, Writes,
-};
-use serde::Serialize;
+use leasehold_contract::turmoil::{self, Coverage, Fault, Plan, Programs, Report};
 
 use self::bench::UserStore;
 pub(crate) use self::bench::worker_main;
+use self::summary::Summary;
 use crate::args::{Common, FaultKind, TortureArgs};
 use crate::config::settings::{Flags, Settings};
 use crate::duration::show;
 use crate::exec::signals;
 use crate::exit::{self, Failure, Outcome};
 use crate::file;
-use crate::output::{Output, STRONG};
-
-/// The guarantees that `--disturb` may test.
-const ENDURANCE: Properties = Properties::of(&[
-    Property::SurvivesCrash,
-    Property::SurvivesPowerLoss,
-    Property::SurvivesMemberLoss,
-    Property::SurvivesFailover,
-    Property::FencesSurviveCrash,
-    Property::FencesSurviveDataLoss,
-    Property::FencesSurviveFailover,
-]);
+use crate::output::Output;
 
 /// The timeouts for deleting the test's records, after a normal end and after an interrupt.
 const CLEAN_UP: Duration = Duration::from_mins(2);
 const QUICK_CLEAN_UP: Duration = Duration::from_secs(3);
-
-/// The output of `--json`. The field names are part of the interface.
-#[derive(Serialize)]
-struct TortureOutput<'a> {
-    store: &'a str,
-    seed: u64,
-    ttl_ms: u128,
-    broken: Option<&'a str>,
-    holds: usize,
-    hand_offs: usize,
-    lost: usize,
-    late: usize,
-    stale: usize,
-    longest_idle_ms: u128,
-    quarantine_ms: u128,
-    writes: u64,
-    lost_additions: u64,
-    stale_writes_refused: u64,
-    stale_writes_accepted: u64,
-    killed: u32,
-    stopped: u32,
-    stopped_past_the_ttl: u32,
-    breaks: u32,
-    network_faults: u32,
-    disturbances: u32,
-    not_promised: Vec<&'static str>,
-    features: &'a [&'static str],
-    reached: &'a BTreeMap<&'static str, u64>,
-    warnings: &'a [String],
-}
 
 pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output) -> exit::Result {
     let settings = Settings::checked(common, Flags::default())?;
@@ -87,7 +43,6 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     let seed = args.seed.unwrap_or_else(turmoil::any_seed);
     let bench = UserStore::new(&settings.store.value, seed, args.disturb.clone());
     let (store, guarantees) = (client.store().to_string(), learn_guarantees(&bench).await);
-    let (shortest, missing) = (guarantees.min_ttl, ENDURANCE - guarantees.properties);
     let plan = Plan {
         seed,
         ttl: args.ttl.unwrap_or_else(|| turmoil::usual_ttl(&guarantees)),
@@ -97,7 +52,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
         faults: args.faults.iter().map(|fault| Fault::from(*fault)).collect(),
     };
     let linger = args.linger.unwrap_or_default();
-    check_times(&store, shortest, plan.ttl, linger)?;
+    check_times(&store, guarantees.min_ttl, plan.ttl, linger)?;
     check_faults(args, &bench)?;
     file::check("--history", &args.history)?;
     if let Some(file) = &args.svg {
@@ -124,16 +79,23 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
         let timeout = if ended.is_ok() { CLEAN_UP } else { QUICK_CLEAN_UP };
         mixed::clean_up(&*bench.handle(), timeout, output).await;
     }
-    let (mut report, coverage) = match ended {
+    let (mut report, mut coverage) = match ended {
         Ok(ended) => ended,
         Err(signal) => return Ok(Outcome::Interrupted(signal)),
     };
+    coverage.warnings.splice(..0, bench.warnings());
     apply_warnings(&coverage.warnings, args.strict, &mut report, output);
-    let quarantine = *bench.quarantine.lock();
+    let summary = Summary {
+        report: &report,
+        coverage: &coverage,
+        properties: guarantees.properties,
+        quarantine: *bench.quarantine.lock(),
+        failed_disturbances: bench.failed_disturbances(),
+    };
     if args.json {
-        output.json(&shown(&store, &plan, (&report, &coverage), quarantine, missing))?;
+        output.json(&summary.json(&store, &plan))?;
     } else {
-        output.print(&(human(&report, quarantine, missing) + &exercised(&coverage)))?;
+        output.print(&summary.to_string())?;
     }
     let written = write_files(args, &report, output);
     if report.verdict.is_ok() {
@@ -230,142 +192,4 @@ fn write_files(args: &TortureArgs, report: &Report, output: Output) -> Result<()
         (None, _) => {}
     }
     Ok(())
-}
-
-fn shown<'a>(
-    store: &'a str,
-    plan: &Plan,
-    (report, coverage): (&'a Report, &'a Coverage),
-    quarantine: Duration,
-    missing: Properties,
-) -> TortureOutput<'a> {
-    let Report { faults, verdict, writes, .. } = report;
-    let seen = verdict.as_ref().copied().unwrap_or_default();
-    TortureOutput {
-        store,
-        seed: plan.seed,
-        ttl_ms: plan.ttl.as_millis(),
-        broken: verdict.as_ref().err().map(String::as_str),
-        holds: seen.holds,
-        hand_offs: seen.hand_offs,
-        lost: seen.lost,
-        late: seen.late,
-        stale: seen.stale,
-        longest_idle_ms: seen.idle.as_millis(),
-        quarantine_ms: quarantine.as_millis(),
-        writes: writes.all,
-        lost_additions: writes.lost,
-        stale_writes_refused: writes.refused,
-        stale_writes_accepted: writes.accepted,
-        killed: faults.kills,
-        stopped: faults.stops,
-        stopped_past_the_ttl: faults.stops_past_the_ttl,
-        breaks: faults.breaks,
-        network_faults: faults.cuts + faults.weathers,
-        disturbances: faults.disturbances,
-        not_promised: missing.iter().map(Property::as_str).collect(),
-        features: &coverage.features,
-        reached: &coverage.reached,
-        warnings: &coverage.warnings,
-    }
-}
-
-fn human(report: &Report, quarantine: Duration, missing: Properties) -> String {
-    let Faults { kills, stops, stops_past_the_ttl: past, breaks, cuts, weathers, .. } =
-        report.faults;
-    let (network, disturbances) = (cuts + weathers, report.faults.disturbances);
-    let mut text = match &report.verdict {
-        Err(why) => format!("{STRONG}A rule was broken:{STRONG:#} {why}\n"),
-        Ok(Verdict { holds, hand_offs, lost, late, stale, idle }) => format!(
-            "{STRONG}No rule was broken.{STRONG:#}\n\
-             {holds:>8}  locks granted, with increasing fencing tokens and none during a\n          \
-                        conflicting lease\n\
-             {hand_offs:>8}  handovers between processes\n\
-             {lost:>8}  locks lost while in use\n\
-             {late:>8}  of these losses noticed only after the deadline\n\
-             {stale:>8}  times a process kept working alongside the next holder after\n          \
-                        losing its lease. No lock can prevent this, so check fencing tokens\n\
-             {:>8}  longest time a lock was free while a process waited, excluding quarantines\n",
-            show(*idle)
-        ),
-    };
-    // Writing to a `String` cannot fail.
-    if !quarantine.is_zero() {
-        let _ = writeln!(
-            text,
-            "{:>8}  or more in quarantine: after a crash, the store waits for leases it\n          \
-             may have forgotten to expire. This breaks no rule",
-            show(quarantine)
-        );
-    }
-    let Writes { all, lost, refused, accepted } = report.writes;
-    let _ = writeln!(
-        text,
-        "{all:>8}  increments of a counter that does not check fencing tokens\n\
-         {lost:>8}  of these increments lost to a concurrent write\n\
-         {refused:>8}  stale writes rejected by a resource that checks fencing tokens\n\
-         {accepted:>8}  stale writes accepted by that resource"
-    );
-    let _ = writeln!(
-        text,
-        "Faults: {kills} processes killed, {stops} paused ({past} past their TTL), {breaks} locks \
-         broken, {network} network faults, {disturbances} runs of --disturb"
-    );
-    if !missing.is_empty() {
-        text.push_str("Not guaranteed by this kind of store, so --disturb may break a rule:\n");
-    }
-    for property in missing.iter() {
-        let _ = writeln!(text, "  {property:<24}  {}", property.meaning());
-    }
-    text
-}
-
-/// Describes what the mixed workload exercised. Empty for the locks-only workload.
-fn exercised(Coverage { features, reached, .. }: &Coverage) -> String {
-    if features.is_empty() {
-        return String::new();
-    }
-    let reached = reached.iter().map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
-    let reached: Vec<String> = reached.collect();
-    format!("Features: {}\nReached: {}\n", features.join(", "), reached.join(", "))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn report(verdict: Result<Verdict, String>, writes: Writes) -> Report {
-        Report { faults: Faults::default(), verdict, writes, history: String::new(), worst: None }
-    }
-
-    #[test]
-    fn people_see_what_the_store_does_not_promise() {
-        let verdict = Ok(Verdict { hand_offs: 7, ..Verdict::default() });
-        let report = report(verdict, Writes::default());
-        let text = human(&report, Duration::ZERO, Property::SurvivesFailover.into());
-        assert!(text.contains("       7  handovers"), "{text}");
-        let last = text.lines().last().unwrap();
-        let meaning = Property::SurvivesFailover.meaning();
-        assert_eq!(last, format!("  survives-failover         {meaning}"));
-        assert!(!human(&report, Duration::ZERO, Properties::NONE).contains("Not guaranteed"));
-    }
-
-    #[test]
-    fn work_after_a_lease_does_not_contradict_the_verdict() {
-        let report = report(Ok(Verdict { stale: 3, ..Verdict::default() }), Writes::default());
-        let text = human(&report, Duration::from_secs(12), Properties::NONE);
-        assert!(text.contains("3  times a process kept working alongside"), "{text}");
-        assert!(text.contains("12s  or more in quarantine") && !text.contains("never"), "{text}");
-    }
-
-    /// A lost increment proves that two processes wrote concurrently.
-    #[test]
-    fn people_see_the_writes_also_if_a_rule_was_broken() {
-        let writes = Writes { all: 9, lost: 4, refused: 3, accepted: 0 };
-        let text =
-            human(&report(Err("two held".to_owned()), writes), Duration::ZERO, Properties::NONE);
-        assert!(text.contains("two held\n       9  increments"), "{text}");
-        assert!(text.contains("\n       4  of these increments lost"), "{text}");
-        assert!(text.contains("\n       3  stale writes rejected"), "{text}");
-    }
 }

@@ -2,7 +2,7 @@
 
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -41,11 +41,19 @@ fn worker(url: &str) -> Command {
     command
 }
 
+/// A `--disturb` command, and how it has exited so far.
+#[derive(Debug, Default)]
+struct Script {
+    command: String,
+    successes: AtomicU32,
+    failures: AtomicU32,
+}
+
 #[derive(Debug)]
 pub(super) struct UserStore {
     pub(super) url: String,
     /// The `--disturb` commands, which run in rotation.
-    scripts: Vec<String>,
+    scripts: Vec<Script>,
     disturbances: AtomicUsize,
     /// A lower bound on the time that the store spent in quarantine.
     pub(super) quarantine: Mutex<Duration>,
@@ -55,7 +63,28 @@ impl UserStore {
     /// Gives the test's keys their own prefix, inside any prefix that the URL already has.
     pub(super) fn new(url: &str, seed: u64, scripts: Vec<String>) -> Self {
         let url = with_prefix(url, &format!("leasehold-torture/{seed}/"));
-        Self { url, scripts, disturbances: AtomicUsize::new(0), quarantine: Mutex::default() }
+        let scripts = scripts.into_iter().map(|command| Script { command, ..Script::default() });
+        let (disturbances, quarantine) = Default::default();
+        Self { url, scripts: scripts.collect(), disturbances, quarantine }
+    }
+
+    pub(super) fn failed_disturbances(&self) -> u32 {
+        self.scripts.iter().map(|script| script.failures.load(Ordering::Relaxed)).sum()
+    }
+
+    /// A warning for each `--disturb` command that ran but never succeeded. It gives the command's
+    /// position, because the command may contain a password.
+    pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
+        let failed = (1..).zip(&self.scripts).filter(|(_, script)| {
+            script.successes.load(Ordering::Relaxed) == 0
+                && script.failures.load(Ordering::Relaxed) > 0
+        });
+        failed.map(|(number, _)| {
+            format!(
+                "--disturb command {number} failed every time, so its fault may never have \
+                 happened. Fix the command, or add `|| true` if it is expected to fail"
+            )
+        })
     }
 }
 
@@ -93,13 +122,18 @@ impl Bench for UserStore {
         let script = self.scripts.iter().cycle().nth(turn)?;
         let running = async move {
             let mut command =
-                tokio::process::Command::from(leasehold_system::control::shell(script));
+                tokio::process::Command::from(leasehold_system::control::shell(&script.command));
             command.stdin(Stdio::null()).stdout(Stdio::null());
-            match command.status().await {
-                Ok(status) if status.success() => {}
-                Ok(status) => tracing::warn!("the command for --disturb failed: {status}"),
-                Err(error) => tracing::warn!(%error, "the command for --disturb failed"),
-            }
+            let failure = match command.status().await {
+                Ok(status) if status.success() => {
+                    script.successes.fetch_add(1, Ordering::Relaxed);
+                    return;
+                }
+                Ok(status) => status.to_string(),
+                Err(error) => error.to_string(),
+            };
+            script.failures.fetch_add(1, Ordering::Relaxed);
+            tracing::warn!("the command for --disturb failed: {failure}");
         };
         Some(running.boxed())
     }

@@ -43,6 +43,7 @@ pub(super) fn programs(
     let (mut programs, config) = (Programs::new(url, program), NamedTempFile::new()?);
     programs.previous = args.previous.as_ref().map(|it| checked("--previous", it)).transpose()?;
     programs.linger = args.linger.unwrap_or_default();
+    programs.disturbances = args.disturb.len().try_into().unwrap_or(u32::MAX);
     programs.env =
         vec![("LEASEHOLD_CONFIG".into(), config.path().into()), (CHILD.into(), "1".into())];
     Ok(Some((programs, config)))
