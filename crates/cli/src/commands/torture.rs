@@ -97,7 +97,12 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     } else {
         output.print(&summary.to_string())?;
     }
-    let written = write_files(args, &report, output);
+    conclude(args, &report, output)
+}
+
+/// Writes the requested files, and returns the exit code for the verdict.
+fn conclude(args: &TortureArgs, report: &Report, output: Output) -> exit::Result {
+    let written = write_files(args, report, output);
     if report.verdict.is_ok() {
         return written.map(|()| Outcome::OK);
     }

@@ -247,7 +247,7 @@ impl<'a> Episode<'a> {
     async fn leave(&mut self, at: usize) -> Result<(), Stop> {
         let (session, claim, sent) = self.claim_at(at);
         if self.store.leave(&session, &claim).await? == Left::Released {
-            self.model.exists(at, since(sent), "confirmed the release of")?;
+            self.model.exists(at, since(sent), "still held")?;
         }
         self.model.entries[at].end(clock::now());
         Ok(())
