@@ -6,15 +6,19 @@ KEPT=/var/tmp/leasehold-kept-$EUID
 
 conda_prefix() { echo "$KEPT/conda-${1//=/-}"; }
 
-# provide_conda PACKAGE=VERSION…: each in an environment of its own. CONDA_OPTION is an option of micromamba.
-provide_conda() {
-    local package prefix
-    (($#)) || return 0
+make_cache() {
     [[ -e $KEPT ]] || mkdir -m 755 "$KEPT"
     if [[ -L $KEPT || ! -O $KEPT || -n $(find "$KEPT" -maxdepth 0 -perm /022) ]]; then
         echo "$KEPT belongs to somebody else: delete it"
         return 1
     fi
+}
+
+# provide_conda PACKAGE=VERSION…: each in an environment of its own. CONDA_OPTION is an option of micromamba.
+provide_conda() {
+    local package prefix
+    (($#)) || return 0
+    make_cache || return
     for package in "$@"; do
         prefix=$(conda_prefix "$package")
         [[ ! -e $prefix/installed ]] || continue

@@ -102,6 +102,9 @@ provide_venv() {
     shift 2
     ! cmp -s "$list" "$to/requirements.txt" || return 0
     rm -rf "$to"
+    # The scripts in a virtual environment contain its path, which must not depend on this clone.
+    mkdir -p "$to"
+    to=$(cd -P "$to" && pwd)
     python3 -m venv "$to"
     "$to/bin/python" -m pip install --quiet --disable-pip-version-check "$@" -r "$list"
     cp "$list" "$to/requirements.txt"

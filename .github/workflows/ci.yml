@@ -48,8 +48,8 @@ jobs:
         with:
           path: |
             /usr/local/cargo/registry
-            target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock') }}
+            /var/tmp/leasehold-kept-0
+          key: ${{ runner.os }}-${{ hashFiles('Cargo.*', '**/package-lock.json', '**/*requirements.txt') }}
           restore-keys: ${{ runner.os }}-
       - uses: mamba-org/setup-micromamba@v3
         with:

@@ -9,6 +9,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # The files for incremental builds would take three quarters of `target`.
+  CARGO_INCREMENTAL: 0
+
 jobs:
   # Every case on every setup, and each store compiled alone.
   matrix:
@@ -51,7 +55,7 @@ jobs:
         env:
           LEASEHOLD_SIMULATION_SECONDS: 900
       - name: Simulated quorums
-        run: cargo test --locked -p leasehold-core quorum::
+        run: cargo test --locked -p leasehold-core 'quorum::'
         env:
           LEASEHOLD_QUORUM_SEEDS: 1000000
       # Without PROPTEST_RNG_SEED, each run draws a new seed.

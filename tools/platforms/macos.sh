@@ -23,7 +23,7 @@ part_macos_link() {
 part_portable() {
     local packages=(--locked --all-features --package=leasehold-{system,contract,sqlite,cli,platforms})
     section "portable: packages" provide_for_portable
-    section "portable: tests of Linux" portable cargo nextest run "${packages[@]}" --tests \
+    section "portable: tests of Linux" portable "$NEXTEST" nextest run "${packages[@]}" --tests \
         -E "($PORTABLE_TESTS) - ($ONLY_LINUX)"
     section "portable: tests of each system" with_servers portable test_here "${packages[@]}" -- --skip contract::
 }

@@ -25,7 +25,7 @@ with_tools() { # with_tools COMMAND…
 static_checks() {
     section "format" cargo fmt --all --check
     section "dependencies" with_tools dependencies
-    section "release" tools/release.sh --dry-run
+    [[ $tier != nightly ]] || section "release" tools/release.sh --dry-run
     section "publishing" python3 tools/test/publishing.py
     section "lints of scripts" with_tools tools/lint.sh
     section "book" with_tools tools/book.sh
@@ -33,11 +33,25 @@ static_checks() {
     # Until the tests begin, the build needs the lock of cargo. Most tests wait for leases and
     # servers, so the compiler's checks take the processor time that the tests leave.
     until grep -qs Starting "$LOG" || [[ -e $COUNTS ]]; do sleep 1; done
+    section "documentation tests" documentation_tests
     chrt --idle --pid 0 "$BASHPID" 2>/dev/null || true
     section "lints" lint
+    ((${#failed[@]})) || section "caching dependencies" save_dependencies
     [[ $tier == nightly ]] || return 0
     section "documentation" documentation
     section "features" feature_matrix
+}
+
+# Starts the servers of clients/databases.sh once for all clients. They stop when this script exits.
+share_databases() {
+    local ports=$TMPDIR/database-ports
+    # shellcheck disable=SC2016 # the inner shell expands these
+    clients/databases.sh bash -c 'declare -px TEST_{POSTGRES,MYSQL,MARIADB}_PORT >"$0-new" && mv "$0-new" "$0" &&
+        exec tail --pid "$1" --sleep-interval 0.1 --follow /dev/null' "$ports" $$ </dev/null &>"$ports.log" &
+    until [[ -e $ports ]] || ! kill -0 $! 2>/dev/null; do sleep 0.1; done
+    # Without the ports, each client starts its own servers, and reports why that fails.
+    # shellcheck source=/dev/null
+    [[ ! -e $ports ]] || source <(sed 's/^declare -x/export/' "$ports")
 }
 
 check_clients() { # check_clients NAME…
@@ -50,8 +64,10 @@ lint() { cargo clippy --quiet "${build[@]}" --all-targets --test beside -- -D wa
 run_tests() {
     local summary status=0
     : >"$VERDICTS"
+    export LEASEHOLD_CASE_REPORT=$PWD/$VERDICTS LEASEHOLD_CPU_REPORT=$PWD/$CPU_TIMES
     # After Ctrl-C, the runner ends its tests and reports. So tee must not end before.
-    LEASEHOLD_CASE_REPORT=$PWD/$VERDICTS nextest run 2>&1 | tee -i "$LOG" || status=$?
+    nextest run --config "target.'cfg(unix)'.runner = ['$PWD/tools/test/timed.sh']" 2>&1 | tee -i "$LOG" ||
+        status=$?
     summary=$(sed 's/\x1b\[[0-9;]*m//g' "$LOG" | grep -oE '[0-9]+ tests? run:.*' | tail -n1) || true
     { [[ -z $summary ]] || corrected_totals "$summary"; } >"$COUNTS"
     return $status

@@ -6,8 +6,10 @@ declare -rA RANK=([short]=1 [all]=2 [nightly]=3)
 
 # The rows of all files. A pattern is a glob for the name of a test.
 row_package=() row_tier=() row_pattern=() row_needs=()
-# The options of cargo. Each tier has one set of them, so it compiles each dependency once.
+# The options of cargo. There are two sets, one for the short tier and one for all others, because
+# each set compiles the dependencies with different features.
 build=()
+readonly LAST_TIER=target/test-tier
 
 is_in_tier() { ((RANK[$1] <= RANK[$tier])); }
 
@@ -21,7 +23,7 @@ read_needs() {
         [[ -f $file ]] || continue
         while read -r level pattern needs || [[ -n $level ]]; do
             [[ -n $level && $level != '#'* ]] || continue
-            if [[ -z ${RANK[$level]-} || ! $pattern =~ ^[A-Za-z0-9_:*]+(@essential|@client|@use)?$ ]]; then
+            if [[ -z ${RANK[$level]-} || ! $pattern =~ ^[A-Za-z0-9_:*]+(@essential|@connection|@client|@use)?$ ]]; then
                 echo "$file: \"$level $pattern\" is not a tier (short, all, nightly) and a glob of tests" >&2
                 exit 1
             fi
@@ -47,15 +49,29 @@ packages_of_tier() {
     done | uniq
 }
 
-choose_build() {
+choose_build() { # choose_build TIER
     local package
-    if [[ $tier == short ]]; then
-        for package in $(packages_of_tier); do build+=(-p "$package"); done
+    build=(--locked)
+    if [[ $1 == short ]]; then
+        for package in $(tier=short packages_of_tier); do build+=(-p "$package"); done
     else
-        build=(--workspace --all-features)
+        build+=(--workspace --all-features)
     fi
-    build+=(--locked)
 }
+
+is_short_build() { [[ ${build[1]} != --workspace ]]; }
+
+# After a plain ./test, names are first looked up in its build, which saves compiling all stores.
+fits_short_build() (
+    local name
+    [[ $(cat "$LAST_TIER" 2>/dev/null) == short ]] || return 1
+    choose_build short
+    for name in "${names[@]}"; do
+        name=crates/stores/${name%%::*}
+        [[ ! -f $name/Cargo.toml || "${build[*]} " == *" $(package_of "$name") "* ]] || return 1
+    done
+    check_names >/dev/null
+)
 
 # The filter of nextest. The last row that matches a test gives its tier.
 filter_of_tier() {
@@ -88,9 +104,10 @@ nextest() { # nextest VERB [OPTION…], for the chosen tests
     local verb=$1 filter options=(--run-ignored all)
     shift
     filter="($(filter_of_tier)) & ($(filter_of_names))"
-    # The short tier builds no example, and leaves out the tests that need root.
-    [[ $tier != short ]] || options=(--tests)
-    cargo nextest "$verb" "${build[@]}" "${options[@]}" -E "$filter" "$@"
+    # The short tier leaves out the tests that need root, and its build has no examples.
+    [[ $tier != short ]] || options=()
+    ! is_short_build || options+=(--tests)
+    "$NEXTEST" nextest "$verb" "${build[@]}" "${options[@]}" -E "$filter" "$@"
 }
 
 # A line for each chosen test: its package and its name.
@@ -162,10 +179,14 @@ check_needs() {
 }
 
 name_what_did_not_run() {
-    ((${#names[@]} == 0)) || return 0
+    if ((${#names[@]})); then
+        [[ $tier == short ]] || ! is_short_build ||
+            echo "Only the build of a plain ./test was searched: ./test --nightly ${names[*]} searches all crates."
+        return 0
+    fi
     case $tier in
         short) echo "The other stores, the clients, the slow tests and the linters did not run: ./test --all runs them, and ./test --all --list names its tests." ;;
-        all) echo "The longest tests, rustdoc and the tests for other systems did not run: ./test --nightly and ./test --platforms run them." ;;
+        all) echo "The longest tests, the packaging, rustdoc and the tests for other systems did not run: ./test --nightly and ./test --platforms run them." ;;
         nightly) echo "The tests for other systems and beside old releases did not run: ./test --platforms and tools/beside.sh run them." ;;
     esac
 }

@@ -2,6 +2,7 @@
 # A part of ./test: installs what is missing, from Debian, conda-forge, PyPI and npm.
 
 source tools/conda.sh
+source tools/test/cache.sh
 
 # The oldest that understands .config/nextest.toml as it is meant.
 readonly NEXTEST_VERSION=0.9.132
@@ -14,8 +15,10 @@ is_recent_nextest() {
     version=$("$1" nextest --version 2>/dev/null | sed -n 's/^cargo-nextest \([0-9.]*\).*/\1/p')
     [[ -n $version && $(printf '%s\n' "$NEXTEST_VERSION" "$version" | sort -V | head -n1) == "$NEXTEST_VERSION" ]]
 }
-# A recent runner in PATH is used. Otherwise provide_nextest puts one here.
-is_recent_nextest cargo-nextest || PATH=$PWD/target/tools/bin:$PATH
+# A recent runner in PATH is used. Otherwise provide_nextest installs one. It is not added to PATH,
+# because cargo would then compile PyO3 again.
+NEXTEST=cargo-nextest
+is_recent_nextest "$NEXTEST" || NEXTEST=$PWD/target/tools/bin/cargo-nextest
 
 # provide NEED…: the needs are those of test-needs.txt. The compilers are always needed.
 provide() {
@@ -32,6 +35,7 @@ provide() {
     provide_conda "${conda[@]}"
     mapfile -t debian < <({ missing_packages "${debian[@]}"; build_packages; rust_tools; } | sort -u)
     install_packages "${debian[@]}"
+    link_peers
     [[ $peers == no ]] || provide_peers
     for need in "${emulators[@]}"; do provide_node_modules "tests/peers/$need" "$LEASEHOLD_PEERS_DIR/$need"; done
 }
@@ -113,7 +117,7 @@ download_nextest() {
 # Time limits and groups of tests are nextest's (.config/nextest.toml): cargo's own runner
 # has none of them.
 provide_nextest() {
-    if ! is_recent_nextest cargo-nextest; then
+    if ! is_recent_nextest "$NEXTEST"; then
         mkdir -p target/tools/bin
         if have micromamba; then
             provide_conda "cargo-nextest=$NEXTEST_VERSION"
@@ -126,7 +130,7 @@ provide_nextest() {
             rm -rf target/tools/build
         fi
     fi
-    cargo nextest --version | sed -n 1p
+    "$NEXTEST" nextest --version | sed -n 1p
 }
 
 # Most tests do not need this, so they run in any case.

@@ -4,28 +4,29 @@
 readonly COUNTS=target/test-counts
 # .config/nextest.toml asks for this file.
 readonly TIMES=target/nextest/default/junit.xml
+# Each line has a test's user time, system time, binary and name.
+readonly CPU_TIMES=target/test-cpu
 
 passed=0 failed=() background=()
 
 section() { # section TITLE COMMAND…: goes on after a failure, so that one run tells all
-    local title=$1 begun=$SECONDS status=0
+    local title=$1 status=0 verdict=passed TIMEFORMAT='%0R %0U %0S' times real user system
+    times=$(mktemp)
     shift
     printf '\n== %s\n' "$title"
     # A subshell with its own -e: inside a condition bash would ignore every failure but the last.
     set +e
-    (
+    # The outer one keeps `time` from counting a background job that ends meanwhile.
+    (time { (
         set -e
         "$@"
-    )
+    ) 2>&3 3>&-; }) 3>&2 2>"$times"
     status=$?
     set -e
-    if ((status == 0)); then
-        passed=$((passed + 1))
-        printf -- '-- %s: passed, %d s\n' "$title" $((SECONDS - begun))
-    else
-        failed+=("$title")
-        printf -- '-- %s: FAILED, %d s\n' "$title" $((SECONDS - begun))
-    fi
+    if ((status == 0)); then passed=$((passed + 1)); else failed+=("$title") verdict=FAILED; fi
+    read -r real user system < <(tail -n1 "$times")
+    rm -f "$times"
+    printf -- '-- %s: %s, %d s, CPU %d s\n' "$title" "$verdict" "$real" $((user + system))
 }
 
 # within SECONDS COMMAND…: if the command hangs, lists and kills its processes, so that the run
@@ -89,7 +90,7 @@ join_background() {
 
 finish() {
     ((${#background[@]} == 0)) || join_background
-    [[ ! -f $TIMES || ${tier-} == short ]] || slowest_tests
+    [[ ! -f $TIMES || ! -f $CPU_TIMES || ${tier-} == short ]] || slowest_tests
     printf '\n'
     if [[ -s $COUNTS ]]; then
         name_what_did_not_run
@@ -119,9 +120,9 @@ slowest_tests() {
     [[ -n $times ]] || return 0
     printf '\nThe slowest tests:\n'
     LC_ALL=C sort -rn <<<"$times" | awk 'NR <= 10 { printf "%8.1f s  %s %s\n", $1, $2, $3 }'
-    printf 'The slowest modules, with the sum of their tests:\n'
-    awk '{ sub(/::.*/, "", $3); sum[$2 " " $3] += $1 } END { for (of in sum) print sum[of], of }' <<<"$times" |
-        LC_ALL=C sort -rn | awk 'NR <= 5 { printf "%8.1f s  %s %s\n", $1, $2, $3 }'
+    printf 'The modules with the most CPU time (%s has each test):\n' "$CPU_TIMES"
+    awk 'NF == 4 { sub(/::.*/, "", $4); sum[$3 " " $4] += $1 + $2 } END { for (of in sum) print sum[of], of }' "$CPU_TIMES" |
+        LC_ALL=C sort -rn | awk 'NR <= 15 { printf "%8.1f s  %s %s\n", $1, $2, $3 }'
 }
 
 # A test that is killed leaves its files. So each run has a directory for the files of all tests,
