@@ -65,7 +65,7 @@ LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/s
     go build -ldflags=-w -o bin/ ./...
     "$module/../../docs/examples/run.py" 'bin/{name}'
 )
-./check-modules.sh
+[[ -n ${LEASEHOLD_SKIP_NIGHTLY-} ]] || ./check-modules.sh
 
 cp -R examples/gocron "$work/service"
 mkdir "$work/service/readme"

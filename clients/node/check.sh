@@ -54,9 +54,12 @@ until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; 
 XDG_CONFIG_HOME=$work WAY=native STORE="redis://127.0.0.1:$port/NUMBER" node leasehold-client.test.mjs
 node --test-reporter=tap tests/express/cases.mjs
 "$player" tests/express/shop.mjs express4-before,express4-after,express-before,express-after node tests/express/shop.mjs
-# Generating the client needs no engine, and with these settings Prisma downloads none and sends no telemetry.
-CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=$(type -P false) \
-    ../node_modules/.bin/prisma generate --no-hints --schema tests/databases/prisma/schema.prisma
-for file in transactions table orms; do node --test-reporter=tap "tests/databases/$file.mjs"; done
+for file in transactions table; do node --test-reporter=tap "tests/databases/$file.mjs"; done
+if [[ -z ${LEASEHOLD_SKIP_NIGHTLY-} ]]; then
+    # Generating the client needs no engine, and with these settings Prisma downloads none and sends no telemetry.
+    CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=$(type -P false) \
+        ../node_modules/.bin/prisma generate --no-hints --schema tests/databases/prisma/schema.prisma
+    node --test-reporter=tap tests/databases/orms.mjs
+fi
 cp -R "$examples/node" guides
 "$examples/run.py" node 'guides/{name}.mjs'

@@ -35,7 +35,8 @@ const inBothWays = ["ends", "ids", "patterns", "runs", "shapes", "stops"].map((i
 const own = WAY === "native"
   ? [...list("tests/native/"), ...inBothWays]
   : list("tests/").filter((file) => !/site|steps|relay|port|scenes|programs/.test(file));
-const files = [...list("../cases/"), ...own].filter((file) => /\.(mjs|txt)$/.test(file));
+const files = [...list("../cases/"), ...own].filter((file) => /\.(mjs|txt)$/.test(file))
+  .filter((file) => file.match(process.env.ONLY_FILES ?? ""));
 // The start of all gateways at once would stall a small machine for longer than a lease.
 const waiting = files.values();
 await Promise.all(Array.from({ length: 7 }, async () => {

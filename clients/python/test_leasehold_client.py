@@ -10,6 +10,7 @@ the tests of the native engine.
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -18,6 +19,7 @@ from concurrent.futures import ThreadPoolExecutor
 HERE = pathlib.Path(__file__).parent
 FILES = sorted(set(HERE.glob("tests/*.py")) - set(HERE.glob("tests/[_s]*.py")))
 FILES += sorted(HERE.glob("../cases/*.txt"))
+FILES = [file for file in FILES if re.search(os.environ.get("ONLY_FILES", ""), file.name)]
 
 
 def run(number, file):

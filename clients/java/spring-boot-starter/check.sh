@@ -38,6 +38,10 @@ project all "<packaging>pom</packaging><modules>
 
 build() { mvn --batch-mode --quiet --file all -Dsurefire.failIfNoSpecifiedTests=false "$@" test; }
 build --activate-profiles starter-lint "$@"
+if [[ -n ${LEASEHOLD_SKIP_NIGHTLY-} ]]; then
+    echo "The starter works on Spring Boot 3.5. Spring Boot 4 is tested nightly."
+    exit
+fi
 build --activate-profiles boot-4 --projects :leasehold-spring-boot-starter --also-make "$@"
 grep -q '"boot.version" value="4' spring-boot-starter/target/surefire-reports/*.xml
 echo "The starter works on Spring Boot 3.5 and 4."

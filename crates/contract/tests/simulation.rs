@@ -70,9 +70,23 @@ fn simulated_processes_keep_every_rule() {
         let began = Instant::now();
         sweep((first..=u64::MAX).take_while(|_| began.elapsed().as_secs() < seconds), false);
     } else {
-        let missing = coverage::missing(&sweep(SEEDS, false));
-        assert!(missing.is_empty(), "no seed reaches {missing:?}; see simulation/coverage.rs");
+        // Further seeds only run until everything is reached.
+        let (mut seeds, least) = (SEEDS, 25);
+        let mut reached = sweep(seeds.by_ref().take(least), false);
+        loop {
+            let missing = coverage::missing(&reached);
+            if missing.is_empty() {
+                break;
+            }
+            assert!(!seeds.is_empty(), "no seed reaches {missing:?}; see simulation/coverage.rs");
+            reached.extend(sweep(seeds.by_ref().take(5), false));
+        }
     }
+}
+
+#[test]
+fn every_fixed_seed_keeps_every_rule() {
+    sweep(SEEDS, false);
 }
 
 /// Otherwise the fixed seeds would be flaky, and a failure could not be traced.

@@ -11,8 +11,8 @@ use crate::serve::access::{entry, guarded};
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Runs the suite of a client over the embedded store, or over a Redis server. Each file of the
-/// suite puts its number into the URL of the store.
-fn passes(program: &Path, suite: &str, folder: &str, server: Option<&Redis>) {
+/// suite puts its number into the URL of the store. `files` is a regular expression.
+fn passes(program: &Path, suite: &str, folder: &str, server: Option<&Redis>, files: &str) {
     let lab = Lab::new();
     let certificates = lab.path("certificates");
     let _ = Certificates::make(&certificates);
@@ -25,6 +25,7 @@ fn passes(program: &Path, suite: &str, folder: &str, server: Option<&Redis>) {
         .current_dir(Path::new(REPOSITORY).join(folder))
         .env("LEASEHOLD", LEASEHOLD)
         .env("STORE", &store)
+        .env("ONLY_FILES", files)
         .env("CERTIFICATES", &certificates)
         .env("XDG_CONFIG_HOME", lab.path(""))
         .output()
@@ -49,35 +50,56 @@ fn failures(said: &str) -> String {
     failures
 }
 
-fn python_passes(server: Option<&Redis>) {
+fn python_passes(server: Option<&Redis>, files: &str) {
     let python = leasehold_testbed::require("python3", "python3");
-    passes(&python, "-B -W error -m unittest test_leasehold_client", "clients/python", server);
+    passes(
+        &python,
+        "-B -W error -m unittest test_leasehold_client",
+        "clients/python",
+        server,
+        files,
+    );
 }
 
-fn node_passes(server: Option<&Redis>) {
+fn node_passes(server: Option<&Redis>, files: &str) {
     let node = leasehold_testbed::require("node", "nodejs");
     let _ = leasehold_testbed::require("python3", "python3");
-    passes(&node, "leasehold-client.test.mjs", "clients/node", server);
+    passes(&node, "leasehold-client.test.mjs", "clients/node", server, files);
 }
 
 #[test]
 fn python_passes_its_own_suite_over_sqlite() {
-    python_passes(None);
+    python_passes(None, "");
 }
 
 #[test]
 fn python_passes_its_own_suite_over_redis() {
-    python_passes(Some(&Redis::start()));
+    python_passes(Some(&Redis::start()), "");
 }
 
 #[test]
 fn node_passes_its_own_suite_over_sqlite() {
-    node_passes(None);
+    node_passes(None, "");
 }
 
 #[test]
 fn node_passes_its_own_suite_over_redis() {
-    node_passes(Some(&Redis::options().config("databases", "64").start()));
+    node_passes(Some(&Redis::options().config("databases", "64").start()), "");
+}
+
+/// The files about the gateway protocol and lost locks. Each client's `check.sh` runs the others
+/// with the native engine.
+const HTTP_FILES: &str = "answers|garbage|gateways|limits|locks|losses";
+
+#[test]
+fn python_passes_its_own_suite_of_http_tests() {
+    python_passes(None, HTTP_FILES);
+}
+
+#[test]
+fn node_passes_its_own_suite_of_http_tests() {
+    let files = format!("{HTTP_FILES}|copies|jobs.mjs|options|readme");
+    node_passes(Some(&Redis::options().config("databases", "64").start()), &files);
 }
 
 /// The commands of the `console` blocks, each with its expected output. `…` stands for any text.
