@@ -1,6 +1,7 @@
 //! Runs the mixed workload of `leasehold torture --strict` on every store, while its server crashes
 //! or fails over. `docs/how-it-is-tested.md` lists the environment variables.
 
+mod planted;
 mod replicated;
 
 use std::time::Duration;

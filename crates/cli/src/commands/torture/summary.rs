@@ -121,7 +121,7 @@ impl<'a> Summary<'a> {
                 "{holds:>8}  locks granted, with increasing fencing tokens and none during a\n          \
                             conflicting lease\n\
                  {hand_offs:>8}  handovers between processes\n\
-                 {lost:>8}  holds interrupted by the test's own faults. This is expected\n\
+                 {lost:>8}  holds cut short by a pause, an outage or a break, as this test intends\n\
                  {late:>8}  of these holders found out only after their deadline\n\
                  {stale:>8}  times a process kept working alongside the next holder after\n          \
                             losing its lease. No lock can prevent this, so check fencing tokens\n\
