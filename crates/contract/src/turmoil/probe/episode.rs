@@ -75,6 +75,12 @@ impl<'a> Episode<'a> {
             let terms = Terms { detached: self.below(3) == 0, ..terms(self.ttl, "probe") };
             let sent = clock::now();
             self.sessions.push((self.store.open(&terms).await?, sent));
+            // This keeps some holds beyond their first lease.
+            for session in 0..self.sessions.len() {
+                if let Some(at) = self.valid_holder(|entry| entry.session == session) {
+                    self.renew(at).await?;
+                }
+            }
             for _ in 0..REQUESTS_PER_BURST {
                 self.request().await?;
                 notes.count("probe_requests");
@@ -88,11 +94,20 @@ impl<'a> Episode<'a> {
         usize::try_from(self.random.bits() % bound as u64).expect("it is below the bound")
     }
 
+    fn valid_holder(&self, is_wanted: impl Fn(&Entry) -> bool) -> Option<usize> {
+        let now = Some(clock::now());
+        self.model
+            .entries
+            .iter()
+            .position(|it| it.is_holder && it.valid_until > now && is_wanted(it))
+    }
+
     async fn request(&mut self) -> Result<(), Stop> {
         let (kind, count) = (self.below(24), self.model.entries.len());
         // Prefer recent claims, because most older ones are gone.
         let among = if self.below(3) == 0 { count } else { count.min(5) };
         let at = count.saturating_sub(1 + self.below(among.max(1)));
+        let downgradable = self.valid_holder(|entry| entry.claim.units() > 1);
         let has_records = self.guarantees.has(Property::Records);
         match kind {
             _ if kind < 6 || count == 0 => self.enter().await,
@@ -102,6 +117,7 @@ impl<'a> Episode<'a> {
             13 => self.revoke(at).await,
             14 if self.guarantees.freezes => self.revoke_waiter(at).await,
             15 if self.limit > 1 => self.amend(at).await,
+            20 | 21 if downgradable.is_some() => self.amend(downgradable.unwrap_or(at)).await,
             16 if self.guarantees.reserves => self.reserve(at).await,
             17 | 18 if has_records => self.write_under(at).await,
             19 if has_records => self.compare_and_set().await,
