@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from leasehold_client import Client
 
 client = Client("memory:")
@@ -12,7 +14,7 @@ def report(day: str) -> int:
     return len(day)
 
 
-@client.once("report", every=60)
+@client.once("report", every=timedelta(minutes=1), ttl=timedelta(minutes=1))
 async def report_async(day: str) -> int:
     return len(day)
 

@@ -83,7 +83,7 @@ def type_of(schema: Schema, field: Field) -> str:
 
 
 def option_type(schema: Schema, field: Field) -> str:
-    kind = "float" if is_time(field) else type_of(schema, field)
+    kind = "Duration" if is_time(field) else type_of(schema, field)
     return kind if field.name in DEFAULTS else f"{kind} | None"
 
 
@@ -128,7 +128,8 @@ def option_class(schema: Schema, name: str, base: str, fields: list[Field]) -> l
         for it in fields
         for line in member(name_of(it), option_type(schema, it), in_seconds(it))
     ]
-    return class_of(f"{name}({base}, total=False)", "Times are in seconds.", members)
+    about = "A duration is a number of seconds or a `timedelta`."
+    return class_of(f"{name}({base}, total=False)", about, members)
 
 
 def request_function(schema: Schema, op: str) -> list[str]:
@@ -147,7 +148,8 @@ def request_function(schema: Schema, op: str) -> list[str]:
 
 def options(schema: Schema) -> str:
     lines = ["from __future__ import annotations", ""]
-    lines += ["from ..wishes import Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole"]
+    names = "Duration, Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole"
+    lines += [f"from ..wishes import {names}"]
     office, job = offered(schema, "campaign"), offered(schema, "begin")
     lock = [it for it in offered(schema, "acquire") if it not in office]
     lines += option_class(schema, "HoldOptions", "WaitTerms", office)

@@ -36,6 +36,7 @@ from .way import Way
 from .wishes import (
     DEFAULT_TTL,
     ConfiguredUrl,
+    Duration,
     LockWish,
     RateWish,
     Skip,
@@ -43,14 +44,18 @@ from .wishes import (
     Terms,
     check_call,
     check_times,
+    in_seconds,
     listed_keys,
     strings_of,
+    ttl_in_seconds,
 )
 
 if TYPE_CHECKING:
     import ssl
 
 STOPPING = 3.0  # seconds that `close` waits for blocks to exit
+#: Shared by requests without options, because building a named tuple is slow.
+PLAIN = LockWish()
 
 
 class Calls:
@@ -63,14 +68,16 @@ class Calls:
         tls: ssl.SSLContext | None,
         demand: str | None,
         history: bool | None = None,
-        linger: float = 0.0,
-        response_timeout: float | None = None,
+        linger: Duration = 0.0,
+        response_timeout: Duration | None = None,
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
     ) -> None:
-        check_times(linger=linger, response_timeout=response_timeout)
-        if response_timeout == 0:
+        lingers = in_seconds("linger", linger)
+        timeout = in_seconds("response_timeout", response_timeout)
+        check_times(linger=lingers, response_timeout=timeout)
+        if timeout == 0:
             raise ValueError("`response_timeout` must be greater than 0")
         if history is not None and not isinstance(history, bool):
             raise TypeError(f"`history` must be True or False, not {type(history).__name__}")
@@ -83,7 +90,7 @@ class Calls:
         command = strings_of("credentials_command", credentials_command)
         keys = strings_of("metric_keys", metric_keys)
         self.options = StoreOptions(
-            demand, history, linger or 0.0, response_timeout, credentials, command, keys
+            demand, history, lingers or 0.0, timeout, credentials, command, keys
         )
         #: Identifies a pickled client, because two copies of a callback may not compare equal.
         self.identity = None if credentials is None else os.urandom(16)
@@ -101,7 +108,7 @@ class Calls:
             from .http.transport import GatewayWay, checked_tls
 
             # Import now, because a finalizer that takes a lock cannot import modules.
-            settings = (addresses, token, checked_tls(addresses, token, tls), response_timeout)
+            settings = (addresses, token, checked_tls(addresses, token, tls), timeout)
             self._open_gateways: Callable[[], Way] = lambda: GatewayWay(*settings)
             if demand is not None:
                 raise Unsupported(
@@ -166,23 +173,40 @@ class Calls:
             wish = wish._replace(within=wish.within or holds_around(way))
         return way, wish
 
+    def terms(self, ttl: Duration, owner: str | None, max_hold: Any, detached: bool) -> Terms:
+        if max_hold is not None:
+            max_hold = self._in_seconds("max_hold", max_hold)
+        return Terms(ttl_in_seconds(ttl), owner or None, max_hold, detached)
+
+    def _terms_from(self, options: dict[str, Any]) -> Terms:
+        """Removes the hold's terms from `options` and returns them."""
+        ttl, owner = options.pop("ttl", DEFAULT_TTL), options.pop("owner", None)
+        max_hold, detached = options.pop("max_hold", None), options.pop("detached", False)
+        return self.terms(ttl, owner, max_hold, bool(detached))
+
+    def _in_seconds(self, name: str, value: Duration) -> Any:
+        """For durations that the transport validates. Each has its own exception class."""
+        return in_seconds(name, value, Invalid if self._is_store else TypeError)
+
     def acquire(
         self,
         key: str,
         *,
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = None,
         owner: str | None = None,
         cancel: Cancel | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         detached: bool = False,
         fail_on_deadlock: bool = False,
         **options: Any,
     ) -> Steps[Held]:
-        wish = LockWish(acquire_fields(**options), bool(fail_on_deadlock))
-        way, wish = self.ready(key, wish, wait, cancel)
-        terms = Terms(float(ttl), owner or None, max_hold, bool(detached))
-        held = Held(way, key, (yield from traced(key, way.acquire(key, wish, terms, wait))))
+        fields = acquire_fields(**options)
+        wish = LockWish(fields, bool(fail_on_deadlock)) if fields or fail_on_deadlock else PLAIN
+        seconds = None if wait is None else in_seconds("wait", wait)
+        way, wish = self.ready(key, wish, seconds, cancel)
+        terms = self.terms(ttl, owner, max_hold, bool(detached))
+        held = Held(way, key, (yield from traced(key, way.acquire(key, wish, terms, seconds))))
         held._is_detached = detached
         return held
 
@@ -205,8 +229,8 @@ class Calls:
 
     def acquire_all(self, keys: Iterable[str], **options: Any) -> Steps[HeldAll]:
         named = listed_keys(keys)
-        wait, cancel = options.pop("wait", None), options.pop("cancel", None)
-        terms, fails = terms_from(options), bool(options.pop("fail_on_deadlock", False))
+        wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
+        terms, fails = self._terms_from(options), bool(options.pop("fail_on_deadlock", False))
         if terms.detached:
             raise Invalid("`detached` needs a single key. Acquire each key separately.", 422)
         wish = LockWish(acquire_all_fields(**options), fails)
@@ -217,11 +241,11 @@ class Calls:
 
     def acquire_any(self, keys: Iterable[str], **options: Any) -> Steps[Held]:
         named = listed_keys(keys)
-        wait, cancel = options.pop("wait", None), options.pop("cancel", None)
+        wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
         check_call(named[0], wait)
         # No nesting check: if an outer block holds one member, another may become free.
         way, _ = self.ready(named[0], LockWish(), 0, cancel)
-        terms = terms_from(options)
+        terms = self._terms_from(options)
         claim = way.acquire_any(named, acquire_any_fields(**options), terms, wait)
         grip = yield from traced(named, claim)
         held = Held(way, grip.key, grip)
@@ -233,38 +257,39 @@ class Calls:
         key: str,
         note: str = "",
         *,
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = None,
         owner: str | None = None,
         cancel: Cancel | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         fail_on_deadlock: bool = False,
         **options: Any,
     ) -> Steps[Leader]:
         wish = LockWish(campaign_fields(note=note, **options), bool(fail_on_deadlock))
-        way, wish = self.ready(key, wish, wait, cancel)
-        terms = Terms(float(ttl), owner or None, max_hold, False)
-        return Leader(way, key, (yield from traced(key, way.campaign(key, wish, terms, wait))))
+        way, wish = self.ready(key, wish, seconds := in_seconds("wait", wait), cancel)
+        terms = self.terms(ttl, owner, max_hold, False)
+        return Leader(way, key, (yield from traced(key, way.campaign(key, wish, terms, seconds))))
 
     def begin(
         self,
         key: str,
         *,
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = 0,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = 0,
         owner: str | None = None,
         cancel: Cancel | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         on_skip: Callable[[Skip], object] | None = None,
         **options: Any,
     ) -> Steps[Turn | None]:
         wish = begin_fields(**options)
         if on_skip is not None and not callable(on_skip):
             raise TypeError(f"`on_skip` must be a function, not {type(on_skip).__name__}")
-        way, _ = self.ready(key, LockWish(), wait, cancel)
+        way, _ = self.ready(key, LockWish(), seconds := in_seconds("wait", wait), cancel)
         refuse_nested_job(way, key)
-        terms = Terms(float(ttl), owner or None, max_hold, False)
-        begun = yield from traced(key, way.begin(key, wish, terms, wait))
+        terms = self.terms(ttl, owner, max_hold, False)
+        wish.update({it: self._in_seconds(it[:-3], wish[it]) for it in wish if it.endswith("_ms")})
+        begun = yield from traced(key, way.begin(key, wish, terms, seconds))
         if isinstance(begun, dict):
             without_turn(key, begun, on_skip)
             return None
@@ -283,16 +308,16 @@ class Calls:
         permits: int = 1,
         *,
         burst: int | None = None,
-        wait: float | None = 0,
+        wait: Duration | None = 0,
         cancel: Cancel | None = None,
         away: str = "closed",
     ) -> Steps[Decision]:
-        check_call(key, wait)
+        check_call(key, seconds := in_seconds("wait", wait))
         raise_if(cancel)
         if away not in ("open", "closed"):
             raise ValueError('`away` must be "open" or "closed"')
-        said = yield from self.way().take(key, RateWish(rate, burst, permits, away == "open"), wait)
-        return decision_of(said)
+        wish = RateWish(rate, burst, permits, away == "open")
+        return decision_of((yield from self.way().take(key, wish, seconds)))
 
     def about(self, key: str) -> Way:
         """Validates the key and returns the transport."""
@@ -303,9 +328,9 @@ class Calls:
         check_times(at=at, since=since)
         return self.about(key).history(key, at, since)
 
-    def freeze(self, key: str, reason: str, duration: float | None) -> Steps[Any]:
-        check_times(duration=duration)
-        return self.about(key).freeze(key, {"reason": reason, "for_ms": duration})
+    def freeze(self, key: str, reason: str, duration: Duration | None) -> Steps[Any]:
+        check_times(duration=(seconds := in_seconds("duration", duration)))
+        return self.about(key).freeze(key, {"reason": reason, "for_ms": seconds})
 
     def close(self, is_blocking: bool) -> Steps[None]:
         """A blocking caller runs the shutdown itself, because gevent's hub cannot start threads."""
@@ -329,12 +354,6 @@ class Calls:
             rest.abandon()
             raise
         yield from background().dismiss()
-
-
-def terms_from(options: dict[str, Any]) -> Terms:
-    """Removes the hold's terms from `options` and returns them."""
-    ttl, owner = float(options.pop("ttl", DEFAULT_TTL)), options.pop("owner", None) or None
-    return Terms(ttl, owner, options.pop("max_hold", None), bool(options.pop("detached", False)))
 
 
 def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]:

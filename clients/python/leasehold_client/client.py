@@ -21,7 +21,7 @@ from .recipes.methods import Function, Recipes
 from .recipes.reentrant import ReentrantBlock
 from .shapes import Decision, History, JobStatus, Line, Party
 from .steps import Steps
-from .wishes import DEFAULT_TTL, ConfiguredUrl, RateOptions, Skip
+from .wishes import DEFAULT_TTL, ConfiguredUrl, Duration, RateOptions, Skip
 from .work import decorator, finished, for_migration, run_work, run_work_async
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ class Client(Recipes):
 
     Pass one store URL, such as "redis://localhost" (requires the native package), or gateway
     addresses. A client is thread-safe, works after a fork and can be pickled. Leaving its `with` or
-    `async with` block closes it. All durations are in seconds.
+    `async with` block closes it. A duration is a number of seconds or a `timedelta`.
 
         tls      an SSL context with your own CA or certificate, for https gateways
         demand   properties that the store must have, such as "line,survives-crash"
@@ -60,8 +60,8 @@ class Client(Recipes):
         tls: ssl.SSLContext | None = None,
         demand: str | Iterable[str] | None = None,
         history: bool | None = None,
-        linger: float = 0.0,
-        response_timeout: float | None = None,
+        linger: Duration = 0.0,
+        response_timeout: Duration | None = None,
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
@@ -88,8 +88,8 @@ class Client(Recipes):
         *,
         demand: str | Iterable[str] | None = None,
         history: bool | None = None,
-        linger: float = 0.0,
-        response_timeout: float | None = None,
+        linger: Duration = 0.0,
+        response_timeout: Duration | None = None,
         credentials: CredentialsCallback | None = None,
         credentials_command: Iterable[str] | None = None,
         metric_keys: Iterable[str] | None = None,
@@ -182,10 +182,10 @@ class Client(Recipes):
         self,
         key: str,
         *,
-        ttl: float = DEFAULT_TTL,
+        ttl: Duration = DEFAULT_TTL,
         owner: str | None = None,
         note: str | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
     ) -> Mutex:
         """Returns a lock with the interface of `threading.Lock`. See `acquire` for the options."""
         options = {"ttl": ttl, "owner": owner, "note": note, "max_hold": max_hold}
@@ -220,8 +220,8 @@ class Client(Recipes):
         self,
         key: str,
         *,
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = None,
         owner: str | None = None,
         cancel: threading.Event | None = None,
         # BEGIN options of acquire, which tools/generate.py writes
@@ -233,7 +233,7 @@ class Client(Recipes):
         stored_slots: bool = False,
         units: int | None = None,
         # END options of acquire
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         detached: bool = False,
         fail_on_deadlock: bool = False,
     ) -> Held:
@@ -365,11 +365,11 @@ class Client(Recipes):
         key: str,
         note: str = "",
         *,
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = None,
         owner: str | None = None,
         cancel: threading.Event | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         fail_on_deadlock: bool = False,
         # BEGIN options of campaign, which tools/generate.py writes
         # END options of campaign
@@ -480,21 +480,21 @@ class Client(Recipes):
         key: str,
         *,
         # BEGIN options of begin, which tools/generate.py writes
-        alarm_after: float | None = None,
-        at_least: float = 0.0,
+        alarm_after: Duration | None = None,
+        at_least: Duration = 0.0,
         cron: str | None = None,
-        every: float | None = None,
-        no_later_than: float | None = None,
+        every: Duration | None = None,
+        no_later_than: Duration | None = None,
         retries: int = 0,
-        too_long_after: float | None = None,
+        too_long_after: Duration | None = None,
         version: str | None = None,
         zone: str | None = None,
         # END options of begin
-        ttl: float = DEFAULT_TTL,
-        wait: float | None = 0,
+        ttl: Duration = DEFAULT_TTL,
+        wait: Duration | None = 0,
         owner: str | None = None,
         cancel: threading.Event | None = None,
-        max_hold: float | None = None,
+        max_hold: Duration | None = None,
         on_skip: Callable[[Skip], object] | None = None,
     ) -> Turn | None:
         """Starts a job run and returns its `Turn`, or None if the job is done, running elsewhere,
@@ -555,7 +555,7 @@ class Client(Recipes):
         permits: int = 1,
         *,
         burst: int | None = None,
-        wait: float | None = 0,
+        wait: Duration | None = 0,
         cancel: threading.Event | None = None,
         away: Literal["open", "closed"] = "closed",
     ) -> bool:

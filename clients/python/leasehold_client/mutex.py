@@ -19,6 +19,7 @@ from .outer import caller
 from .steps import LOOK, PIECE, Cancel, misses_signals, raise_if
 from .system import now, process_id
 from .way import Way
+from .wishes import Duration, in_seconds
 
 
 class MutexClaim(Claim):
@@ -96,11 +97,11 @@ class Mutex:
         """This object's current hold, which provides `fence` and `check`, or None."""
         return None if (claim := self._present()) is None else cast("Held", claim.held)
 
-    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+    def acquire(self, blocking: bool = True, timeout: Duration = -1) -> bool:
         """Acquires the lock and returns whether it succeeded. Store failures raise an exception."""
-        claim = self._new_claim()
+        seconds, claim = in_seconds("timeout", timeout), self._new_claim()
         try:
-            return self._take(claim, blocking, timeout, cancel_of_call(1, None))
+            return self._take(claim, blocking, seconds, cancel_of_call(1, None))
         except BaseException:
             claim.abandon()
             raise

@@ -8,10 +8,13 @@ from __future__ import annotations
 import math
 import threading
 from collections.abc import Callable, Iterable
-from typing import Any, Literal, NamedTuple, Protocol, TypedDict
+from datetime import timedelta
+from typing import Any, Literal, NamedTuple, Protocol, TypedDict, Union
 
 from .errors import Invalid
 
+#: A number of seconds, or a `timedelta`.
+Duration = Union[float, timedelta]
 #: A key and its hold's `Grip`.
 OuterHold = tuple[str, Any]
 #: A request's fields. Those ending in `_ms` are in seconds until `in_millis` converts them.
@@ -25,11 +28,11 @@ MOST_OUTER = 64
 class TermOptions(TypedDict, total=False):
     """The options that every hold accepts. See `Client.acquire`."""
 
-    ttl: float
-    wait: float | None
+    ttl: Duration
+    wait: Duration | None
     owner: str | None
     cancel: threading.Event | None
-    max_hold: float | None
+    max_hold: Duration | None
 
 
 class WaitTerms(TermOptions, total=False):
@@ -58,7 +61,7 @@ class Serializer(Protocol):
 class IdempotencyOptions(TermOptions, total=False):
     """The options of `run_idempotent`."""
 
-    keep: float | None
+    keep: Duration | None
     serializer: Serializer | None
     on_replay: Callable[[str], object] | None
 
@@ -79,7 +82,7 @@ class RateOptions(TypedDict, total=False):
     """The options of `take`."""
 
     burst: int | None
-    wait: float | None
+    wait: Duration | None
     cancel: threading.Event | None
     away: Literal["open", "closed"]
 
@@ -125,6 +128,30 @@ class RateWish(NamedTuple):
 def whole(number: Any) -> Any:
     """Converts True and 2.0 to ints, because `true` and `2.0` are not integers in JSON."""
     return int(number) if isinstance(number, (bool, float)) and number % 1 == 0 else number
+
+
+def in_seconds(name: str, value: object, kind: type[Exception] = TypeError) -> Any:
+    """Converts a `timedelta`, and raises `kind` for a string. Other values pass unchanged, because
+    the transports accept different types of numbers."""
+    if type(value) is str:
+        raise kind(bad_duration(name, value))
+    return value.total_seconds() if isinstance(value, timedelta) else value
+
+
+def ttl_in_seconds(ttl: Any) -> float:
+    """Unlike other durations, a `ttl` may be a numeric string."""
+    try:
+        return float(ttl)
+    except ValueError:
+        raise ValueError(bad_duration("ttl", ttl)) from None
+    except TypeError:
+        if isinstance(ttl, timedelta):
+            return ttl.total_seconds()
+        raise TypeError(bad_duration("ttl", ttl)) from None
+
+
+def bad_duration(name: str, value: object) -> str:
+    return f"`{name}` must be a number of seconds or a `datetime.timedelta`, not {value!r}"
 
 
 def in_millis(fields: Fields, millis: Callable[[float | None], int | None]) -> Fields:

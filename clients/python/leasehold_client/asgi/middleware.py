@@ -15,7 +15,7 @@ from ..client import Client
 from ..errors import Cancelled, Error, InProgress, NoResult, PayloadMismatch
 from ..generated import header as rules
 from ..logs import warn
-from ..wishes import DEFAULT_TTL, check_times
+from ..wishes import DEFAULT_TTL, Duration, check_times, in_seconds
 from .recorder import Message, Receive, Recorder, Send, is_timeout
 from .redirects import Address
 from .stored import Response, decode, decode_headers, encode, netstrings, value_of
@@ -65,8 +65,8 @@ class IdempotencyMiddleware:
         headers: Iterable[str] = (),
         max_body: int = rules.DEFAULT_MAX_BODY,
         prefix: str = rules.DEFAULT_PREFIX,
-        keep: float | None = None,
-        ttl: float = DEFAULT_TTL,
+        keep: Duration | None = None,
+        ttl: Duration = DEFAULT_TTL,
     ) -> None:
         if not callable(caller):
             raise TypeError(rules.NEEDS_CALLER)
@@ -74,7 +74,7 @@ class IdempotencyMiddleware:
             raise TypeError(
                 "`stores` must be a function of the status code, and `headers` must be a list"
             )
-        check_times(keep=keep, ttl=ttl)
+        check_times(keep=in_seconds("keep", keep), ttl=in_seconds("ttl", ttl))
         self._headers = {*rules.SAFE_HEADERS, *map(str.lower, headers)}
         if forbidden := self._headers.intersection(rules.FORBIDDEN_HEADERS):
             raise ValueError(f"{rules.BAD_HEADER}: {min(forbidden)}")

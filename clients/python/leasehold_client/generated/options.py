@@ -3,15 +3,15 @@
 
 from __future__ import annotations
 
-from ..wishes import Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole
+from ..wishes import Duration, Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole
 
 
 class HoldOptions(WaitTerms, total=False):
-    """Times are in seconds."""
+    """A duration is a number of seconds or a `timedelta`."""
 
 
 class LockOptions(HoldOptions, PoolTerms, total=False):
-    """Times are in seconds."""
+    """A duration is a number of seconds or a `timedelta`."""
 
     #: Among waiters that set this option, only the newest gets the lock. Older ones are superseded.
     newest: bool | None
@@ -31,7 +31,7 @@ class LockOptions(HoldOptions, PoolTerms, total=False):
 
 
 class PoolOptions(PoolTerms, total=False):
-    """Times are in seconds."""
+    """A duration is a number of seconds or a `timedelta`."""
 
     #: A note shown next to the holder's name. A leader can publish its address here.
     note: str | None
@@ -46,30 +46,30 @@ class PoolOptions(PoolTerms, total=False):
 
 
 class MigrationOptions(TermOptions, total=False):
-    """Times are in seconds."""
+    """A duration is a number of seconds or a `timedelta`."""
 
     #: Raise an alarm only if no run has succeeded for this long, or after `too_long_after`.
     #: Default: every failure and every missed period raises an alarm.
-    alarm_after: float | None
+    alarm_after: Duration | None
     #: The minimum time from the start of a successful run to the start of the next run. Default: 0.
-    at_least: float
+    at_least: Duration
     #: How many times later callers retry a failed run within its period. Default: 0.
     retries: int
     #: Report the job as `too_long` when a run takes longer than this. The run is not stopped.
     #: Default: estimated from the period and earlier runs.
-    too_long_after: float | None
+    too_long_after: Duration | None
 
 
 class JobOptions(MigrationOptions, RunTerms, total=False):
-    """Times are in seconds."""
+    """A duration is a number of seconds or a `timedelta`."""
 
     #: Run once for each time in this cron expression.
     cron: str | None
     #: Run once per period of this length. Periods are aligned to the Unix epoch.
-    every: float | None
+    every: Duration | None
     #: Skip a period that started more than this long ago and has not run (`missed`). Default: no
     #: limit, so a first request at noon still runs the 3:00 job.
-    no_later_than: float | None
+    no_later_than: Duration | None
     #: Run once for this version.
     version: str | None
     #: The time zone for `cron`. Default: `UTC`.
@@ -160,14 +160,14 @@ def campaign_fields(
 
 def begin_fields(
     *,
-    alarm_after: float | None = None,
-    at_least: float = 0.0,
+    alarm_after: Duration | None = None,
+    at_least: Duration = 0.0,
     cron: str | None = None,
-    every: float | None = None,
+    every: Duration | None = None,
     migration: bool = False,
-    no_later_than: float | None = None,
+    no_later_than: Duration | None = None,
     retries: int = 0,
-    too_long_after: float | None = None,
+    too_long_after: Duration | None = None,
     version: str | None = None,
     zone: str | None = None,
 ) -> Fields:

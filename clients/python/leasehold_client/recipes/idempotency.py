@@ -12,7 +12,7 @@ from ..logs import warn_once
 from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
-from ..wishes import DEFAULT_TTL, LockWish, Serializer, Terms, check_times
+from ..wishes import DEFAULT_TTL, Duration, LockWish, Serializer, check_times, in_seconds
 from .results import ResultCodec
 from .typed_values import compact_json
 
@@ -78,23 +78,23 @@ def begin_processing(
     payload: object,
     on_done: Callable[[Any], object],
     *,
-    keep: float | None = None,
+    keep: Duration | None = None,
     serializer: Serializer | None = None,
     on_replay: Callable[[str], object] | None = None,
-    ttl: float = DEFAULT_TTL,
-    wait: float | None = None,
+    ttl: Duration = DEFAULT_TTL,
+    wait: Duration | None = None,
     owner: str | None = None,
     cancel: Cancel | None = None,
-    max_hold: float | None = None,
+    max_hold: Duration | None = None,
 ) -> Steps[Processing | None]:
     """Acquires the id. If the work is already done, calls `on_done(result)` and returns None."""
-    check_times(keep=keep)
+    check_times(keep=(kept := in_seconds("keep", keep)))
     codec = ResultCodec(key, serializer, on_replay)
-    way, _ = calls.ready(key, LockWish(), wait, cancel)
-    refuse_nested_id(way, key, wait)
-    fields = {"keep_ms": keep, "fingerprint": fingerprint_of(payload)}
-    terms = Terms(float(ttl), owner or None, max_hold, False)
-    begun = yield from traced(key, way.idempotent(key, fields, terms, wait))
+    way, _ = calls.ready(key, LockWish(), seconds := in_seconds("wait", wait), cancel)
+    refuse_nested_id(way, key, seconds)
+    fields = {"keep_ms": kept, "fingerprint": fingerprint_of(payload)}
+    terms = calls.terms(ttl, owner, max_hold, False)
+    begun = yield from traced(key, way.idempotent(key, fields, terms, seconds))
     if isinstance(begun, dict):
         on_done(codec.replay(begun["result"]))
         return None

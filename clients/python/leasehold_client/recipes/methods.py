@@ -18,7 +18,7 @@ from ..generated.options import PoolOptions
 from ..holds import Held
 from ..shapes import Party
 from ..transactions.block import IdempotentTransaction, TransactionBlock
-from ..wishes import DEFAULT_TTL, IdempotencyOptions, TransactionOptions
+from ..wishes import DEFAULT_TTL, Duration, IdempotencyOptions, TransactionOptions
 from ..work import decorator, finished
 from .idempotency import begin_processing
 from .partitions import Partition, PartitionWorker
@@ -191,7 +191,7 @@ class Recipes:
         partitions: int | Iterable[str],
         work: Callable[[Partition], object],
         *,
-        ttl: float = DEFAULT_TTL,
+        ttl: Duration = DEFAULT_TTL,
         owner: str | None = None,
         cancel: threading.Event | None = None,
     ) -> None:
@@ -224,7 +224,7 @@ class Recipes:
         partitions: int | Iterable[str],
         work: Callable[[Partition], Awaitable[object]],
         *,
-        ttl: float = DEFAULT_TTL,
+        ttl: Duration = DEFAULT_TTL,
         owner: str | None = None,
     ) -> None:
         """Async version of `run_partitions`. Each partition runs in a task, which is cancelled if
@@ -236,13 +236,13 @@ class Recipes:
         finally:
             await run_async(worker.leave())
 
-    def freeze(self, key: str, reason: str, *, duration: float | None = None) -> list[Party]:
+    def freeze(self, key: str, reason: str, *, duration: Duration | None = None) -> list[Party]:
         """Blocks new holders of the key for `duration` seconds (366 days by default). Waiters see
         `reason`. Returns the current holders, which keep their locks."""
         return cast("list[Party]", run(self._calls.freeze(key, reason, duration)))
 
     async def freeze_async(
-        self, key: str, reason: str, *, duration: float | None = None
+        self, key: str, reason: str, *, duration: Duration | None = None
     ) -> list[Party]:
         """Async version of `freeze`."""
         return cast("list[Party]", await run_async(self._calls.freeze(key, reason, duration)))

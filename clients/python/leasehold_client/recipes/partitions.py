@@ -16,7 +16,7 @@ from ..holds import Held, LossEvent
 from ..logs import log_bug, warn
 from ..steps import Pause, Pending, Signal, Steps, Wait
 from ..system import now
-from ..wishes import Fields, check_call
+from ..wishes import Duration, Fields, check_call
 from ..work import finished
 
 
@@ -89,7 +89,7 @@ def waiting_for(signal: Signal) -> Steps[None]:
 
 class PartitionWorker:
     def __init__(
-        self, calls: Calls, group: str, names: int | Iterable[str], ttl: float, owner: str | None
+        self, calls: Calls, group: str, names: int | Iterable[str], ttl: Duration, owner: str | None
     ) -> None:
         check_call(group)
         if isinstance(names, str):

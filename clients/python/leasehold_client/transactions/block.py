@@ -18,7 +18,7 @@ from ..outer import caller, open_blocks
 from ..recipes.idempotency import fingerprint_of
 from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
-from ..wishes import DEFAULT_TTL, check_times, listed_keys
+from ..wishes import DEFAULT_TTL, check_times, in_seconds, listed_keys, ttl_in_seconds
 from ..work import unfinished_parts
 from .adapter import run_blocking
 from .locking import Transaction, lock_for_transaction
@@ -91,7 +91,7 @@ class TransactionBlock:
                 raise self._attempt.problem("open")
 
     async def _begin(self, held: Transaction) -> None:
-        attempt, ttl = self._attempt, float(self._options.get("ttl", DEFAULT_TTL))
+        attempt, ttl = self._attempt, ttl_in_seconds(self._options.get("ttl", DEFAULT_TTL))
         attempt.fences = held.fences
         row_wait_ms = min(ttl * 1000, SQL_RULES.max_row_wait_ms)
         attempt.values["row_wait_ms"] = str(max(1, round(row_wait_ms)))
@@ -170,7 +170,7 @@ class IdempotentTransaction(TransactionBlock):
         keep, serializer = options.pop("keep", None), options.pop("serializer", None)
         self._codec = ResultCodec(key, serializer, options.pop("on_replay", None))
         super().__init__(calls, keys, connection, options)
-        check_times(keep=keep)
+        check_times(keep=(keep := in_seconds("keep", keep)))
         keep_ms = SQL_RULES.default_keep_ms if keep is None else keep * 1000
         if not SQL_RULES.min_keep_ms <= keep_ms <= SQL_RULES.max_keep_ms:
             raise Invalid(message_of("bad-keep", [key]), 422)

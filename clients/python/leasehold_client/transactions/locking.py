@@ -14,7 +14,7 @@ from ..steps import Cancel, Steps, started
 from ..system import now
 from ..telemetry.spans import traced
 from ..way import Grip, release_all
-from ..wishes import DEFAULT_TTL, MOST_OUTER, LockWish, Terms
+from ..wishes import DEFAULT_TTL, MOST_OUTER, Duration, LockWish, in_seconds
 from .protocol import message_of
 
 
@@ -32,11 +32,11 @@ def lock_for_transaction(
     ids: list[str],
     keys: list[str],
     *,
-    ttl: float = DEFAULT_TTL,
-    wait: float | None = None,
+    ttl: Duration = DEFAULT_TTL,
+    wait: Duration | None = None,
     owner: str | None = None,
     cancel: Cancel | None = None,
-    max_hold: float | None = None,
+    max_hold: Duration | None = None,
     fail_on_deadlock: bool = False,
     **options: Any,
 ) -> Steps[Transaction]:
@@ -49,10 +49,10 @@ def lock_for_transaction(
     if refused := options.keys() - allowed:
         raise TypeError(message_of("bad-option", detail=min(refused)))
     fields = acquire_fields(**options)
-    wish = LockWish(fields, bool(fail_on_deadlock))
+    wish, seconds = LockWish(fields, bool(fail_on_deadlock)), in_seconds("wait", wait)
     for key in ids + keys:
-        way, wish = calls.ready(key, wish, wait, cancel)
-    terms, begun = Terms(float(ttl), owner or None, max_hold, False), now()
+        way, wish = calls.ready(key, wish, seconds, cancel)
+    terms, begun = calls.terms(ttl, owner, max_hold, False), now()
     grips: list[Grip] = []
 
     def claim(wish: LockWish, wait: float | None) -> Steps[list[Grip]]:
@@ -69,7 +69,7 @@ def lock_for_transaction(
         return grips
 
     try:
-        yield from traced(ids + keys, claim(wish, wait))
+        yield from traced(ids + keys, claim(wish, seconds))
     except NotAcquired as error:
         if ids and not grips and type(error) is NotAcquired:
             way.count(ids[0], "in_progress")
