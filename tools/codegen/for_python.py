@@ -19,6 +19,9 @@ DEFAULTS |= {"stored_slots": "False"}
 SCHEDULE = "every_ms cron zone version no_later_than_ms".split()
 #: The options that the methods of an operation take in another way.
 NOT_OFFERED = {"campaign": ["note"], "begin": ["migration"]}
+#: The method that runs each operation in a `with` block.
+BLOCKS = {"acquire": "lock", "acquire_all": "lock_all", "acquire_any": "lock_any"}
+BLOCKS |= {"campaign": "lead", "begin": "job"}
 
 
 class Shape(NamedTuple):
@@ -135,7 +138,8 @@ def option_class(schema: Schema, name: str, base: str, fields: list[Field]) -> l
 def request_function(schema: Schema, op: str) -> list[str]:
     fields = options_of(schema, op)
     lines = ["", "", f"def {op}_fields(", "    *,", *parameters(schema, fields, "    ")]
-    lines += [") -> Fields:", "    fields: Fields = {}"]
+    lines += ["    **unknown: object,", ") -> Fields:", "    if unknown:"]
+    lines += [f'        raise unknown_option("{BLOCKS[op]}", unknown)', "    fields: Fields = {}"]
     for field in fields:
         name = name_of(field)
         is_plain = is_time(field) or field.is_list
@@ -149,7 +153,7 @@ def request_function(schema: Schema, op: str) -> list[str]:
 def options(schema: Schema) -> str:
     lines = ["from __future__ import annotations", ""]
     names = "Duration, Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole"
-    lines += [f"from ..wishes import {names}"]
+    lines += ["from ..mistakes.options import unknown_option", f"from ..wishes import {names}"]
     office, job = offered(schema, "campaign"), offered(schema, "begin")
     lock = [it for it in offered(schema, "acquire") if it not in office]
     lines += option_class(schema, "HoldOptions", "WaitTerms", office)
@@ -159,7 +163,7 @@ def options(schema: Schema) -> str:
     lines += option_class(schema, "MigrationOptions", "TermOptions", migration)
     schedule = [it for it in job if it.name in SCHEDULE]
     lines += option_class(schema, "JobOptions", "MigrationOptions, RunTerms", schedule)
-    for op in ("acquire", "acquire_all", "acquire_any", "campaign", "begin"):
+    for op in BLOCKS:
         lines += request_function(schema, op)
     return module("The options of the calls, and the fields of a request that they become.", lines)
 

@@ -18,6 +18,7 @@ from .generated.options import (
 )
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn, without_turn
+from .mistakes.options import FORWARDERS, unknown_option
 from .native.credentials import CredentialsCallback
 from .outer import (
     Closer,
@@ -311,7 +312,10 @@ class Calls:
         wait: Duration | None = 0,
         cancel: Cancel | None = None,
         away: str = "closed",
+        **unknown: object,
     ) -> Steps[Decision]:
+        if unknown:
+            raise unknown_option("decide", unknown)
         check_call(key, seconds := in_seconds("wait", wait))
         raise_if(cancel)
         if away not in ("open", "closed"):
@@ -354,6 +358,9 @@ class Calls:
             rest.abandon()
             raise
         yield from background().dismiss()
+
+
+FORWARDERS[Calls.try_acquire.__code__] = "try_lock"
 
 
 def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]:

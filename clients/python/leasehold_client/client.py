@@ -15,6 +15,7 @@ from .generated.options import HoldOptions, JobOptions, LockOptions, MigrationOp
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn
 from .logs import log_writer
+from .mistakes.options import explains_options
 from .mutex import Mutex
 from .native.credentials import CredentialsCallback
 from .recipes.methods import Function, Recipes
@@ -35,6 +36,7 @@ if TYPE_CHECKING:
 UNPICKLED: dict[object, Calls] = {}
 
 
+@explains_options
 class Client(Recipes):
     """Takes distributed locks in a store, either directly or through that store's gateways.
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from ..mistakes.options import unknown_option
 from ..wishes import Duration, Fields, PoolTerms, RunTerms, TermOptions, WaitTerms, whole
 
 
@@ -85,7 +86,10 @@ def acquire_fields(
     slots: int | None = None,
     stored_slots: bool = False,
     units: int | None = None,
+    **unknown: object,
 ) -> Fields:
+    if unknown:
+        raise unknown_option("lock", unknown)
     fields: Fields = {}
     if newest is not None:
         fields["newest"] = bool(newest)
@@ -111,7 +115,10 @@ def acquire_all_fields(
     slots: int | None = None,
     stored_slots: bool = False,
     units: int | None = None,
+    **unknown: object,
 ) -> Fields:
+    if unknown:
+        raise unknown_option("lock_all", unknown)
     fields: Fields = {}
     if note:
         fields["note"] = note
@@ -133,7 +140,10 @@ def acquire_any_fields(
     slots: int | None = None,
     stored_slots: bool = False,
     units: int | None = None,
+    **unknown: object,
 ) -> Fields:
+    if unknown:
+        raise unknown_option("lock_any", unknown)
     fields: Fields = {}
     if note:
         fields["note"] = note
@@ -151,7 +161,10 @@ def acquire_any_fields(
 def campaign_fields(
     *,
     note: str | None = None,
+    **unknown: object,
 ) -> Fields:
+    if unknown:
+        raise unknown_option("lead", unknown)
     fields: Fields = {}
     if note:
         fields["note"] = note
@@ -170,7 +183,10 @@ def begin_fields(
     too_long_after: Duration | None = None,
     version: str | None = None,
     zone: str | None = None,
+    **unknown: object,
 ) -> Fields:
+    if unknown:
+        raise unknown_option("job", unknown)
     fields: Fields = {}
     if alarm_after is not None:
         fields["alarm_after_ms"] = alarm_after

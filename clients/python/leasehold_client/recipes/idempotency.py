@@ -9,6 +9,7 @@ from ..calls import Calls
 from ..errors import Lost, NoResult, refuse_inner_no_result
 from ..holds import Held
 from ..logs import warn_once
+from ..mistakes.options import unknown_option
 from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
@@ -86,8 +87,11 @@ def begin_processing(
     owner: str | None = None,
     cancel: Cancel | None = None,
     max_hold: Duration | None = None,
+    **unknown: object,
 ) -> Steps[Processing | None]:
     """Acquires the id. If the work is already done, calls `on_done(result)` and returns None."""
+    if unknown:
+        raise unknown_option("run_idempotent", unknown)
     check_times(keep=(kept := in_seconds("keep", keep)))
     codec = ResultCodec(key, serializer, on_replay)
     way, _ = calls.ready(key, LockWish(), seconds := in_seconds("wait", wait), cancel)

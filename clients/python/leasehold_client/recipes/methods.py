@@ -16,6 +16,7 @@ from ..drivers import run, run_async
 from ..errors import Cancelled
 from ..generated.options import PoolOptions
 from ..holds import Held
+from ..mistakes.options import explains_options
 from ..shapes import Party
 from ..transactions.block import IdempotentTransaction, TransactionBlock
 from ..wishes import DEFAULT_TTL, Duration, IdempotencyOptions, TransactionOptions
@@ -30,6 +31,7 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 Value = TypeVar("Value")
 
 
+@explains_options
 class Recipes:
     """A base class of `Client`."""
 

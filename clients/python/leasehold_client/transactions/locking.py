@@ -6,9 +6,10 @@ from typing import Any
 
 from ..calls import Calls
 from ..errors import InProgress, NotAcquired, held_by
-from ..generated.options import acquire_fields
+from ..generated.options import LockOptions, acquire_fields
 from ..generated.sql import SQL_RULES
 from ..holds import HeldAll
+from ..mistakes.options import unknown_option
 from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps, started
 from ..system import now
@@ -45,6 +46,8 @@ def lock_for_transaction(
     for name in ("shared", "slots", "stored_slots", "units", "detached"):
         if not options.get(name):
             options.pop(name, None)
+    if unknown := options.keys() - LockOptions.__annotations__:
+        raise unknown_option("transaction", unknown)
     allowed = SQL_RULES.options + (SQL_RULES.single_lock_options if len(ids + keys) == 1 else [])
     if refused := options.keys() - allowed:
         raise TypeError(message_of("bad-option", detail=min(refused)))

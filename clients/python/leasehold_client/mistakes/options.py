@@ -1,0 +1,110 @@
+"""The error for an unknown option.
+
+It is raised only where Python would raise its own TypeError. An earlier check would reject the
+options that a subclass adds, and blocks or decorated functions that are never used.
+"""
+
+from __future__ import annotations
+
+import functools
+import sys
+from collections.abc import Iterable
+from types import CodeType, FrameType, FunctionType, MethodType
+from typing import Any, TypeVar
+
+Class = TypeVar("Class", bound=type)
+
+#: The client's methods that take options, by name.
+METHODS: dict[str, FunctionType] = {}
+#: The code that passes `**options` on, and the name of the method that it belongs to.
+FORWARDERS: dict[CodeType, str] = {}
+#: Names from other libraries, an option that the call must support, and the advice.
+HABITS = [
+    ("timeout blocking_timeout acquire_timeout", "wait", "Use `wait` to limit the wait."),
+    ("timeout blocking", "mutex", "Pass it to the mutex's `acquire`."),
+    ("timeout", "ttl", "If you mean redis-py's `timeout`, the lock's expiry, use `ttl`."),
+    ("timeout socket_timeout", "response_timeout", "Use `response_timeout`."),
+    ("blocking block nowait", "wait", "Use `wait=0` to try once, or `wait=None` to wait forever."),
+    ("expire expires expiry lease", "ttl", "Use `ttl`."),
+    ("tz timezone tzinfo", "zone", 'Use `zone`, such as zone="Europe/Paris".'),
+    ("host port db url password", "token", 'Pass a URL, as in Client("redis://localhost:6379").'),
+    ("reentrant", "ttl", "Only `lock`, `try_lock` and `locked` can be reentrant."),
+]
+
+
+def supported_options(call: str) -> list[str]:
+    method = METHODS[call]
+    names = set(method.__kwdefaults__ or ())
+    if unpacked := method.__annotations__.get("options", "")[len("Unpack[") : -1]:
+        names.update(method.__globals__[unpacked].__annotations__)
+    # `LockOptions` is shared by calls that each reject a few of its members.
+    names -= {"newest", "sequence", "detached"} if "_all" in call else set()
+    return sorted(names - {"cancel"} if call.endswith("_async") else names)
+
+
+def unknown_option(call: str, unknown: Iterable[str]) -> TypeError:
+    """Builds the error. `call` is replaced by the outermost method that forwarded the option.
+    Finding that method on the stack is slow, but costs a successful call nothing."""
+    import difflib
+
+    option = min(unknown)
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        if (outer := FORWARDERS.get(frame.f_code)) and option not in supported_options(outer):
+            if any(type(it) is dict and option in it for it in frame.f_locals.values()):
+                call = outer
+        frame = frame.f_back
+    supported = supported_options(call)
+    advice = [said for of, it, said in HABITS if option in of.split() and it in (call, *supported)]
+    similar = [f"Did you mean `{it}`?" for it in difflib.get_close_matches(option, supported, 1)]
+    name = "Client" if call == "__init__" else call
+    said = [f"{name}() got an unexpected keyword argument {option!r}.", *(advice or similar)]
+    return TypeError(f"{' '.join(said)} Supported options: {', '.join(supported)}")
+
+
+class ExplainedMethod:
+    """Wraps a method that names each of its options. It mimics the function, because adding
+    `**options` or using a plain wrapper would change what `inspect` and mocks see."""
+
+    __wrapped__: FunctionType
+
+    def __init__(self, method: FunctionType) -> None:
+        functools.update_wrapper(self, method)
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return FunctionType
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.__wrapped__, name)
+
+    def __reduce__(self) -> str:
+        return self.__wrapped__.__qualname__
+
+    def __get__(self, instance: object, owner: type | None = None) -> Any:
+        return self if instance is None else MethodType(self, instance)
+
+    def __call__(self, /, *arguments: Any, **options: Any) -> Any:
+        try:
+            return self.__wrapped__(*arguments, **options)
+        except TypeError:
+            code = self.__wrapped__.__code__
+            known = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+            if unknown := options.keys() - known:
+                raise unknown_option(code.co_name, unknown) from None
+            raise
+
+
+def explains_options(cls: Class) -> Class:
+    """A class decorator that registers every method that takes options."""
+    for name, member in list(vars(cls).items()):
+        if type(method := getattr(member, "__func__", member)) is not FunctionType:
+            continue
+        if "options" in method.__annotations__:
+            METHODS[name] = method
+            codes = (method.__code__, *method.__code__.co_consts)  # a decorator's inner functions
+            FORWARDERS.update({it: name for it in codes if isinstance(it, CodeType)})
+        elif method.__kwdefaults__:
+            METHODS[name], explained = method, ExplainedMethod(method)
+            setattr(cls, name, explained if member is method else classmethod(explained))
+    return cls

@@ -1,0 +1,102 @@
+"""Ordinary mistakes get a message that says what to write, and correct programs are unaffected."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import pickle
+from typing import Any
+from unittest import mock
+
+from leasehold_client import Client
+
+from tests.durations import CallsTest, options_of, public_calls
+from tests.site import PATIENCE
+
+
+class UnknownOptionsTest(CallsTest):
+    def message(self, name: str, **options: Any) -> str:
+        with self.assertRaises(TypeError) as caught:
+            self.call(name, **options)
+        return str(caught.exception)
+
+    def test_each_call_names_itself_and_its_options(self) -> None:
+        for name, call in public_calls():
+            kinds = {it.kind.name for it in inspect.signature(call).parameters.values()}
+            if kinds & {"KEYWORD_ONLY", "VAR_KEYWORD"}:
+                with self.subTest(name):
+                    start = rf"^{name}\(\) got an unexpected keyword argument 'colour'\. "
+                    self.assertRegex(self.message(name, colour=1), start + r"Supported options: \w")
+        with self.assertRaisesRegex(TypeError, r"^Client\(\) .*`response_timeout`.* token"):
+            Client(*self.addresses, timeout=1)
+
+    def test_only_supported_options_are_listed(self) -> None:
+        for name, omitted in (
+            ("lock", set()),
+            ("lock_all", {"newest", "sequence", "detached"}),
+            ("acquire_async", {"cancel"}),
+            ("transaction", set()),
+        ):
+            listed = self.message(name, colour=1).partition("options: ")[2].split(", ")
+            declared = options_of(getattr(Client, name)).keys() - {"self", "key", "keys"}
+            self.assertEqual(set(listed), declared - omitted - {"connection"})
+
+    def test_a_habit_from_another_library_gets_advice(self) -> None:
+        for name, option, advice in (
+            ("lock", "timeout", "`wait`.*redis-py.*`ttl`"),
+            ("acquire", "timeout", "`wait`.*redis-py.*`ttl`"),
+            ("transaction", "timeout", "`wait`.*redis-py.*`ttl`"),
+            ("take", "timeout", r"`wait` to limit the wait\. Supported"),
+            ("mutex", "timeout", "`acquire.*`ttl`"),
+            ("lock", "blocking", "`wait=0`"),
+            ("lock", "blocking_timeout", "`wait`"),
+            ("once", "tz", "`zone`"),
+            ("lock", "tz", r"'tz'\. Supported"),
+            ("lock", "maxhold", "Did you mean `max_hold`"),
+            ("acquire", "reentrant", "`lock`"),
+        ):
+            with self.subTest(name, option=option):
+                self.assertRegex(self.message(name, **{option: 1}), advice)
+
+    def test_the_error_names_the_call_inside_the_work(self) -> None:
+        with self.assertRaisesRegex(TypeError, r"^try_acquire\(\)"):
+            self.first.locked("outer")(self.first.try_acquire)("inner", timeout=1)
+
+    def test_an_unused_block_or_function_raises_nothing(self) -> None:
+        self.first.lock("k", timeout=1)
+        self.first.locked("k", timeout=1)(id)
+        self.first.once("k", tz="UTC")(id)
+
+    def test_a_subclass_may_add_options(self) -> None:
+        class Tenants(Client):
+            def lock(self, key: str, *, tenant: str, **options: Any) -> Any:
+                return super().lock(f"{tenant}/{key}", **options)
+
+            @functools.wraps(Client.acquire)
+            def acquire(self, key: str, timeout: float = 0) -> Any:
+                return super().acquire(key, wait=timeout)
+
+        with Tenants(*self.addresses, response_timeout=PATIENCE) as client:
+            self.assertTrue(client.locked("k", tenant="a")(client.is_locked)("a/k"))
+            self.assertTrue(client.acquire("k", timeout=1).release())
+
+    def test_methods_look_the_same_to_introspection(self) -> None:
+        for call in (Client.acquire, self.first.acquire, Client.default, Client):
+            self.assertIsNone(inspect.getfullargspec(call).varkw)
+            self.assertTrue(inspect.getfullargspec(call).kwonlydefaults)
+            self.assertRaises(TypeError, inspect.signature(call).bind_partial, timeout=1)
+        self.assertTrue(inspect.isfunction(Client.acquire) and inspect.ismethod(self.first.acquire))
+        self.assertTrue(inspect.iscoroutinefunction(self.first.freeze_async))
+        self.assertIn("def acquire(", inspect.getsource(Client.acquire))
+        self.assertIs(pickle.loads(pickle.dumps(Client.acquire)), Client.acquire)
+        self.assertTrue(pickle.loads(pickle.dumps(self.first.take))("pickled", "1/s"))
+
+    def test_mocks_keep_their_signatures(self) -> None:
+        fake = mock.create_autospec(Client, instance=True)
+        fake.acquire("k", wait=1)
+        asyncio.run(fake.freeze_async("k", "why"))
+        self.assertRaises(TypeError, fake.acquire, "k", timeout=1)
+        with mock.patch.object(Client, "acquire", autospec=True) as acquire:
+            self.first.acquire("k")
+        acquire.assert_called_once_with(self.first, "k")
