@@ -97,6 +97,12 @@ class Block(Generic[Entered]):
             yield from held._leave_task(error)
 
 
+# Python quotes `__name__` when a block is called, awaited or lacks an attribute, and may cut it at
+# 50 characters. Defining `__call__` or `__await__` would allow a better message, but would break
+# programs that test `callable` or `isawaitable`. `repr` and pickle use `__qualname__`.
+Block.__name__ = "Block (use `with`, `async with`, @locked or @once)"
+
+
 def refuse_cancel(options: Any) -> None:
     if options.get("cancel") is not None:
         raise TypeError("async calls do not support `cancel`. Cancel the task instead.")

@@ -9,10 +9,10 @@ import pickle
 from typing import Any
 from unittest import mock
 
-from leasehold_client import Client
+from leasehold_client import Block, Client
 
 from tests.durations import CallsTest, options_of, public_calls
-from tests.site import PATIENCE
+from tests.site import PATIENCE, SiteTest
 
 
 class UnknownOptionsTest(CallsTest):
@@ -100,3 +100,22 @@ class UnknownOptionsTest(CallsTest):
         with mock.patch.object(Client, "acquire", autospec=True) as acquire:
             self.first.acquire("k")
         acquire.assert_called_once_with(self.first, "k")
+
+
+class BlocksTest(SiteTest):
+    def test_a_misused_block_says_how_to_use_it(self) -> None:
+        async def awaits(block: Any) -> None:
+            await block
+
+        for block in (self.first.lock("k"), self.first.lock("k", reentrant=True)):
+            self.assertRaisesRegex(TypeError, "@locked", block, id)
+            self.assertRaisesRegex(TypeError, "`async with`", asyncio.run, awaits(block))
+            self.assertRaisesRegex(AttributeError, "`with`", getattr, block, "acquire")
+        self.assertRaisesRegex(TypeError, "@locked", self.first.lock(id))
+        self.assertRaisesRegex(TypeError, "`with`", self.first.transaction("k", None), id)
+
+    def test_a_block_is_still_not_callable_or_awaitable(self) -> None:
+        block = self.first.lock("k")
+        self.assertFalse(callable(block) or inspect.isawaitable(block) or hasattr(block, "acquire"))
+        self.assertIs(pickle.loads(pickle.dumps(type(block))), Block)
+        self.assertRegex(repr(block), r"\.Block object at")

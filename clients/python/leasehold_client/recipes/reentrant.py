@@ -211,3 +211,6 @@ class ReentrantBlock(Block[Entered]):
         entry, self._entry = self._entry, None
         if entry is not None:
             yield from entry.close(error)
+
+
+ReentrantBlock.__name__ = Block.__name__

@@ -152,6 +152,10 @@ class TransactionBlock:
             run_blocking(self._end(False))
 
 
+# Python quotes this when a block is misused. See `Block.__name__`.
+TransactionBlock.__name__ = "TransactionBlock (use `with` or `async with`)"
+
+
 class IdempotentTransaction(TransactionBlock):
     """A transaction with an id. If `is_due`, the block does the work and calls `record`."""
 
