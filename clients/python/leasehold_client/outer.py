@@ -22,6 +22,10 @@ OuterBlock = tuple["weakref.ref[Any]", Any, "dict[str, Any] | None"]
 # each work item.
 OUTER: contextvars.ContextVar[tuple[OuterBlock, ...]]
 OUTER = contextvars.ContextVar("leasehold", default=())
+REENTRANT_ADVICE = (
+    " If both calls are `lock`, `try_lock` or `locked`, you can instead pass `reentrant=True` to "
+    "both."
+)
 
 
 class InnerBlock(OuterBlock):
@@ -73,7 +77,8 @@ def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
             if not (wish.fields.get("shared") and options.get("shared")) and units > slots:
                 raise Nested(
                     f"the lock on {key!r} is nested in a block that already holds it, and would "
-                    "deadlock. Pass the existing hold, or use `reentrant=True` in both blocks."
+                    "deadlock. Lock the key in only one call, and pass its hold to the code that "
+                    f"needs it.{'' if hasattr(held, 'fences') else REENTRANT_ADVICE}"
                 )
 
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import inspect
 import pickle
+import sqlite3
 from typing import Any
 from unittest import mock
 
-from leasehold_client import Block, Client
+from leasehold_client import Block, Client, Nested, create_transaction_tables
 
 from tests.durations import CallsTest, options_of, public_calls
 from tests.site import PATIENCE, SiteTest
@@ -119,3 +121,20 @@ class BlocksTest(SiteTest):
         self.assertFalse(callable(block) or inspect.isawaitable(block) or hasattr(block, "acquire"))
         self.assertIs(pickle.loads(pickle.dumps(type(block))), Block)
         self.assertRegex(repr(block), r"\.Block object at")
+
+
+class NestedTest(SiteTest):
+    def test_reentrant_is_advised_only_where_it_works(self) -> None:
+        def advice() -> str:
+            with self.assertRaises(Nested) as caught:
+                self.first.lock("k").__enter__()
+            return str(caught.exception)
+
+        with contextlib.closing(sqlite3.connect(":memory:")) as db:
+            create_transaction_tables(db)
+            for block in (self.first.transaction("k", db), self.first.lock_all(["j", "k"])):
+                with block:
+                    self.assertNotIn("reentrant", advice())
+                    self.assertIn("pass its hold", advice())
+        with self.first.lock("k"):
+            self.assertIn("`lock`, `try_lock` or `locked`, you can", advice())
