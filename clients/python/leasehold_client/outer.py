@@ -65,20 +65,31 @@ def push_block(block: OuterBlock) -> None:
 
 
 def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
-    """Raises Nested if this caller's own enclosing blocks would keep the request waiting."""
+    """Raises Nested if this caller's own enclosing blocks would keep the request waiting. Another
+    task's reentrant block only causes a warning, because it may not be waiting for this caller."""
     units, slots = wish.fields.get("units") or 1, wish.fields.get("slots") or 1
     for owner, held, options in OUTER.get():
-        if options is None or held._way is not way or owner() is not caller():
+        is_own = owner() is caller()
+        if options is None or held._way is not way or not (is_own or held._entries):
             continue
         if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
             if wish.fields.get("stored_slots") and options.get("stored_slots"):
                 continue  # only the store knows whether there is room
-            units += options.get("units") or 1
-            if not (wish.fields.get("shared") and options.get("shared")) and units > slots:
+            needed = units + (options.get("units") or 1)
+            if (wish.fields.get("shared") and options.get("shared")) or needed <= slots:
+                units = needed if is_own else units
+            elif is_own:
                 raise Nested(
                     f"the lock on {key!r} is nested in a block that already holds it, and would "
                     "deadlock. Lock the key in only one call, and pass its hold to the code that "
                     f"needs it.{'' if hasattr(held, 'fences') else REENTRANT_ADVICE}"
+                )
+            else:
+                warn_once(
+                    "the reentrant lock on %r is held by the task or thread that started this one, "
+                    "and is not shared with it. This call will deadlock if the holder waits for "
+                    "it, as with `gather` or `wait_for`. Pass the hold instead of locking again.",
+                    key,
                 )
 
 

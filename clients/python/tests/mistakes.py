@@ -11,7 +11,7 @@ import sqlite3
 from typing import Any
 from unittest import mock
 
-from leasehold_client import Block, Client, Nested, create_transaction_tables
+from leasehold_client import Block, Client, Nested, create_transaction_tables, logs
 
 from tests.durations import CallsTest, options_of, public_calls
 from tests.site import PATIENCE, SiteTest
@@ -138,3 +138,60 @@ class NestedTest(SiteTest):
                     self.assertIn("pass its hold", advice())
         with self.first.lock("k"):
             self.assertIn("`lock`, `try_lock` or `locked`, you can", advice())
+
+
+class WarningTest(SiteTest):
+    """Collects the warnings that are logged once per process."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.warnings: list[str] = []
+
+        def warn(text: str, *values: object) -> None:
+            self.warnings.append(text % values)
+
+        unwarned = mock.patch.dict(logs.WARNED, clear=True)
+        for patch in (unwarned, mock.patch.object(logs, "warn", warn)):
+            patch.start()
+            self.addCleanup(patch.stop)
+
+
+class SelfWaitTest(WarningTest):
+    async def inner(self, **options: Any) -> None:
+        async with self.first.try_lock(self.id(), reentrant=True, **options):
+            pass
+
+    def test_a_reentrant_lock_warns_once_in_a_child_task(self) -> None:
+        async def main(start: Any) -> None:
+            async with self.first.lock(self.id(), reentrant=True):
+                for _ in range(2):
+                    await start(self.inner(wait=0.05))
+
+        async def in_task(work: Any) -> None:  # what `wait_for` does before Python 3.12
+            await asyncio.wait_for(asyncio.ensure_future(work), PATIENCE)
+
+        for start in (asyncio.gather, in_task):
+            logs.WARNED.clear()
+            self.warnings.clear()
+            asyncio.run(main(start))
+            self.assertEqual(len(self.warnings), 1, self.warnings)
+            self.assertRegex(self.warnings[0], "reentrant lock.*deadlock.*`gather`")
+
+    def test_a_task_that_need_not_wait_gets_no_warning(self) -> None:
+        async def main() -> None:
+            for both in ({"shared": True}, {"slots": 2}):
+                async with self.first.lock(self.id(), reentrant=True, **both):
+                    await asyncio.gather(self.inner(wait=PATIENCE, **both))
+            async with self.first.lock(self.id(), reentrant=True):
+                await asyncio.gather(self.inner())
+                await self.inner(wait=PATIENCE)
+                later = asyncio.create_task(late(released := asyncio.Event()))
+            released.set()
+            await asyncio.gather(later, self.inner(wait=PATIENCE), self.inner(wait=PATIENCE))
+
+        async def late(released: asyncio.Event) -> None:
+            await released.wait()
+            await self.inner(wait=PATIENCE)
+
+        asyncio.run(main())
+        self.assertEqual(self.warnings, [])
