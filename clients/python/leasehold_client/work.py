@@ -15,6 +15,7 @@ from .calls import Calls
 from .errors import JobFailed, JobMissed
 from .jobs.turns import Turn
 from .logs import warn_once
+from .mistakes.keys import warn_of_template
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -37,6 +38,10 @@ if TYPE_CHECKING:
 LAZY = (Generator, AsyncGenerator, map, filter, contextlib._GeneratorContextManagerBase)
 CONTAINERS: tuple[type, ...] = (dict, list, tuple, set, frozenset, deque, type({}.values()))
 MOST_PARTS = 1000
+NO_KEY = (
+    "a decorator was used without a key, so the function never runs. Pass a key, as in "
+    '@client.locked("key").'
+)
 
 
 def unfinished_parts(result: object) -> list[object]:
@@ -164,9 +169,15 @@ def decorator(
 ) -> Callable[[Any], Any]:
     """Builds a decorator that routes each call, with its key, through `call` or `call_async`."""
 
-    def decorate(function: Any) -> Any:
+    def decorate(function: Any = ...) -> Any:
         import inspect
 
+        if function is ...:
+            raise TypeError(NO_KEY)
+        if callable(key) and not callable(function):
+            warn_once(NO_KEY)
+        elif isinstance(key, str):
+            warn_of_template(key, function)
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(
                 "cannot decorate a generator, because it runs after the call returns. Use a "

@@ -195,3 +195,38 @@ class SelfWaitTest(WarningTest):
 
         asyncio.run(main())
         self.assertEqual(self.warnings, [])
+
+
+def charge(order_id: int, event: object = None, *, user: str = "") -> str:
+    return f"receipt {order_id}"
+
+
+class DecoratorsTest(WarningTest):
+    def test_a_template_key_warns_once_and_stays_fixed(self) -> None:
+        for _ in range(2):
+            charges = self.first.idempotent("charges/{order_id}")(charge)
+            self.assertEqual([charges(1), charges(2)], ["receipt 1"] * 2)
+        self.assertEqual(len(self.warnings), 1)
+        self.assertIn('lambda order_id: f"charges/{order_id}"', self.warnings[0])
+
+    def test_each_decorator_and_template_style_warns(self) -> None:
+        keys = "{user} {event.id} {event['id']} {user!r} ${user} {} {0} %s %(user)s <int:user> {id}"
+        for decorator in (self.first.idempotent, self.first.locked, self.first.once):
+            for key in keys.split():
+                logs.WARNED.clear()
+                decorator(f"charges/{key}")(charge)
+                self.assertIn(key, self.warnings.pop())
+
+    def test_an_intended_fixed_key_gets_no_warning(self) -> None:
+        for key in ("report", "{user1}:x", "app:{locks}:x", "{42}", '{"user": 1}', "a%20b", "user"):
+            self.first.locked(key)(charge)
+        self.first.locked(lambda *_: "{user}:x")(charge)
+        self.first.locked("{tenant_id}:{}")(lambda: None)
+        self.first.locked("{a}")(dict)  # it has no signature
+        self.first.locked("{a}")(mock.Mock())
+        self.assertEqual(self.warnings, [])
+
+    def test_a_decorator_without_a_key_says_so(self) -> None:
+        self.assertRaisesRegex(TypeError, r'@client.locked\("key"\)', self.first.locked(charge))
+        self.first.locked(charge)(42)
+        self.assertIn('@client.locked("key")', self.warnings.pop())
