@@ -76,8 +76,8 @@ class Client(Recipes):
             )
         if not all(isinstance(address, str) for address in gateways):
             raise TypeError(
-                "an address must be a string, not None or a list. Pass each address as an "
-                "argument: Client(first, second)"
+                'an address must be a string such as "redis://localhost", not a connection, None '
+                "or a list. Pass each address as an argument: Client(first, second)"
             )
         if demand is not None and not isinstance(demand, str):
             demand = ",".join(demand)

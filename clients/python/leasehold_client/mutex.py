@@ -99,6 +99,8 @@ class Mutex:
 
     def acquire(self, blocking: bool = True, timeout: Duration = -1) -> bool:
         """Acquires the lock and returns whether it succeeded. Store failures raise an exception."""
+        if timeout is None:
+            raise TypeError("`timeout` must be a number of seconds, or -1 to wait forever")
         seconds, claim = in_seconds("timeout", timeout), self._new_claim()
         try:
             return self._take(claim, blocking, seconds, cancel_of_call(1, None))

@@ -61,6 +61,11 @@ class UnknownOptionsTest(CallsTest):
             with self.subTest(name, option=option):
                 self.assertRegex(self.message(name, **{option: 1}), advice)
 
+    def test_a_wrong_address_or_timeout_shows_the_right_form(self) -> None:
+        self.assertRaisesRegex(TypeError, "redis://localhost", Client, mock.Mock(name="Redis"))
+        self.assertRaisesRegex(ValueError, "redis://localhost", Client, "localhost:6379")
+        self.assertRaisesRegex(TypeError, "-1", self.first.mutex("k").acquire, timeout=None)
+
     def test_the_error_names_the_call_inside_the_work(self) -> None:
         with self.assertRaisesRegex(TypeError, r"^try_acquire\(\)"):
             self.first.locked("outer")(self.first.try_acquire)("inner", timeout=1)

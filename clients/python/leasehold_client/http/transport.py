@@ -58,7 +58,8 @@ def checked_tls(
     """Validates the gateway settings, and returns the TLS context to use."""
     if not all(map(is_web, addresses)):
         said = "invalid gateway address. Use the form http://127.0.0.1:7600, without a password"
-        raise ValueError(f"{said}. A store URL cannot be combined with other addresses.")
+        store = "A store URL, such as redis://localhost, cannot be combined with other addresses."
+        raise ValueError(f"{said}. {store}")
     if token is not None and not (token.isascii() and token.isprintable()):
         raise ValueError("the token must be printable ASCII. Check for a trailing newline.")
     secure = [urllib.parse.urlsplit(address).scheme == "https" for address in addresses]
