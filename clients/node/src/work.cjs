@@ -3,6 +3,7 @@
 
 const { builtin } = require("./host.cjs");
 const { checkKey } = require("./input.cjs");
+const { warnOnce } = require("./warnings.cjs");
 
 const { types } = builtin("util");
 
@@ -76,6 +77,23 @@ function copyMetadata(from, to) {
 }
 
 /**
+ * Warns if a fixed key was meant as a template. Braces are also Redis hash tags, as in "{user1}:x",
+ * so `{name}` and `/:name` must seem to refer to an argument.
+ * @param {string} key @param {Function} work
+ */
+function warnOfTemplate(key, work) {
+  for (const [placeholder, braced, routed] of key.matchAll(/\$\{[^{}]+\}|\{(\w+)(?:\.[\w.]+)?\}|(?<=\/):(\w+)/g)) {
+    const name = braced ?? routed;
+    const [head] = Function.prototype.toString.call(work).split(/\)|=>/, 1);
+    const parameters = head.slice(head.indexOf("(") + 1).split(/\W+/);
+    if (name === undefined || parameters.includes(name) || (work.length > 0 && /(^id|_id|Id)$/.test(name))) {
+      return warnOnce(`${placeholder} in a key is not filled in, because the key is not a template, so all calls share one key. ` +
+        "Pass a function of the call's arguments instead, such as: (id) => `payments/${id}`");
+    }
+  }
+}
+
+/**
  * Returns a function wrapper that also works as a method decorator in both TypeScript styles.
  * @param {KeyOf} key
  * @param {(key: string, work: () => unknown, call: (it: Function) => unknown) => Promise<unknown>}
@@ -87,6 +105,7 @@ function decorator(key, around) {
   const wrap = (work) => {
     if (typeof work !== "function") throw new TypeError("only functions and methods can be decorated");
     if (types.isGeneratorFunction(work)) throw new TypeError(GENERATOR);
+    if (typeof key === "string") warnOfTemplate(key, work);
     /** @this {unknown} @param {unknown[]} values */
     async function wrapped(...values) {
       const name = typeof key === "function" ? key.apply(this, values) : key;

@@ -186,3 +186,23 @@ test("work that fails gives its partition up, and begins again", async () => {
   await assert.rejects(first.withPartitions("failing", ["a", "a"], never), Invalid);
   assert.equal(await second.isLocked("failing"), false);
 });
+
+test("a key that looks like a template warns once, and stays fixed", async (context) => {
+  const { mock } = context.mock.method(process, "emitWarning", () => {});
+  const told = () => mock.calls.map((call) => call.arguments[0]).filter((text) => text.includes("template"));
+  const pay = (order, { user } = {}) => `receipt ${order}${user ?? ""}`;
+  for (const key of ["report", "{user1}:x", "app:{locks}:x", "{receipt}:x", "a:order", (id) => `{order}/${id}`]) first.locked(key)(pay);
+  first.locked("{tenant_id}:x")(() => {});
+  for (let turn = 0; turn < 2; turn += 1) {
+    const once = first.idempotent("payments/${id}")(pay);
+    assert.deepEqual([await once(1), await once(2)], ["receipt 1", "receipt 1"]);
+  }
+  first.locked("a/${this.id}")(() => {});
+  first.once("b/{order}", { every: 1_000 })(pay);
+  first.locked("c/{orderId}")(pay);
+  first.locked("d/:user")(undefined, "pay", { value: pay });
+  first.locked("e/{item.sku}")(async item => item);
+  await until(() => told().length >= 6);
+  assert.deepEqual(told().map((text) => text.split(" ")[0]), ["${id}", "${this.id}", "{order}", "{orderId}", ":user", "{item.sku}"]);
+  assert.match(told()[0], /Pass a function.*\(id\) => `payments\/\$\{id\}`/);
+});
