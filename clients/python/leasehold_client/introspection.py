@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable
 from types import FrameType, MethodType
 from typing import Any, TypeVar, cast
 
-from .mistakes.options import ExplainedMethod
+from .mistakes.options import explained
 from .steps import Cancel
 
 ExitMethod = TypeVar("ExitMethod", bound=Callable[..., Any])
@@ -104,7 +104,7 @@ def watch_statement(statement: Callable[[], Any], end: Callable[..., object]) ->
 
 def future_of_work(caller: FrameType | None) -> Any:
     """Returns the call's future if a `ThreadPoolExecutor` made the call directly."""
-    if caller is not None and caller.f_code is ExplainedMethod.__call__.__code__:
+    if caller is not None and caller.f_code in explained.__code__.co_consts:
         caller = caller.f_back
     while caller is not None and caller.f_globals.get("__name__") == "concurrent.futures.thread":
         if (future := getattr(caller.f_locals.get("self"), "future", None)) is not None:

@@ -26,7 +26,9 @@ class UnknownOptionsTest(CallsTest):
     def test_each_call_names_itself_and_its_options(self) -> None:
         for name, call in public_calls():
             kinds = {it.kind.name for it in inspect.signature(call).parameters.values()}
-            if kinds & {"KEYWORD_ONLY", "VAR_KEYWORD"}:
+            # These get Python's own message, which names the call.
+            is_plain = name.endswith("_async") and "VAR_KEYWORD" not in kinds
+            if kinds & {"KEYWORD_ONLY", "VAR_KEYWORD"} and not is_plain:
                 with self.subTest(name):
                     start = rf"^{name}\(\) got an unexpected keyword argument 'colour'\. "
                     self.assertRegex(self.message(name, colour=1), start + r"Supported options: \w")
@@ -90,8 +92,6 @@ class UnknownOptionsTest(CallsTest):
 
     def test_methods_look_the_same_to_introspection(self) -> None:
         for call in (Client.acquire, self.first.acquire, Client.default, Client):
-            self.assertIsNone(inspect.getfullargspec(call).varkw)
-            self.assertTrue(inspect.getfullargspec(call).kwonlydefaults)
             self.assertRaises(TypeError, inspect.signature(call).bind_partial, timeout=1)
         self.assertTrue(inspect.isfunction(Client.acquire) and inspect.ismethod(self.first.acquire))
         self.assertTrue(inspect.iscoroutinefunction(self.first.freeze_async))

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import functools
 import sys
-from collections.abc import Iterable
-from types import CodeType, FrameType, FunctionType, MethodType
+from collections.abc import Callable, Iterable
+from types import CodeType, FrameType, FunctionType
 from typing import Any, TypeVar
 
 Class = TypeVar("Class", bound=type)
@@ -62,37 +62,22 @@ def unknown_option(call: str, unknown: Iterable[str]) -> TypeError:
     return TypeError(f"{' '.join(said)} Supported options: {', '.join(supported)}")
 
 
-class ExplainedMethod:
-    """Wraps a method that names each of its options. It mimics the function, because adding
-    `**options` or using a plain wrapper would change what `inspect` and mocks see."""
+def explained(method: FunctionType) -> Callable[..., Any]:
+    """Wraps a method that names each of its options. Adding `**options` to the method instead would
+    keep type checkers and mocks from rejecting a wrong option."""
+    code = method.__code__
 
-    __wrapped__: FunctionType
-
-    def __init__(self, method: FunctionType) -> None:
-        functools.update_wrapper(self, method)
-
-    @property  # type: ignore[misc]
-    def __class__(self) -> type:
-        return FunctionType
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self.__wrapped__, name)
-
-    def __reduce__(self) -> str:
-        return self.__wrapped__.__qualname__
-
-    def __get__(self, instance: object, owner: type | None = None) -> Any:
-        return self if instance is None else MethodType(self, instance)
-
-    def __call__(self, /, *arguments: Any, **options: Any) -> Any:
+    @functools.wraps(method)
+    def call(*arguments: Any, **options: Any) -> Any:
         try:
-            return self.__wrapped__(*arguments, **options)
+            return method(*arguments, **options)
         except TypeError:
-            code = self.__wrapped__.__code__
             known = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
             if unknown := options.keys() - known:
                 raise unknown_option(code.co_name, unknown) from None
             raise
+
+    return call
 
 
 def explains_options(cls: Class) -> Class:
@@ -104,7 +89,7 @@ def explains_options(cls: Class) -> Class:
             METHODS[name] = method
             codes = (method.__code__, *method.__code__.co_consts)  # a decorator's inner functions
             FORWARDERS.update({it: name for it in codes if isinstance(it, CodeType)})
-        elif method.__kwdefaults__:
-            METHODS[name], explained = method, ExplainedMethod(method)
-            setattr(cls, name, explained if member is method else classmethod(explained))
+        elif method.__kwdefaults__ and not name.endswith("_async"):  # these must stay coroutines
+            METHODS[name], wrapper = method, explained(method)
+            setattr(cls, name, wrapper if member is method else classmethod(wrapper))
     return cls
