@@ -21,12 +21,16 @@ use crate::{Moment, Record};
 
 /// How long a call waits at the front of its queue before it reserves.
 const PATIENCE: Duration = Duration::from_millis(250);
-/// The longest backlog of other reservations that a waiter may join.
+/// The longest backlog of other reservations that a waiter may join. Several killed waiters
+/// therefore block the key for up to this much longer than one would.
 const HORIZON: Duration = Duration::from_secs(10);
 /// Time spent behind other reservations earns credit this many times more slowly. It must earn
-/// some, or a stream of small reservations would starve a large one.
+/// some, or a stream of small reservations would starve a large one. With this value, a process in
+/// a crash loop leaves the others about half of the rate.
 const BLOCKED_DISCOUNT: u32 = 8;
-/// The longest wait for which a reservation may be made without a compare-and-set.
+/// The longest wait for which a reservation may be made without a compare-and-set. If waiters
+/// reserve at the same instant and are then killed, each can block the key for this much longer,
+/// but no more than it had waited.
 const UNCHECKED: Duration = Duration::from_mins(1);
 
 /// The waiting state of the first call in one process's queue.
@@ -166,7 +170,9 @@ impl Turn {
         // Use the store's clock, because the local clock may run faster.
         let (passed, due) = (meter.since(&written), written.backlog());
         let is_forgotten = meter.backlog() < due.saturating_sub(passed);
-        // If this process was paused, others may have just taken a full burst.
+        // If this process was paused, others may have just taken a full burst. The waiter therefore
+        // starts over if it was paused for more than a second when its permits became available,
+        // or if the store's response took that long.
         let is_missed = passed > due + ANSWER + uncertainty;
         if is_missed {
             // The permits are lost, so the next reservation needs a new wait.

@@ -7,7 +7,9 @@
 //!
 //! A crashed worker stays in the group for its TTL, so a worker that restarts often is listed many
 //! times. Each join therefore starts a new *generation*, which live workers confirm in their notes.
-//! Partitions are handed over only for workers in the newest generation.
+//! Partitions are handed over only for workers in the newest generation. A worker in a crash loop
+//! thus takes one share however often it restarts. That share is always idle if the worker crashes
+//! within three steps.
 //!
 //! A worker that cannot take a free partition requests help in its note. The others then *adopt*
 //! partitions that stay free, beyond their quotas. They also do this while they cannot read the
@@ -24,7 +26,8 @@ pub const STUCK: Duration = Duration::from_secs(10);
 /// The minimum interval between two warnings of the same kind.
 const QUIET: Duration = Duration::from_mins(1);
 /// After this many pauses, a free partition is not expected to be taken by the worker that lacks
-/// it.
+/// it. For example, that worker's old work may still be running after a loss. Another worker then
+/// adopts the partition, even beyond its quota.
 const ORPHANED: u32 = 4;
 
 /// Returns how many of `partitions` belong to the worker with this `rank` among `workers`. Quotas

@@ -25,6 +25,7 @@ const SETTLE: Duration = Duration::from_millis(200);
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The maximum interval after a check that followed notices, and after one that listed all keys.
+/// The latter applies if a process under `leasehold run` is waiting for that run's locks.
 const LONGEST: Duration = Duration::from_secs(30);
 const LONGEST_AFTER_LIST: Duration = Duration::from_mins(5);
 

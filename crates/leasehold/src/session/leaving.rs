@@ -260,8 +260,9 @@ pub(super) async fn leave(shared: Arc<Shared>, entry: Arc<Entry>) {
 /// Releases a claim repeatedly for as long as its session is renewed, because nothing limits how
 /// late an unanswered `enter` can run: a stalled PostgreSQL backend runs it whenever it resumes.
 ///
-/// The interval is an eighth of the claim's age, so a request that is very late blocks its key for a
-/// small part of its own delay, and a day costs about 60 requests.
+/// The interval is an eighth of the claim's age, so a late request blocks its key for at most a
+/// quarter of the TTL or an eighth of its own delay, whichever is longer. A day costs about 60
+/// requests.
 async fn keep_leaving(shared: Arc<Shared>, session: SessionId, claim: Claim) {
     let (ttl, began) = (shared.settings.timing.ttl(), clock::now());
     let number = shared.suspects.fetch_add(1, Ordering::Relaxed);

@@ -144,7 +144,8 @@ impl CredentialsProvider {
             cache.overtaken = CancellationToken::new();
             let overtaken = cache.overtaken.clone().cancelled_owned();
             let asking = async move {
-                // A hold cannot wait for a hung refresh to time out, so restart the fetch once.
+                // A hold cannot wait for a hung refresh to time out, so restart the fetch once
+                // if a login is rejected and the fetch is `SLOW` old.
                 let answer = tokio::select! {
                     biased;
                     answer = source.ask() => answer,
