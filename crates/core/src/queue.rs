@@ -33,6 +33,10 @@
 //!
 //! A task that is cancelled while its request is pending or queued hands off its position in the
 //! same way. Otherwise the position would be lost, and tasks with a timeout could starve.
+//!
+//! Every reader has its own entry in the store's queue. Sharing one per process would save
+//! requests, but each guard can change its note, be detached or be broken individually, and
+//! overlapping readers could starve a writer.
 
 mod linger;
 

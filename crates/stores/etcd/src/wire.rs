@@ -1,4 +1,7 @@
 //! Sends requests to the cluster, and fails over between its members.
+//!
+//! leasehold does not use `etcd-client` 0.21, which needs `protoc` to build. Its watches also do
+//! not resume after an interruption, and a missed event means a missed handoff.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

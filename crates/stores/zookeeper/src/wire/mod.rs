@@ -2,7 +2,9 @@
 //!
 //! leasehold does not use an existing driver, because the client must not send its own pings. They
 //! would keep a session alive as long as its process, even without renewals, and the member that
-//! responds to a ping may be cut off from the others. See docs/decisions.md for more reasons.
+//! responds to a ping may be cut off from the others, so renewals have to be writes.
+//! `zookeeper-client` also considers a session expired after 7/5 of its timeout, but leasehold
+//! needs a deadline *before* the server's.
 
 mod connection;
 mod dial;
