@@ -81,9 +81,11 @@ type Event struct {
 type Job struct {
 	// Its fields are zero if they do not apply here.
 	PastRun
+	// Up to 20 recent operator actions on the job, oldest first. Omitted if there are none.
+	Actions []OperatorAction `json:"actions"`
 	// The start of the period in which the next run is expected.
 	Due Time `json:"due_unix_ms"`
-	// How many runs failed in this period.
+	// How many runs failed in this period, since the last "leasehold retry" if any.
 	Failures int `json:"failures"`
 	// The job's most severe condition: "failed", "overdue" or "too_long", which are alarms, or
 	// "retrying", "paused" or "fine". This field and the following ones only appear in job lists.
@@ -107,6 +109,8 @@ type Job struct {
 // History is a key's recent holds, and a job's recent runs. Times are according to the store's
 // clock.
 type History struct {
+	// Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
+	Actions []OperatorAction `json:"actions"`
 	// How far back the history goes without a gap. Missing runs are detected, but not holds that
 	// clients did not record.
 	CompleteSince Time `json:"complete_since_unix_ms"`
@@ -170,6 +174,28 @@ type rebalance struct {
 	Wanted int `json:"wanted"`
 	// Warnings for the worker to log.
 	Warnings []string `json:"warnings"`
+}
+
+// OperatorAction is an operator's action on a key. Truncated strings end with "…".
+type OperatorAction struct {
+	// When it happened.
+	At Time `json:"at_unix_ms"`
+	// The operator.
+	By string `json:"by"`
+	// The key.
+	Key string `json:"key"`
+	// "pause", "resume", "freeze", "unfreeze", "retry" or "forget". Later releases may add kinds.
+	Kind string `json:"kind"`
+	// The operator's reason, which may be empty.
+	Reason string `json:"reason"`
+	// How many of a job's periods overlap this pause or freeze and have no run. It is zero if that is
+	// unknown, and in the incident list.
+	SkippedPeriods int64 `json:"skipped_periods"`
+	// When a pause or freeze ended or will end. It is zero for an indefinite pause and for other
+	// kinds.
+	Until Time `json:"until_unix_ms"`
+	// The version that a retry applies to. It is zero for a periodic job and for other kinds.
+	Version string `json:"version"`
 }
 
 // Pause is a job's pause. Times are according to the store's clock.

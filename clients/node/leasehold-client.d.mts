@@ -837,6 +837,8 @@ export interface OtherEvent<Name> {
 
 /** A job and its last run. Times are Unix time in milliseconds, according to the store's clock. */
 export interface Job {
+  /** Up to 20 recent operator actions on the job, oldest first. Omitted if there are none. */
+  actions?: OperatorAction[] | null;
   /** The exit code, if a program was run. */
   code: number | null;
   /** The start of the period in which the next run is expected. */
@@ -848,7 +850,7 @@ export interface Job {
    * `killed by signal N` or `reached max_hold`. Omitted if unknown.
    */
   failure_reason?: string | null;
-  /** How many runs failed in this period. */
+  /** How many runs failed in this period, since the last `leasehold retry` if any. */
   failures: number;
   /** The fencing token of the run. */
   fence: number | null;
@@ -973,6 +975,8 @@ export interface PastHold {
  * the store's clock.
  */
 export interface History {
+  /** Up to 20 recent operator actions on the key, oldest first. Omitted if there are none. */
+  actions?: OperatorAction[] | null;
   /**
    * How far back the history goes without a gap. Missing runs are detected, but not holds that
    * clients did not record.
@@ -997,5 +1001,30 @@ export interface History {
   now_unix_ms: number;
   /** A job's last 50 runs and its missed periods, oldest first. */
   runs: PastRun[];
+}
+
+/** An operator's action on a key. Truncated strings end with `…`. */
+export interface OperatorAction {
+  /** When it happened. */
+  at_unix_ms: number;
+  /** The operator. */
+  by: string;
+  /** The key. */
+  key: string;
+  /** `pause`, `resume`, `freeze`, `unfreeze`, `retry` or `forget`. Later releases may add kinds. */
+  kind: string;
+  /** The operator's reason, which may be empty. */
+  reason: string;
+  /**
+   * How many of a job's periods overlap this pause or freeze and have no run. `null` if that is
+   * unknown, and in the incident list.
+   */
+  skipped_periods?: number | null;
+  /**
+   * When a pause or freeze ended or will end. `null` for an indefinite pause and for other kinds.
+   */
+  until_unix_ms?: number | null;
+  /** The version that a retry applies to. `null` for a periodic job and for other kinds. */
+  version?: string | null;
 }
 // END schema

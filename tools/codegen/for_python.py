@@ -41,6 +41,9 @@ SHAPES = {
     "Event": Shape("KeyEvent", "event key", "fence owner note changes problem"),
     "PastRun": Shape("PastRun", f"{RUN} duration_ms tries missed"),
     "Pause": Shape("JobPause", "by reason since_unix_ms until_unix_ms"),
+    "OperatorAction": Shape(
+        "OperatorAction", "kind key by reason version at_unix_ms until_unix_ms skipped_periods"
+    ),
     "Job": Shape(
         "JobStatus",
         f"{RUN} key failures next_unix_ms",

@@ -155,6 +155,32 @@ class JobPause(JobPauseHead, total=False):
     """A job's pause. Times are Unix time in milliseconds, according to the store's clock."""
 
 
+class OperatorActionHead(TypedDict):
+    """The fields that every release sends."""
+
+    #: When it happened.
+    at_unix_ms: int
+    #: The operator.
+    by: str
+    #: The key.
+    key: str
+    #: `pause`, `resume`, `freeze`, `unfreeze`, `retry` or `forget`. Later releases may add kinds.
+    kind: str
+    #: The operator's reason, which may be empty.
+    reason: str
+    #: How many of a job's periods overlap this pause or freeze and have no run. `null` if that is
+    #: unknown, and in the incident list.
+    skipped_periods: int | None
+    #: When a pause or freeze ended or will end. `null` for an indefinite pause and for other kinds.
+    until_unix_ms: int | None
+    #: The version that a retry applies to. `null` for a periodic job and for other kinds.
+    version: str | None
+
+
+class OperatorAction(OperatorActionHead, total=False):
+    """An operator's action on a key. Truncated strings end with `…`."""
+
+
 class JobStatusHead(TypedDict):
     """The fields that every release sends."""
 
@@ -162,7 +188,7 @@ class JobStatusHead(TypedDict):
     code: int | None
     #: When the run ended.
     ended_unix_ms: int | None
-    #: How many runs failed in this period.
+    #: How many runs failed in this period, since the last `leasehold retry` if any.
     failures: int
     #: The fencing token of the run.
     fence: int | None
@@ -190,6 +216,8 @@ class JobStatus(JobStatusHead, total=False):
     """A job and its last run. Times are Unix time in milliseconds, according to the store's
     clock."""
 
+    #: Up to 20 recent operator actions on the job, oldest first. Omitted if there are none.
+    actions: list[OperatorAction] | None
     #: The start of the period in which the next run is expected.
     due_unix_ms: int
     #: Why the run failed, as one line of plain text: an exception's type and message, `exit code
@@ -273,6 +301,8 @@ class History(HistoryHead, total=False):
     """A key's recent holds, and a job's recent runs. Times are Unix time in milliseconds, according
     to the store's clock."""
 
+    #: Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
+    actions: list[OperatorAction] | None
     #: How far back the history goes without a gap. Missing runs are detected, but not holds that
     #: clients did not record.
     complete_since_unix_ms: int

@@ -184,6 +184,7 @@ pub(crate) enum Verb {
     Unfreeze(UnfreezeArgs),
     Pause(PauseArgs),
     Resume(ResumeArgs),
+    Retry(RetryArgs),
     Slots(SlotsArgs),
     Forget(ForgetArgs),
     Advise(AdviseArgs),

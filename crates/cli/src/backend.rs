@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use leasehold::{
     Client, ClientBuilder, ErrorKind, Grant, Incidents, JobStatus, Key, KeyHistory, Line, LineHead,
-    Listing, Moment, Party, Pause, PauseEnd, Result, WaitGraph,
+    Listing, Moment, Party, Pause, PauseEnd, Result, Retry, WaitGraph,
 };
 use leasehold_operations::{Ended, process_environment};
 use leasehold_store::error::QuarantineLeft;
@@ -214,7 +214,7 @@ impl Backend {
 
     pub(crate) async fn unfreeze(&self, key: &Key) -> Result<bool> {
         match self {
-            Self::Store(client) => client.unfreeze(key.clone()).await,
+            Self::Store(client) => client.unfreeze_as(key.clone(), &operator(client)).await,
             Self::Gateway(remote) => remote.unfreeze(key).await,
         }
     }
@@ -231,14 +231,30 @@ impl Backend {
     /// Returns whether the job was paused.
     pub(crate) async fn resume(&self, key: &Key) -> Result<bool> {
         match self {
-            Self::Store(client) => Ok(client.resume_job(key.clone()).await?.is_some()),
+            Self::Store(client) => {
+                Ok(client.resume_job_as(key.clone(), &operator(client)).await?.is_some())
+            }
             Self::Gateway(remote) => remote.resume(key).await,
+        }
+    }
+
+    pub(crate) async fn retry(
+        &self,
+        key: &Key,
+        reason: &str,
+        version: Option<&str>,
+    ) -> Result<Retry> {
+        match self {
+            Self::Store(client) => {
+                client.retry_job(key.clone(), &operator(client), reason, version).await
+            }
+            Self::Gateway(remote) => remote.retry(key, reason, version).await,
         }
     }
 }
 
 /// Names the user who runs the CLI. A gateway uses the access token's name instead.
-fn operator(client: &Client) -> String {
+pub(crate) fn operator(client: &Client) -> String {
     let names = ["SUDO_USER"].iter().chain(USER_VARIABLES).copied().filter_map(process_environment);
     let user = names.map(|name| name.to_string_lossy().into_owned()).find(|name| !name.is_empty());
     let user = user.or_else(|| Some(format!("user {}", user_id()?)));

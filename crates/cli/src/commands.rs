@@ -62,6 +62,7 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
         Verb::History(args) => history::history(&args, common, output).await,
         Verb::Pause(args) => admin::pause::pause(&args, common, output).await,
         Verb::Resume(args) => admin::pause::resume(&args, common, output).await,
+        Verb::Retry(args) => admin::retry::retry(&args, common, output).await,
         Verb::Slots(args) => admin::slots::slots(&args, common, output).await,
         Verb::Forget(args) => admin::forget::forget(&args, common, output).await,
         Verb::Leader(args) => leader::leader(&args, common, output).await,

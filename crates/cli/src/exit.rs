@@ -14,7 +14,7 @@ const TABLE: [(u8, &str); 19] = [
         "`doctor`: there is a warning, or something could not be read;\n\
          `leader`: there is no leader; `slots`: the number is not set;\n\
          `break`: you declined the prompt; `why`: there is a deadlock;\n\
-         `advise`: no TTL can be recommended;\n\
+         `advise`: no TTL can be recommended; `retry`: nothing was retried;\n\
          `history`: the requested time is not covered;\n\
          `jobs`: the list is incomplete, or with --check, there are no jobs\n\
          or a job has failed, is overdue or is running too long",

@@ -164,6 +164,27 @@ fn data_carry_over(store: Store) {
             assert!(ended.stdout.is_empty(), "{line}: {ended:?}");
             assert!(ended.code == Some(0) || is_refused(&ended), "{line}: {ended:?}");
         }
+        older_follows_a_retry(&older, &today);
+    }
+}
+
+/// Today's retry lets the older program run a failed job once more, and the older reports still work.
+fn older_follows_a_retry(older: &Lab, today: &Lab) {
+    const ONCE: &str = "once job/retried --version v1";
+    exits(1, today, ONCE, Some("false"));
+    exits(0, today, "retry job/retried", None);
+    let retried = run(older, ONCE, Some("echo ran; false"));
+    if is_refused(&retried) {
+        return;
+    }
+    assert_eq!(retried.stdout, "ran\n", "{retried:?}");
+    exits(99, today, ONCE, Some("true"));
+    assert!(exits(0, older, "jobs", None).stdout.contains("job/retried"));
+    if run(older, "pause --help", None).code == Some(0) {
+        assert!(run(older, "history", None).stdout.contains("job/retried"));
+        let gateway = Gateway::start(older);
+        let retry = run(&Lab::at(&gateway.url), "retry job/retried", None);
+        assert!(retry.code == Some(0) || retry.stderr.contains("Upgrade it"), "{retry:?}");
     }
 }
 

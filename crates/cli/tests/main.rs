@@ -57,6 +57,8 @@ mod redlock;
 mod reference;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis", feature = "cron"))]
 mod remote;
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis", feature = "cron"))]
+mod retry;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod rights;
 #[cfg(all(feature = "redlock", feature = "postgres", feature = "etcd", feature = "zookeeper"))]

@@ -11,6 +11,7 @@ mod incidents;
 mod linger;
 mod matrix;
 mod monitoring;
+mod operators;
 mod queue;
 mod releases;
 mod reservations;

@@ -13,11 +13,11 @@ use leasehold_contract::chaos::{Call, Chaos, Fault};
 use leasehold_core::{Provided, Record};
 use serde_json::{Value, json};
 
-const MINUTE: Duration = Duration::from_mins(1);
-const HOUR: Duration = Duration::from_hours(1);
-const DAY: Duration = Duration::from_hours(24);
+pub(crate) const MINUTE: Duration = Duration::from_mins(1);
+pub(crate) const HOUR: Duration = Duration::from_hours(1);
+pub(crate) const DAY: Duration = Duration::from_hours(24);
 
-async fn pass(time: Duration) {
+pub(crate) async fn pass(time: Duration) {
     // A sleep would stop at each tick of the session, and take seconds for a day.
     let end = tokio::time::Instant::now() + time;
     loop {
@@ -32,7 +32,7 @@ async fn pass(time: Duration) {
 }
 
 /// A client of a new store, three hours after midnight in UTC.
-async fn start() -> (Client, Chaos) {
+pub(crate) async fn start() -> (Client, Chaos) {
     clock::simulate();
     let way = Chaos::new(Arc::new(Memory::new()));
     let builder = Client::builder().shared_store(Arc::new(way.clone()));
@@ -42,26 +42,26 @@ async fn start() -> (Client, Chaos) {
     (client, way)
 }
 
-fn every(client: &Client, period: Duration) -> Job {
+pub(crate) fn every(client: &Client, period: Duration) -> Job {
     client.job("k", Schedule::every(period).unwrap()).unwrap()
 }
 
-fn version(client: &Client, key: &str, name: &str) -> Job {
+pub(crate) fn version(client: &Client, key: &str, name: &str) -> Job {
     client.job(key, Schedule::version(name).unwrap()).unwrap()
 }
 
-async fn turn(job: &Job) -> Turn {
+pub(crate) async fn turn(job: &Job) -> Turn {
     match job.begin().await.unwrap() {
         Begin::Turn(turn) => turn,
         other => panic!("{other:?}"),
     }
 }
 
-async fn succeed(job: &Job) {
+pub(crate) async fn succeed(job: &Job) {
     turn(job).await.succeed().await.unwrap();
 }
 
-async fn status(client: &Client) -> JobStatus {
+pub(crate) async fn status(client: &Client) -> JobStatus {
     client.job_statuses("k").await.unwrap().remove(0)
 }
 

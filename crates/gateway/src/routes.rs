@@ -17,6 +17,7 @@ mod operator;
 mod overview;
 mod pauses;
 mod pools;
+mod retries;
 mod selection;
 
 use std::sync::Arc;
@@ -46,8 +47,9 @@ use crate::request::input::{self, LONGEST_BODY};
 )]
 struct Description;
 
-pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
-    let (router, mut api) = OpenApiRouter::with_openapi(Description::openapi())
+/// The routes that the `OpenAPI` document describes.
+fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
+    OpenApiRouter::with_openapi(Description::openapi())
         .routes(routes!(locks::acquire))
         .routes(routes!(locks::renew))
         .routes(routes!(locks::renew_many))
@@ -76,6 +78,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .routes(routes!(jobs::end))
         .routes(routes!(pauses::pause))
         .routes(routes!(pauses::resume))
+        .routes(routes!(retries::retry))
         // The routes below take query parameters, or ignore them as Dapr does.
         .route_layer(middleware::from_fn(input::refuse_query))
         .routes(routes!(operator::list))
@@ -87,7 +90,10 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .routes(routes!(jobs::list))
         .routes(routes!(dapr::lock))
         .routes(routes!(dapr::unlock))
-        .split_for_parts();
+}
+
+pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
+    let (router, mut api) = documented_routes().split_for_parts();
     problem::describe(&mut api);
     let bearer = SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).build());
     api.components.get_or_insert_default().add_security_scheme("token", bearer);

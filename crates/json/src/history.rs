@@ -6,6 +6,7 @@ use leasehold::{Fence, Key, KeyHistory, KeyKind};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::actions::OperatorAction;
 use crate::values::{millis, named, names_span, period_begins, run_state};
 
 /// A key's recent holds, and a job's recent runs. Times are Unix time in milliseconds, according to
@@ -22,6 +23,9 @@ pub struct History {
     holds: Vec<PastHold>,
     /// A job's last 50 runs and its missed periods, oldest first.
     runs: Vec<PastRun>,
+    /// Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actions: Option<Vec<OperatorAction>>,
     /// How many holds were omitted because they are too old or the key was very busy.
     left_out: u64,
     /// If `false`, more holds may have been omitted.
@@ -42,6 +46,7 @@ impl From<KeyHistory> for History {
             now_unix_ms: millis(history.now),
             holds: history.holds.into_iter().map(PastHold::from).collect(),
             runs: history.runs.iter().map(|run| PastRun::new(run, history.now)).collect(),
+            actions: OperatorAction::list(history.actions),
             left_out: history.left_out,
             left_out_is_exact: history.left_out_is_exact,
             complete_since_unix_ms: millis(history.complete_since),
@@ -174,6 +179,7 @@ impl History {
         let mut history = KeyHistory::reported(Key::new(&self.key).ok()?, kind, now);
         history.holds = self.holds.into_iter().map(PastHold::read).collect::<Option<_>>()?;
         history.runs = self.runs.into_iter().map(PastRun::read).collect::<Option<_>>()?;
+        history.actions = OperatorAction::read(self.actions);
         (history.left_out, history.left_out_is_exact) = (self.left_out, self.left_out_is_exact);
         history.complete_since = Duration::from_millis(self.complete_since_unix_ms);
         history.is_complete = self.is_complete;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::actions::OperatorAction;
 use crate::values::{millis, named};
 
 /// The incidents across all keys. Times are Unix time in milliseconds, according to the store's
@@ -18,6 +19,10 @@ pub struct Incidents {
     since_unix_ms: u64,
     /// The incidents, oldest first.
     incidents: Vec<Incident>,
+    /// The operator actions, oldest first. Omitted if there are none. A `forget` deletes its key's
+    /// earlier incidents, which does not affect `is_complete`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actions: Option<Vec<OperatorAction>>,
     /// How far back the data goes without a gap. Missing job runs are detected, but not holds that
     /// clients did not record.
     complete_since_unix_ms: u64,
@@ -43,6 +48,7 @@ impl From<leasehold::Incidents> for Incidents {
             gaps: gaps.into_iter().map(str::to_owned).collect(),
             history_bytes: incidents.budget.used,
             history_budget_bytes: incidents.budget.limit,
+            actions: OperatorAction::list(incidents.actions),
             incidents: incidents.list.into_iter().map(Incident::from).collect(),
         }
     }
@@ -125,6 +131,7 @@ impl Incidents {
         let gaps = self.gaps.into_iter().map(|gap| &*gap.leak()).collect();
         let mut all = leasehold::Incidents::reported(times.map(Duration::from_millis), gaps);
         all.list = self.incidents.into_iter().map(Incident::read).collect::<Option<_>>()?;
+        all.actions = OperatorAction::read(self.actions);
         (all.budget.used, all.budget.limit) = (self.history_bytes, self.history_budget_bytes);
         Some(all)
     }

@@ -6,6 +6,7 @@ use leasehold::{Fence, JobHealth, JobStatus, Key, Run, RunState};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::actions::OperatorAction;
 use crate::history::PastRun;
 use crate::values::{millis, period_begins, run_state};
 
@@ -39,7 +40,7 @@ pub struct Job {
     /// N`, `killed by signal N` or `reached max_hold`. Omitted if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure_reason: Option<String>,
-    /// How many runs failed in this period.
+    /// How many runs failed in this period, since the last `leasehold retry` if any.
     failures: u32,
     /// When the next period starts.
     next_unix_ms: Option<u64>,
@@ -65,6 +66,9 @@ pub struct Job {
     /// The last 50 runs and the missed periods, oldest first.
     #[serde(skip_serializing_if = "Option::is_none")]
     runs: Option<Vec<PastRun>>,
+    /// Up to 20 recent operator actions on the job, oldest first. Omitted if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actions: Option<Vec<OperatorAction>>,
 }
 
 impl From<JobStatus> for Job {
@@ -77,6 +81,7 @@ impl From<JobStatus> for Job {
             due_unix_ms: job.due_at.map(millis),
             overdue_unix_ms: job.overdue_at.map(millis),
             runs: Some(job.runs.iter().map(|run| PastRun::new(run, job.now)).collect()),
+            actions: OperatorAction::list(job.actions),
             ..Self::new(&job.key, job.last)
         }
     }
@@ -107,6 +112,7 @@ impl Job {
             due_unix_ms: None,
             overdue_unix_ms: None,
             runs: None,
+            actions: None,
         }
     }
 }
@@ -191,6 +197,7 @@ impl Job {
         [job.last_success, job.due_at, job.overdue_at] =
             [self.last_success_unix_ms, self.due_unix_ms, self.overdue_unix_ms]
                 .map(|it| it.map(Duration::from_millis));
+        job.actions = OperatorAction::read(self.actions);
         job.pause = self.pause.map(Pause::read);
         Some(job)
     }

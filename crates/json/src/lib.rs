@@ -2,6 +2,7 @@
 //! The names of the fields are part of their interfaces. The comments on the fields are the text of
 //! the gateway's `/openapi.json`.
 
+mod actions;
 mod errors;
 mod history;
 mod incidents;
@@ -15,6 +16,7 @@ use leasehold::{Experience, Fence, Key, Leadership, Note};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::actions::OperatorAction;
 pub use self::errors::in_words_of_json;
 pub use self::history::{History, PastHold, PastRun};
 pub use self::incidents::Incidents;

@@ -241,6 +241,17 @@ impl Client {
         self.runtime.wait(self.client.resume_job(key))
     }
 
+    /// Lets a failed job run again. See [`crate::Client::retry_job`].
+    pub fn retry_job(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        by: &str,
+        reason: &str,
+        version: Option<&str>,
+    ) -> Result<crate::Retry> {
+        self.runtime.wait(self.client.retry_job(key, by, reason, version))
+    }
+
     /// Reads a key's history. See [`crate::Client::history`].
     pub fn history(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<KeyHistory> {
         self.runtime.wait(self.client.history(key))

@@ -41,8 +41,8 @@ pub use election::{Election, Leader, Leadership, Observed, OfficeObserver};
 pub use grant::Grant;
 pub use guard::{Guard, Released};
 pub use job::{
-    Begin, Job, JobHealth, JobStatus, JobVerdict, NoTurn, PastRun, Pause, PauseEnd, Run, RunState,
-    Schedule, Times, Turn,
+    Begin, Job, JobHealth, JobStatus, JobVerdict, NoTurn, PastRun, Pause, PauseEnd, Retry, Run,
+    RunState, Schedule, Times, Turn,
 };
 pub use key_list::{Gap, Listing};
 pub use leasehold_core::advice::{Choice, Durations, Experience, Risk};
@@ -73,6 +73,7 @@ pub use recipes::freeze::Frozen;
 pub use recipes::idempotency::{Delivery, IdempotencyKey, Processing};
 pub use recipes::partitions::{Partition, PartitionGroup, Partitions, Rebalance, WorkerReport};
 pub use recipes::pool::Pool;
+pub use recorder::action_log::{ActionKind, OperatorAction};
 pub use recorder::incident_log::IncidentKind;
 pub use recorder::stored::HoldState;
 pub use rwlock::RwLock;

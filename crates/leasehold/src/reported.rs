@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use leasehold_core::{Key, Note, Party};
 
-use crate::job::{JobHealth, JobStatus, Pause, Run, Times};
+use crate::job::{JobHealth, JobStatus, Pause, Retry, Run, Times};
 use crate::key_list::Gap;
 use crate::operator::history::{KeyHistory, KeyKind, PastHold};
 use crate::operator::incidents::{HistoryBudget, Incident, Incidents, RECORDING_STARTED};
+use crate::recorder::action_log::{ActionKind, OperatorAction};
 use crate::recorder::incident_log::IncidentKind;
 use crate::recorder::stored::HoldState;
 use crate::why::{Callers, Link, Why};
@@ -55,6 +56,14 @@ impl Pause {
     }
 }
 
+impl Retry {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn reported(is_allowed: bool, detail: String) -> Self {
+        Self { is_allowed, detail }
+    }
+}
+
 impl Times {
     #[doc(hidden)]
     #[must_use]
@@ -82,6 +91,7 @@ impl JobStatus {
             overdue_at: None,
             too_long_at: (health == JobHealth::TooLong).then_some(ZERO),
             pause: None,
+            actions: Vec::new(),
             failure: None,
             alarm_after: None,
             postponed: None,
@@ -102,6 +112,7 @@ impl KeyHistory {
             now,
             holds: Vec::new(),
             runs: Vec::new(),
+            actions: Vec::new(),
             left_out: 0,
             left_out_is_exact: false,
             complete_since: now,
@@ -153,6 +164,14 @@ impl Incident {
     }
 }
 
+impl OperatorAction {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn reported(kind: ActionKind, key: String, by: String, reason: String) -> Self {
+        Self { kind, key, by, reason, version: None, at: ZERO, until: None, skipped_periods: None }
+    }
+}
+
 impl Incidents {
     /// `gaps` are the reasons why the list is incomplete between `since` and `complete_since`.
     #[doc(hidden)]
@@ -169,6 +188,7 @@ impl Incidents {
             now,
             since,
             list: Vec::new(),
+            actions: Vec::new(),
             budget: HistoryBudget::default(),
             gaps: gaps.into_iter().map(|why| (until, why)).collect(),
             began: is_young.then_some(until),

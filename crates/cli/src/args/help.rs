@@ -17,7 +17,10 @@ const GROUPS: [(&str, &[&str]); 6] = [
         "to inspect locks and jobs",
         &["ls", "inspect", "why", "watch", "leader", "jobs", "history", "advise"],
     ),
-    ("for operators", &["break", "freeze", "unfreeze", "pause", "resume", "slots", "forget"]),
+    (
+        "for operators",
+        &["break", "freeze", "unfreeze", "pause", "resume", "retry", "slots", "forget"],
+    ),
     ("to check or change a store", &["doctor", "torture", "schema", "move", "reshard"]),
     ("to get started", &["demo", "completions", "man"]),
 ];

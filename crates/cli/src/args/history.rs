@@ -10,7 +10,8 @@ use super::time::{PastTime, past_time};
 /// Without a key, lists the incidents of the last 24 hours across all keys: crashed holders, lost
 /// and broken locks, failed and interrupted jobs, and deadlocks. If the store started recording
 /// less than 24 hours ago, the list starts at that point. With an explicit `--since 24h`, the
-/// earlier time is reported as unknown.
+/// earlier time is reported as unknown. With or without a key, it also lists operator actions, such
+/// as pauses and freezes ("actions" in JSON, if there are any).
 ///
 /// The store keeps a key's last 50 holds for 30 days: who held the lock, when, how long it waited,
 /// and how the hold ended. For an election, the holds are its leaders. For a job, the store keeps

@@ -164,13 +164,16 @@ pub(crate) struct BreakArgs {
 ///
 /// Deletes a job's runs (`once`), leader changes, a rate limit's count, the number of slots, the
 /// result of `idempotent`, the highest --sequence, and the data behind `history` and `advise`. A
-/// forgotten job runs again the next time it is requested. If the key is currently held, nothing is
-/// deleted and the exit code is 75.
+/// forgotten job runs again the next time it is requested, but `retry` does that without deleting
+/// its history. If the key is currently held, nothing is deleted and the exit code is 75.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct ForgetArgs {
     /// The key to forget: 1 to 512 bytes of UTF-8
     pub(crate) key: Key,
+    /// The reason, recorded in the history
+    #[arg(long, value_name = "TEXT", value_parser = Note::new)]
+    pub(crate) reason: Option<Note>,
 }
 
 /// Check which guarantees the store provides

@@ -120,7 +120,8 @@ pub(crate) struct OnceArgs {
 /// `health` is `failed`, `overdue` or `too_long`, which are alarms, or `retrying`, `paused` or
 /// `fine`. `overdue` is the time at which the job becomes overdue. Runs are as in `history --json`.
 /// A job that was requested too late and has never run has the state `missed`. A run killed by a
-/// signal also has "signal", and a run that failed for a known reason has "failure_reason".
+/// signal also has "signal", and a run that failed for a known reason has "failure_reason". A job
+/// with operator actions has "actions", as in `history --json`.
 #[derive(Debug, Group)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct JobsArgs {

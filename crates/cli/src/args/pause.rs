@@ -1,4 +1,4 @@
-//! The arguments of `pause` and `resume`.
+//! The arguments of `pause`, `resume` and `retry`.
 
 use std::time::Duration;
 
@@ -41,6 +41,24 @@ pub(crate) struct PauseArgs {
 pub(crate) struct ResumeArgs {
     /// The job
     pub(crate) key: Key,
+}
+
+/// Let a failed job run again
+///
+/// The next caller runs the failed period, version or migration again, and the job keeps its
+/// history. This does not start the job. If the job is running or has succeeded, or if the failed
+/// period is over, nothing changes and the exit code is 1.
+#[derive(Debug, Group)]
+#[command(after_long_help = exit::ELSEWHERE)]
+pub(crate) struct RetryArgs {
+    /// The job
+    pub(crate) key: Key,
+    /// The version to retry [default: the last run's period or version]
+    #[arg(long, value_name = "VERSION")]
+    pub(crate) version: Option<String>,
+    /// The reason, recorded in the history
+    #[arg(long, value_name = "TEXT", value_parser = Note::new)]
+    pub(crate) reason: Option<Note>,
 }
 
 /// Parses a date and time into a duration since the Unix epoch.

@@ -5,6 +5,7 @@ pub(crate) mod forget;
 pub(crate) mod freeze;
 pub(crate) mod pause;
 pub(crate) mod reshard;
+pub(crate) mod retry;
 #[cfg(feature = "postgres")]
 pub(crate) mod schema;
 pub(crate) mod slots;

@@ -1,5 +1,6 @@
 //! `leasehold history`: shows a key's recent holds or a job's recent runs.
 
+pub(super) mod actions;
 mod incidents;
 mod table;
 mod timeline;
@@ -49,7 +50,11 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     } else if !history.holds.is_empty() || !history.runs.is_empty() {
         output.print(&human(&history, at))?;
     } else if let Some(asked) = asked.filter(|_| has_entries) {
-        output.print(&nothing_then(&history, asked))?;
+        output.print(&(nothing_then(&history, asked) + &actions::section(&history.actions)))?;
+    } else if !history.actions.is_empty() {
+        let (key, zone) = (printable(key.as_str()), local(history.now, "%Z"));
+        let heading = format!("{STRONG}{key}{STRONG:#}  no recorded holds; times are in {zone}\n");
+        output.print(&(heading + &actions::section(&history.actions)))?;
     } else {
         output.note(format_args!("{:?} has no history at {backend}", key.as_str()));
     }
@@ -135,6 +140,7 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
     if let Some(reach) = reach(history) {
         let _ = writeln!(text, "{reach}");
     }
+    text += &actions::section(&history.actions);
     if at.is_none() {
         let _ = write!(text, "\n{}", timeline::draw(history, |time| local(time, DAY_AND_TIME)));
     }

@@ -2,13 +2,16 @@
 
 mod nagios;
 
+use std::time::Duration;
+
 use anstyle::{AnsiColor, Style};
 use leasehold::input::quoted;
 use leasehold::{JobHealth, JobStatus, JobVerdict, Listing, Run, RunState};
-use leasehold_json::PastRun;
+use leasehold_json::{OperatorAction, PastRun};
 use serde::Serialize;
 
 use super::found_nothing;
+use super::history::actions::describe;
 use crate::args::{Common, JobsArgs};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
@@ -23,6 +26,8 @@ const TROUBLE: Style = AnsiColor::Red.on_default().bold();
 const STRIP: usize = 50;
 /// How many reasons for an incomplete list are shown.
 const GAPS: usize = 10;
+/// How many operator actions are shown for a job, and for how long.
+const ACTIONS: (usize, Duration) = (3, Duration::from_hours(24 * 30));
 
 /// A job, as `--json` prints it. The field names are part of the interface.
 #[derive(Serialize)]
@@ -48,6 +53,8 @@ struct JobOutput<'a> {
     last_success: Option<String>,
     runs: Vec<PastRun>,
     pause: Option<PauseOutput<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actions: Option<Vec<OperatorAction>>,
     list_is_complete: bool,
 }
 
@@ -125,10 +132,11 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
                     since: show_time(pause.since),
                     until: pause.until.map(show_time),
                 }),
+                actions: OperatorAction::list(job.actions.clone()),
                 list_is_complete: jobs.is_complete(),
             })?;
         } else {
-            output.print(&human(job))?;
+            output.print(&(human(job) + &recent_actions(job)))?;
         }
     }
     for gap in jobs.gaps.iter().take(GAPS) {
@@ -195,6 +203,17 @@ fn human(job: &JobStatus) -> String {
         job.health().as_str(),
         job.health_reason(),
     )
+}
+
+/// One line for each recent operator action, oldest first.
+fn recent_actions(job: &JobStatus) -> String {
+    let (most, age) = ACTIONS;
+    let last = job.actions.iter().skip(job.actions.len().saturating_sub(most));
+    let recent = last.filter(|it| job.now.saturating_sub(it.until.unwrap_or(it.at)) < age);
+    let lines = recent.map(|it| {
+        format!("  {} by {}: {}\n", show_time(it.at), printable(&it.by), describe(it, show_time))
+    });
+    lines.collect::<Vec<_>>().concat()
 }
 
 /// Shows each recent run as a symbol, followed by a count per state.

@@ -252,11 +252,14 @@ fn began(run: &Run) -> String {
 /// Explains why a job is not retried after `run`, and how to allow a retry.
 fn not_again(args: &OnceArgs, run: &Run) -> String {
     let (key, began) = (args.key.as_str(), began(run));
+    let word = for_a_shell(&printable(key));
     if let Some(asked) = args.version.as_deref().filter(|asked| *asked != run.period) {
         let (asked, later) = (printable(asked), printable(&run.period));
         return format!(
             "{key:?} did not succeed for {asked}, and is not tried again after {later}, which \
-             started {began}. Pass --retry-failed N to allow a retry"
+             started {began}. To allow a retry, use `leasehold retry {word} --version={}`, or pass \
+             --retry-failed N",
+            for_a_shell(&asked)
         );
     }
     let how = match (run.state, shown_code(run.code, run.failure_reason.as_deref())) {
@@ -267,11 +270,11 @@ fn not_again(args: &OnceArgs, run: &Run) -> String {
     };
     let reason = own_reason(run.failure_reason.as_deref()).filter(|_| !run.reached_max_hold);
     let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
-    let (word, retries) = (for_a_shell(&printable(key)), run.failures);
+    let retries = run.failures;
     format!(
-        "{key:?} failed{how}{reason}, and is not tried again. The run started {began}. Pass \
-         --retry-failed {retries} to run it again, or use `leasehold forget {word}` to delete all \
-         its runs"
+        "{key:?} failed{how}{reason}, and is not tried again. The run started {began}. Use \
+         `leasehold retry {word}` or pass --retry-failed {retries} to run it again, or use \
+         `leasehold forget {word}` to delete all its runs"
     )
 }
 

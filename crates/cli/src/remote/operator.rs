@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold::{
     Callers, Error, ErrorKind, Fence, Gap, Incidents, JobStatus, Key, KeyHistory, Line, LineHead,
-    Listing, Moment, Party, Pause, PauseEnd, Result, Why, clock,
+    Listing, Moment, Party, Pause, PauseEnd, Result, Retry, Why, clock,
 };
 use leasehold_json::{self as json, millis};
 use leasehold_operations::{Ended, Kind};
@@ -237,5 +237,31 @@ impl Remote {
     pub(crate) async fn resume(&self, key: &Key) -> Result<bool> {
         let call = Call::about("resume the job", "jobs/KEY/resume", key).post(json!({}));
         Ok(self.get::<PauseChange>(call).await?.pause.is_some())
+    }
+
+    pub(crate) async fn retry(
+        &self,
+        key: &Key,
+        reason: &str,
+        version: Option<&str>,
+    ) -> Result<Retry> {
+        #[derive(Deserialize)]
+        struct Response {
+            is_allowed: bool,
+            detail: String,
+        }
+        let body = json!({ "reason": reason, "version": version });
+        let mut call = Call::about("retry the job", "jobs/KEY/retry", key).post(body);
+        // A second attempt could retry the run that the first one allowed.
+        call.is_repeatable = false;
+        match self.shared.gateways.send::<Response>(&call).await {
+            Ok(reply) => Ok(Retry::reported(reply.body.is_allowed, reply.body.detail)),
+            Err(fault) if fault.problem.is(Kind::NotFound) => {
+                let detail = "the gateway has no route for this. Upgrade it to 0.2.4 or later, or \
+                              use the store's own URL";
+                Err(self.error(ErrorKind::Unsupported, "retry the job", detail).about(key))
+            }
+            Err(fault) => Err(fault.error),
+        }
     }
 }

@@ -15,7 +15,7 @@ use crate::serve::gateway::Gateway;
 const UNTIL_GO: &str = "until [ -e go ]; do sleep 0.05; done";
 
 impl Gateway {
-    fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}", self.address.replace("0.0.0.0", "127.0.0.1"))
     }
 }
@@ -28,7 +28,7 @@ impl Lab {
         command
     }
 
-    fn run_through(&self, url: &str, arguments: &[&str]) -> Finished {
+    pub(crate) fn run_through(&self, url: &str, arguments: &[&str]) -> Finished {
         Process::of(&mut self.through(url, arguments)).finish()
     }
 

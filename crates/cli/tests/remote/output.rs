@@ -18,12 +18,14 @@ fn timeless(text: &str, store: &str) -> String {
 #[test]
 fn operators_see_the_same_as_in_the_store() {
     let lab = Lab::new();
-    let setup: [&[&str]; 10] = [
+    let setup: [&[&str]; 12] = [
         &["acquire", "a/b c?", "--ttl=10m", "--note=held", "--sequence=7"],
         &["acquire", "broken", "--ttl=10m", "--slots=3", "--units=2"],
         &["break", "broken", "--yes", "--reason=stuck"],
         &["freeze", "frozen", "--reason=audit", "--for=1h"],
         &["once", "done", "--every", LONG_PERIOD, "--", "true"],
+        &["once", "failed", "--version=v1", "--", "false"],
+        &["retry", "failed", "--reason=fixed"],
         &["once", "failed", "--version=v1", "--", "false"],
         &["once", "paused", "--version=v1", "--", "true"],
         &["pause", "paused", "--reason=later"],

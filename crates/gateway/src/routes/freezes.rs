@@ -65,7 +65,7 @@ pub(crate) async fn unfreeze(
     Input(UnfreezeRequest {}): Input<UnfreezeRequest>,
 ) -> Result<Json<Unfrozen>, Problem> {
     caller.must(Verb::Break, &key)?;
-    let was_frozen = gateway.ask(gateway.client.unfreeze(key.clone())).await?;
+    let was_frozen = gateway.ask(gateway.client.unfreeze_as(key.clone(), &caller.name)).await?;
     if was_frozen {
         tracing::warn!(caller = %shown(&caller.name), ?key, "lifted a freeze");
     }

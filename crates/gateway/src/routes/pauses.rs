@@ -94,7 +94,7 @@ pub(crate) async fn resume(
     Input(ResumeWish {}): Input<ResumeWish>,
 ) -> Result<Json<PauseChange>, Problem> {
     caller.must(Verb::Break, &key)?;
-    let ended = gateway.ask(gateway.client.resume_job(key.clone())).await?;
+    let ended = gateway.ask(gateway.client.resume_job_as(key.clone(), &caller.name)).await?;
     if ended.is_some() {
         tracing::warn!(caller = %shown(&caller.name), ?key, "resumed a job");
     }

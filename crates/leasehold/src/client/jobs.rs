@@ -1,4 +1,4 @@
-//! Operator calls that list jobs and elections, and pause or resume jobs.
+//! Operator calls that list jobs and elections, and pause, resume or retry jobs.
 
 use std::fmt;
 
@@ -7,8 +7,9 @@ use leasehold_core::{Key, Note};
 use leasehold_store::error::{ErrorKind, Result};
 
 use super::Client;
-use crate::job::{self, JobStatus, Pause, PauseEnd, Run};
+use crate::job::{self, JobStatus, Pause, PauseEnd, Retry, Run};
 use crate::key_list::{Gap, KeyList, Listing};
+use crate::recorder::action_log::{self, ActionKind, StoredAction};
 use crate::records;
 use crate::session::Handle;
 
@@ -124,11 +125,11 @@ impl Client {
         end: PauseEnd,
     ) -> Result<Pause> {
         let key = self.key(key)?;
-        let reason = Note::new(reason).map_err(|error| {
-            let detail = format!("invalid reason: {error}");
-            self.error(ErrorKind::Invalid, "pause the job", detail).about(&key)
-        })?;
-        job::pause(self.handle_of(&key), &key, by, reason.as_str(), end).await
+        self.check_reason(reason, "pause the job", &key)?;
+        let (pause, now) = job::pause(self.handle_of(&key), &key, by, reason, end).await?;
+        let action = StoredAction::new(ActionKind::Pause, &key, by, reason);
+        self.record(&key, action.during(now, pause.until)).await;
+        Ok(pause)
     }
 
     /// Resumes a job, and returns the pause that it lifted, if any. The job may run immediately if
@@ -146,7 +147,81 @@ impl Client {
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<Option<Pause>> {
+        self.resume_job_as(key, self.owner()).await
+    }
+
+    /// Like [`Client::resume_job`], and records the operator.
+    #[doc(hidden)]
+    pub async fn resume_job_as(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        by: &str,
+    ) -> Result<Option<Pause>> {
         let key = self.key(key)?;
-        job::resume(self.handle_of(&key), &key).await
+        let ended = job::resume(self.handle_of(&key), &key).await?;
+        if ended.is_some() {
+            self.record(&key, StoredAction::new(ActionKind::Resume, &key, by, "")).await;
+        }
+        Ok(ended)
+    }
+
+    /// Lets the next caller run a failed job again, with all its [retries](crate::Job::retry_failed).
+    /// The job keeps its history, which records `by` and `reason`.
+    ///
+    /// This applies to `version`, or by default to the last run's period or version. Nothing
+    /// changes if the job is running, if that period or version has succeeded, or if the period is
+    /// over. If another version succeeds first, the retried one is treated as failed again.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::{Begin, Schedule};
+    ///
+    /// let job = client.job("schema", Schedule::version("v42")?)?;
+    /// let Begin::Turn(turn) = job.begin().await? else { panic!("not due") };
+    /// turn.fail().await?;
+    /// assert!(matches!(job.begin().await?, Begin::Failed(_)));
+    ///
+    /// assert!(client.retry_job("schema", "carol", "the disk was full", None).await?.is_allowed);
+    /// assert!(matches!(job.begin().await?, Begin::Turn(_)));
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the retry may or may not have been allowed.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] if no job has run under `key` or `reason` exceeds 1024 bytes. Also
+    /// any error from [`Client::job_list`].
+    pub async fn retry_job(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        by: &str,
+        reason: &str,
+        version: Option<&str>,
+    ) -> Result<Retry> {
+        let key = self.key(key)?;
+        self.check_reason(reason, "retry the job", &key)?;
+        let (retry, version) = Box::pin(job::retry(self.handle_of(&key), &key, version)).await?;
+        if retry.is_allowed {
+            let action = StoredAction::new(ActionKind::Retry, &key, by, reason);
+            self.record(&key, action.with_version(version)).await;
+        }
+        Ok(retry)
+    }
+
+    fn check_reason(&self, reason: &str, attempt: &'static str, key: &Key) -> Result<()> {
+        Note::new(reason).map(drop).map_err(|error| {
+            self.error(ErrorKind::Invalid, attempt, format!("invalid reason: {error}")).about(key)
+        })
+    }
+
+    /// Adds an operator's action to the log, unless history is turned off.
+    pub(crate) async fn record(&self, key: &Key, action: StoredAction) {
+        if self.run_recorder().is_some() {
+            action_log::append(self.handle_of(key), action).await;
+        }
     }
 }

@@ -211,6 +211,7 @@ impl JobStatus {
                 ", and the unsuccessful attempts exceed its retries by more than three"
             }
             Some(Failure::Earlier) => ", and no run has succeeded since its alarm fired",
+            Some(Failure::RetryIsAllowed) => ", and an operator has allowed a retry",
             None => "",
         };
         said.to_owned()

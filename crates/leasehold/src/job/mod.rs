@@ -1,5 +1,6 @@
 //! Jobs: work that one machine in a fleet runs once per period or once per version.
 
+mod actions;
 #[cfg(feature = "cron")]
 mod cron;
 mod detached;
@@ -14,6 +15,7 @@ mod next;
 mod no_turn;
 mod operator;
 mod pause;
+mod retry;
 mod run;
 mod schedule;
 mod seen;
@@ -42,10 +44,12 @@ pub use self::no_turn::NoTurn;
 pub(crate) use self::operator::{pause, resume};
 pub(crate) use self::pause::name as pause_name;
 pub use self::pause::{Pause, PauseEnd};
-pub use self::run::{Run, RunState};
+pub use self::retry::Retry;
+pub(crate) use self::retry::retry;
+pub use self::run::{PastRun, Run, RunState};
 pub use self::schedule::{Schedule, Times};
+pub use self::status::JobStatus;
 pub(crate) use self::status::status_with;
-pub use self::status::{JobStatus, PastRun};
 pub use self::turn::Turn;
 
 /// Work that succeeds at most once per period or version, on one machine in a fleet.

@@ -62,9 +62,11 @@ impl Job {
     fn failed(&self, run: &Run) -> String {
         let version = self.schedule.version_name();
         let (when, owner) = (utc(run.ended.unwrap_or(run.started)), shown(&run.owner));
+        let mut retry = "leasehold retry KEY";
         let mut retries = format!("set `retries` to at least {}", run.failures);
         let what = if version.is_some_and(|asked| asked != run.period) {
             // The record only has details of the last run, which was for another version.
+            retry = "leasehold retry KEY --version VERSION";
             "increase `retries`".clone_into(&mut retries);
             format!(
                 "failed for this version before version {} ran (`leasehold history KEY` shows \
@@ -82,14 +84,14 @@ impl Job {
         let other =
             if version.is_some() { "use a new version" } else { "wait for the next period" };
         format!(
-            "{what}, and will not be retried. To run it again, {retries}, or {other}. \
-             `leasehold forget KEY` deletes all its runs"
+            "{what}, and will not be retried. To let it run again, use `{retry}`. You can also \
+             {retries}, or {other}. `leasehold forget KEY` deletes all its runs"
         )
     }
 }
 
 /// A Unix time in RFC 3339 format. The date library is only part of the `cron` feature.
-fn utc(time: Duration) -> String {
+pub(super) fn utc(time: Duration) -> String {
     let (days, second) = (time.as_secs() / 86_400, time.as_secs() % 86_400);
     // Count 400-year cycles from 0000-03-01, so that a leap day is the last day of its year.
     let (cycle, day) = ((days + 719_468) / 146_097, (days + 719_468) % 146_097);

@@ -12,7 +12,7 @@ use crate::session::Handle;
 use crate::{clock, records};
 
 /// Fails for an unknown job, because a mistyped key would leave the real job running.
-async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobState> {
+pub(super) async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobState> {
     records::ensure_records(handle.store(), attempt, job)?;
     let (state, reading) = records::read::<JobState>(handle, job, state::KIND).await?;
     let state = if state.is_some() {
@@ -26,13 +26,14 @@ async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobS
     state.ok_or_else(|| handle.error(ErrorKind::Invalid, attempt, detail).about(job))
 }
 
+/// Returns the pause, and the store's time when it was written.
 pub(crate) async fn pause(
     handle: &Handle,
     job: &Key,
     by: &str,
     reason: &str,
     end: PauseEnd,
-) -> Result<Pause> {
+) -> Result<(Pause, Duration)> {
     const ATTEMPT: &str = "pause the job";
     let state = known(handle, job, ATTEMPT).await?;
     let pausing = pause::change(handle, job, |last, now| {
@@ -71,5 +72,5 @@ pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> 
         // A listed job with neither a record nor a pause would be reported as a gap.
         index::unlist(handle, job).await?;
     }
-    Ok(ended)
+    Ok(ended.map(|(pause, _)| pause))
 }

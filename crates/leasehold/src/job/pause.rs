@@ -93,12 +93,12 @@ pub(crate) fn name(job: &Key) -> Option<Key> {
 }
 
 /// Calls `change` with the last pause and the store's time, and stores the result unless it is
-/// `None`.
+/// `None`. Returns both the stored pause and that time.
 pub(super) async fn change(
     handle: &Handle,
     job: &Key,
     change: impl Fn(Option<Pause>, Duration) -> Option<Pause>,
-) -> Result<Option<Pause>> {
+) -> Result<Option<(Pause, Duration)>> {
     let too_long = || {
         let detail = "the key or the reason is too long";
         handle.error(ErrorKind::Invalid, "pause the job", detail).about(job)
@@ -119,7 +119,7 @@ pub(super) async fn change(
         let record = records::record(KIND, &stored, Record::MAX_KEEP).ok_or_else(too_long)?;
         let provided = Provided::Unchanged(reading.written.map(|written| written.version));
         if records::write(handle, &name, provided, &record).await? {
-            return Ok(Some(stored.into()));
+            return Ok(Some((stored.into(), now)));
         }
     }
 }

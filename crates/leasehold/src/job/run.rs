@@ -36,13 +36,60 @@ pub struct Run {
     /// [`Turn::fail_with`](crate::Turn::fail_with), or else `exit code N`, `killed by signal N` or
     /// `reached max_hold`. `None` if the run did not fail or the reason is unknown.
     pub failure_reason: Option<String>,
-    /// How many runs of this period failed.
+    /// How many runs of this period failed, since the last [retry](crate::Client::retry_job) if any.
     pub failures: u32,
     /// When the next period starts, if there is one.
     pub next: Option<Duration>,
     /// Whether, according to the job indexes, only release 2145e984 has run the job.
     #[doc(hidden)]
     pub is_former: bool,
+}
+
+/// A run in a job's history, or a series of consecutive missed periods.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub struct PastRun {
+    /// The run's state, or [`RunState::Missed`].
+    pub state: RunState,
+    /// The version, or the period's start in Unix milliseconds.
+    pub period: String,
+    /// When the period started, or `None` for a version.
+    pub period_begins: Option<Duration>,
+    /// The client that ran the job.
+    pub owner: String,
+    /// The run's fencing token.
+    pub fence: Option<Fence>,
+    /// When the run or the first missed period started.
+    pub started: Duration,
+    /// When the run or the last missed period ended. `None` if it is still running or its runner
+    /// died.
+    pub ended: Option<Duration>,
+    /// The exit code, if a command exited or could not start.
+    pub code: Option<i32>,
+    /// The signal number, if the run failed because a signal killed its command.
+    pub signal: Option<i32>,
+    /// See [`Run::failure_reason`].
+    pub failure_reason: Option<String>,
+    /// The attempt number within the period or version, starting at 1. Zero for missed periods.
+    pub tries: u32,
+    /// The number of missed periods, or zero for a run.
+    pub missed: u64,
+    /// If `false`, `missed` is a lower bound. At most 2000 cron periods are counted.
+    pub missed_is_exact: bool,
+}
+
+impl PastRun {
+    /// Returns how long the run took, or has taken by `now`. Returns `None` for missed periods, or
+    /// if the runner died.
+    #[must_use]
+    pub fn duration(&self, now: Duration) -> Option<Duration> {
+        let end = match self.state {
+            RunState::Running => now,
+            RunState::Missed => return None,
+            _ => self.ended?,
+        };
+        Some(end.saturating_sub(self.started))
+    }
 }
 
 /// The state of a run.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold_core::{Fence, Key};
+use leasehold_core::{Fence, Key, Version};
 use leasehold_store::error::Result;
 
 use super::pause::{self, Pause};
@@ -13,6 +13,7 @@ use crate::{clock, records};
 
 pub(super) struct SeenJob {
     pub(super) state: JobState,
+    pub(super) version: Option<Version>,
     pub(super) last: Run,
     /// Whether the last run is only treated as running because a quarantine may hide its hold.
     pub(super) is_in_doubt: bool,
@@ -39,7 +40,14 @@ pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob
         futures::try_join!(without_pause(handle, key), pause::last(handle, key))?;
     let seen = seen.or_else(|| {
         let state = JobState::only_paused(pause.as_ref().filter(|pause| pause.lasts_at(now))?);
-        Some(SeenJob { last: state.run(), state, is_in_doubt: false, pause: None, now })
+        Some(SeenJob {
+            last: state.run(),
+            state,
+            version: None,
+            is_in_doubt: false,
+            pause: None,
+            now,
+        })
     });
     Ok(seen.map(|seen| SeenJob { pause, ..seen }))
 }
@@ -65,7 +73,8 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
                 Err(error) => return Err(error),
             }
         }
-        return Ok((Some(SeenJob { state, last, is_in_doubt, pause: None, now }), now));
+        let version = reading.written.map(|written| written.version);
+        return Ok((Some(SeenJob { state, version, last, is_in_doubt, pause: None, now }), now));
     }
 }
 

@@ -39,6 +39,8 @@ pub(crate) enum Failure {
     TooManyTries,
     /// The job had already failed before its last run, and has not succeeded since.
     Earlier,
+    /// An operator has allowed a retry, which has not started.
+    RetryIsAllowed,
 }
 
 /// The record, stored as JSON. Times are Unix milliseconds.
@@ -242,6 +244,24 @@ impl JobState {
         is_new.then(|| Self { postponed, ..self.clone() })
     }
 
+    /// Resets the counters that keep the last run's period or version from running again. The
+    /// attempt number and any alarm carry over.
+    pub(super) fn retrying(&self, last: RunState, now: Duration) -> Self {
+        let failing = self.failing || (self.ended.is_some() && self.failure(last, now).is_some());
+        Self { failures: 0, deaths: 0, tries: Some(self.tries()), failing, ..self.clone() }
+    }
+
+    /// Resets the failures of a version other than the last run's, if the record has it.
+    pub(super) fn retrying_earlier(&self, version: &str) -> Option<Self> {
+        let mut state = self.clone();
+        state.tried.iter_mut().find(|(name, _)| name == version)?.1 = 0;
+        Some(state)
+    }
+
+    pub(super) fn has_earlier_failures(&self) -> bool {
+        self.tried.iter().any(|(_, failures)| *failures > 0)
+    }
+
     pub(super) fn postponed(&self) -> Option<(String, Duration)> {
         self.postponed.clone().map(|(version, from)| (version, Duration::from_millis(from)))
     }
@@ -252,6 +272,7 @@ impl JobState {
         match state {
             RunState::Succeeded | RunState::Missed => None,
             RunState::Died => Some(Failure::Died),
+            RunState::Failed if self.failing && self.failures == 0 => Some(Failure::RetryIsAllowed),
             RunState::Failed if self.failures > retries => Some(Failure::NoRetryLeft),
             _ if self.failing => Some(Failure::Earlier),
             _ if self.tries() > retries.saturating_add(1 + DEATHS) => Some(Failure::TooManyTries),

@@ -5,13 +5,14 @@ use std::time::Duration;
 use leasehold_core::{Fence, Key};
 use leasehold_store::error::Result;
 
-use super::failure;
 use super::next::{self, NextPeriod};
 use super::pause::Pause;
-use super::run::{Run, RunState};
+use super::run::{PastRun, Run, RunState};
 use super::schedule::Schedule;
 use super::seen::{self, SeenJob};
 use super::state::{Failure, GRACE};
+use super::{actions, failure};
+use crate::recorder::action_log::OperatorAction;
 use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
@@ -46,6 +47,8 @@ pub struct JobStatus {
     pub too_long_at: Option<Duration>,
     /// The current pause, if any.
     pub pause: Option<Pause>,
+    /// The recent operator actions on the job's key, oldest first.
+    pub actions: Vec<OperatorAction>,
     pub(crate) failure: Option<Failure>,
     /// The health and its reason, if a gateway computed them.
     pub(crate) reported: Option<(&'static str, String)>,
@@ -58,62 +61,19 @@ pub struct JobStatus {
     pub(crate) unrecorded_until: Option<Duration>,
 }
 
-/// A run in a job's history, or a series of consecutive missed periods.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-#[non_exhaustive]
-pub struct PastRun {
-    /// The run's state, or [`RunState::Missed`].
-    pub state: RunState,
-    /// The version, or the period's start in Unix milliseconds.
-    pub period: String,
-    /// When the period started, or `None` for a version.
-    pub period_begins: Option<Duration>,
-    /// The client that ran the job.
-    pub owner: String,
-    /// The run's fencing token.
-    pub fence: Option<Fence>,
-    /// When the run or the first missed period started.
-    pub started: Duration,
-    /// When the run or the last missed period ended. `None` if it is still running or its runner
-    /// died.
-    pub ended: Option<Duration>,
-    /// The exit code, if a command exited or could not start.
-    pub code: Option<i32>,
-    /// The signal number, if the run failed because a signal killed its command.
-    pub signal: Option<i32>,
-    /// See [`Run::failure_reason`].
-    pub failure_reason: Option<String>,
-    /// The attempt number within the period or version, starting at 1. Zero for missed periods.
-    pub tries: u32,
-    /// The number of missed periods, or zero for a run.
-    pub missed: u64,
-    /// If `false`, `missed` is a lower bound. At most 2000 cron periods are counted.
-    pub missed_is_exact: bool,
-}
-
-impl PastRun {
-    /// Returns how long the run took, or has taken by `now`. Returns `None` for missed periods, or
-    /// if the runner died.
-    #[must_use]
-    pub fn duration(&self, now: Duration) -> Option<Duration> {
-        let end = match self.state {
-            RunState::Running => now,
-            RunState::Missed => return None,
-            _ => self.ended?,
-        };
-        Some(end.saturating_sub(self.started))
-    }
-}
-
 /// Returns `None` if the job has no record.
-pub(super) async fn status(handle: &Handle, key: &Key) -> Result<Option<JobStatus>> {
+pub(super) async fn status(
+    handle: &Handle,
+    key: &Key,
+    actions: Vec<OperatorAction>,
+) -> Result<Option<JobStatus>> {
     let history = match stored::read(handle, key).await {
         Ok((history, _)) => history,
         // The history is optional.
         Err(error) if !error.is_transient() => StoredHistory::default(),
         Err(error) => return Err(error),
     };
-    status_with(handle, key, history).await
+    status_with(handle, key, history, actions).await
 }
 
 /// Like [`status`], with a history that was already read. The last run comes from the job's own
@@ -122,13 +82,19 @@ pub(crate) async fn status_with(
     handle: &Handle,
     key: &Key,
     stored: StoredHistory,
+    actions: Vec<OperatorAction>,
 ) -> Result<Option<JobStatus>> {
-    Ok(seen::look_at(handle, key).await?.map(|seen| of(key, seen, stored)))
+    Ok(seen::look_at(handle, key).await?.map(|seen| of(key, seen, stored, actions)))
 }
 
-pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStatus {
+pub(super) fn of(
+    key: &Key,
+    seen: SeenJob,
+    mut stored: StoredHistory,
+    actions: Vec<OperatorAction>,
+) -> JobStatus {
     let lasting = seen.lasting_pause().cloned();
-    let SeenJob { state, last, is_in_doubt, pause, now } = seen;
+    let SeenJob { state, last, is_in_doubt, pause, now, .. } = seen;
     if state.has_run() {
         stored.add_run(state.past());
     }
@@ -175,6 +141,7 @@ pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStat
         overdue_at,
         too_long_at: longest.map(|longest| last.started.saturating_add(longest)),
         pause: lasting,
+        actions: actions::of_job(key, actions, pause.as_ref(), schedule.as_ref(), &runs, now),
         reported: None,
         failure: state.failure(last.state, now).filter(|_| !is_tolerated),
         alarm_after,

@@ -11,6 +11,7 @@ use crate::client::Client;
 use crate::job;
 use crate::key_list::{KeyList, or_nothing};
 use crate::lock::{Attempt, Lock, newest};
+use crate::recorder::action_log::{ActionKind, StoredAction};
 use crate::recorder::incident_log::{self, LogChange};
 use crate::recorder::{budget, statistics, stored};
 use crate::records;
@@ -33,7 +34,9 @@ impl Client {
     ///
     /// This is a job's runs (so the job runs again), an election's leader changes, a limiter's
     /// meter, or a slot count. It also deletes the key's pause, [history](Client::history),
-    /// [incidents](Client::incidents) and [statistics](Client::experience).
+    /// [incidents](Client::incidents) and [statistics](Client::experience). The key's
+    /// [operator actions](crate::OperatorAction) are kept, and this call is added to them. To run a
+    /// failed job again and keep its history, use [`Client::retry_job`].
     ///
     /// # Cancel safety
     ///
@@ -46,6 +49,17 @@ impl Client {
     /// - [`ErrorKind::Disagrees`] while the key is held as a semaphore.
     /// - The store's error if it is unreachable or rejects a request.
     pub async fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
+        self.forget_as(key, self.owner(), "").await
+    }
+
+    /// Like [`Client::forget`], and records the operator and the reason.
+    #[doc(hidden)]
+    pub async fn forget_as(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        by: &str,
+        reason: &str,
+    ) -> Result<Forgotten> {
         // Keep the operator's own hold out of the new history.
         let lock = self.mutex(key)?.recorded_by(None);
         let (handle, key) = (lock.handle(), lock.key());
@@ -86,6 +100,7 @@ impl Client {
             or_nothing(budget::refund(handle, &past).await)?;
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
+            self.record(key, StoredAction::new(ActionKind::Forget, key, by, reason)).await;
             forgotten = Forgotten::Done;
         }
         // A key may have incidents even if its history did not fit the budget.

@@ -12,6 +12,7 @@ use leasehold_store::property::Property;
 use crate::client::Client;
 use crate::job::{self, PastRun, RunState};
 use crate::key_list::or_nothing;
+use crate::recorder::action_log::{self, ActionKind, OperatorAction, StoredAction};
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HoldState, KEPT, StoredHistory, StoredHold, id_of};
 use crate::recorder::{LAG, budget, of_party};
@@ -36,6 +37,8 @@ pub struct KeyHistory {
     pub holds: Vec<PastHold>,
     /// A job's last 50 runs and the missed periods between them, oldest first.
     pub runs: Vec<PastRun>,
+    /// Up to 20 recent operator actions on the key, oldest first.
+    pub actions: Vec<OperatorAction>,
     /// How many holds were omitted because they were too old or the key was too busy.
     pub left_out: u64,
     /// If `false`, `left_out` is a lower bound, because short-lived processes could not count their
@@ -135,6 +138,7 @@ impl KeyHistory {
         let runs = self.runs.iter().zip(next).filter(|pair| is_during(*pair));
         self.runs = runs.map(|(run, _)| run.clone()).collect();
         self.holds.retain(|hold| hold.began <= last && first <= hold.ended.unwrap_or(now));
+        self.actions.retain(|action| action.is_during(first, last));
         self.is_complete = self.complete_since <= first && first <= now;
         self
     }
@@ -184,17 +188,24 @@ impl Client {
             tokio::time::sleep(doubt).await;
             look = HistoryLook::take(handle, &key).await?;
         }
-        let (own, ledger) = futures::join!(records::reading(handle, &key), budget::read(handle));
-        let (own, ledger) = (own?.written, or_nothing(ledger.map(|found| found.body))?);
+        let (own, ledger, logged) = futures::join!(
+            records::reading(handle, &key),
+            budget::read(handle),
+            action_log::of_key(handle, &key)
+        );
+        let (own, ledger, logged) =
+            (own?.written, or_nothing(ledger.map(|found| found.body))?, logged?);
         let (kind, job) = match own.and_then(|own| records::primitive(&own.value)).as_deref() {
             Some("election") => (KeyKind::Office, None),
-            Some("job") => {
-                (KeyKind::Job, job::status_with(handle, &key, look.stored.clone()).await?)
-            }
+            Some("job") => (
+                KeyKind::Job,
+                job::status_with(handle, &key, look.stored.clone(), logged.clone()).await?,
+            ),
             _ => (KeyKind::Lock, None),
         };
-        let (runs, unrecorded) =
-            job.map(|job| (job.runs, job.unrecorded_until)).unwrap_or_default();
+        let (runs, unrecorded, actions) = job.map_or((Vec::new(), None, logged), |job| {
+            (job.runs, job.unrecorded_until, job.actions)
+        });
         let (left_out, left_out_is_exact) = (look.stored.left_out, !look.stored.was_hot);
         let short_until = ledger.map_or(0, |ledger| ledger.tight_until.max(ledger.full_until));
         let (now, holds) = (Duration::from_millis(look.now), look.holds());
@@ -210,6 +221,7 @@ impl Client {
             now,
             holds,
             runs,
+            actions,
             left_out,
             left_out_is_exact,
             complete_since,
@@ -254,6 +266,9 @@ impl Client {
                     recorder.flush().await;
                 }
             }
+        }
+        if has_ended && holder.is_freeze() {
+            self.record(key, StoredAction::new(ActionKind::Unfreeze, key, by, reason)).await;
         }
         Ok(has_ended)
     }

@@ -12,6 +12,7 @@ use crate::client::Client;
 use crate::job::{JobStatus, PastRun, RunState, shown_failure};
 use crate::key_list::Listing;
 use crate::operator::history::{HistoryLook, ensure_history};
+use crate::recorder::action_log::{self, OperatorAction};
 use crate::recorder::incident_log::{self, IncidentKind, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HOLD_AGE, StoredHold};
 use crate::recorder::{budget, watch_list};
@@ -37,6 +38,8 @@ pub struct Incidents {
     pub since: Duration,
     /// The incidents, oldest first.
     pub list: Vec<Incident>,
+    /// The operator actions, oldest first. A `forget` deletes its key's earlier incidents.
+    pub actions: Vec<OperatorAction>,
     /// The storage used by history.
     pub budget: HistoryBudget,
     /// Incidents may be missing up to each of these times, for the given reason.
@@ -167,6 +170,7 @@ impl Incidents {
     #[must_use]
     pub fn since(mut self, time: Duration) -> Self {
         self.list.retain(|incident| time <= incident.at);
+        self.actions.retain(|action| action.is_during(time, Duration::MAX));
         self.since = self.since.max(time);
         self
     }
@@ -186,6 +190,7 @@ impl Incidents {
     /// cycle whose keys pass.
     #[must_use]
     pub fn of_keys(mut self, is_wanted: impl Fn(&str) -> bool) -> Self {
+        self.actions.retain(|action| is_wanted(&action.key));
         self.list.retain_mut(|incident| {
             incident.circle.retain(|(key, _)| is_wanted(key));
             if let Some((key, holder)) =
@@ -262,7 +267,7 @@ impl Client {
     /// was lost, the result also includes abnormal runs that are still in the [job
     /// list](Client::job_list).
     ///
-    /// In addition to the jobs, this reads six records and the keys listed in four of them. Those
+    /// In addition to the jobs, this reads 14 records and the keys listed in four of them. Those
     /// list only keys that were held for at least a second, so a holder that crashes within its
     /// first second may be missing without a gap being reported. If a holder may have just crashed,
     /// the call waits for about a second.
@@ -301,11 +306,20 @@ impl Client {
     pub async fn reported_incidents(&self) -> Result<Incidents> {
         let shards = try_join_all(self.handles().iter().map(|handle| of_a_shard(handle))).await?;
         let (now, since, budget) = (Duration::ZERO, Duration::ZERO, HistoryBudget::default());
-        let mut all =
-            Incidents { now, since, list: Vec::new(), budget, gaps: Vec::new(), began: None };
+        let mut all = Incidents {
+            now,
+            since,
+            list: Vec::new(),
+            actions: Vec::new(),
+            budget,
+            gaps: Vec::new(),
+            began: None,
+        };
         for mut shard in shards {
             // A server that became a shard in a move still has the incidents for all keys.
             shard.list.retain(|incident| !all.list.contains(incident));
+            shard.actions.retain(|action| !all.actions.contains(action));
+            all.actions.extend(shard.actions);
             all.now = all.now.max(shard.now);
             all.list.extend(shard.list);
             all.gaps.extend(shard.gaps);
@@ -314,6 +328,7 @@ impl Client {
             all.budget.limit = all.budget.limit.saturating_add(shard.budget.limit);
         }
         all.list.sort_by_key(|incident| incident.at);
+        all.actions.sort_by_key(|action| action.at);
         // Each waiter in a deadlock reports it to its own key's shard, so remove the duplicates.
         all.list.dedup_by(|one, other| {
             let is_alike = one.circle.len() == other.circle.len() && one.key != other.key;
@@ -352,7 +367,11 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
     const ALWAYS: u64 = u64::MAX;
     ensure_history(handle, "read the incidents")?;
     // A client logs a key's incidents before removing it from the watch list, so read the log last.
-    let (pages, ledger) = futures::try_join!(watch_list::read(handle), budget::read(handle))?;
+    let (pages, ledger, actions) = futures::try_join!(
+        watch_list::read(handle),
+        budget::read(handle),
+        action_log::of_shard(handle)
+    )?;
     let listed = pages.iter().flat_map(|page| &page.body).flat_map(|page| &page.keys);
     let keys = listed.filter_map(|(key, _)| Key::new(key).ok()).collect();
     let (found, is_partial) = look_at(handle, keys).await?;
@@ -383,6 +402,7 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
         now: Duration::from_millis(now),
         since: Duration::ZERO,
         list: log.incidents.into_iter().map(Incident::from).collect(),
+        actions,
         budget: HistoryBudget { used: ledger.used(now), limit: ledger.limit() },
         gaps: gaps.collect(),
         began: ledger.since.map(Duration::from_millis),

@@ -15,6 +15,7 @@ use leasehold_store::error::{ErrorKind, Result};
 use crate::client::Client;
 use crate::clock;
 use crate::lock::Lock;
+use crate::recorder::action_log::{ActionKind, StoredAction};
 use crate::session::frozen::REPEATS;
 
 const ATTEMPT: &str = "freeze";
@@ -97,10 +98,13 @@ impl Client {
         };
         let joined = clock::now();
         let frozen = replace_older(&lock, &claim, length).await?;
+        let action = StoredAction::new(ActionKind::Freeze, lock.key(), by, reason);
+        let left = length.saturating_sub(clock::now().since(joined));
+        let recording = self.record(lock.key(), action.during(Duration::ZERO, Some(left)));
         for warning in &frozen.warnings {
             tracing::warn!("{warning}");
         }
-        restore_order(&lock, &claim, ahead).await?;
+        futures::join!(restore_order(&lock, &claim, ahead), recording).0?;
         if !frozen.holders.is_empty() {
             clock::sleep_until(joined + HAND_OVERS).await;
         }
@@ -113,11 +117,25 @@ impl Client {
     ///
     /// Fails if a store request fails.
     pub async fn unfreeze(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<bool> {
+        self.unfreeze_as(key, self.owner()).await
+    }
+
+    /// Like [`Client::unfreeze`], and records the operator.
+    #[doc(hidden)]
+    pub async fn unfreeze_as(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        by: &str,
+    ) -> Result<bool> {
         let lock = self.mutex(key)?;
         let Line { holders, waiters, .. } = line_of(&lock).await?;
         let mut has_ended = false;
         for freeze in holders.iter().chain(&waiters).filter(|party| party.is_freeze()) {
             has_ended |= revoke(&lock, freeze).await?;
+        }
+        if has_ended {
+            self.record(lock.key(), StoredAction::new(ActionKind::Unfreeze, lock.key(), by, ""))
+                .await;
         }
         Ok(has_ended)
     }

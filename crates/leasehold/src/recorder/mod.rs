@@ -1,6 +1,7 @@
 //! Records a client's holds and job runs in the background: each key's history, the store's
 //! incidents, and statistics for TTL advice. Callers only wait for it after a run and at shutdown.
 
+pub(crate) mod action_log;
 pub(crate) mod budget;
 pub(crate) mod incident_log;
 mod news;

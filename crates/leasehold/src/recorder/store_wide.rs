@@ -1,4 +1,4 @@
-//! Access to each shard's store-wide records: the budget, the incident log and the watch list.
+//! Access to each shard's store-wide records: the budget, the logs and the watch list.
 //! Writers replace a corrupt record, because no user would know that it needs repair.
 
 use std::time::Duration;

@@ -25,7 +25,7 @@ pub(crate) const HOLD_AGE: u64 = 30 * DAY;
 /// The retention for a record with a single hold. Many keys, such as order IDs, are held only once.
 const SINGLE_AGE: u64 = 8 * DAY;
 /// The retention for runs. A job may run only once a year.
-const RUN_AGE: u64 = 400 * DAY;
+pub(super) const RUN_AGE: u64 = 400 * DAY;
 /// How long a hold's end is kept while waiting for another process to write its start.
 const END_AGE: u64 = 60_000;
 

@@ -72,9 +72,11 @@ pub(super) async fn view(url: &str, all: &[Work]) -> BTreeSet<String> {
     seen.extend(jobs.found.iter().map(|it| format!("{} {:?} {:?}", it.key, it.last, it.pause)));
     seen.extend(client.offices().await.unwrap().iter().map(Key::to_string));
     seen.extend(client.experiences("").await.unwrap().iter().map(|it| format!("{it:?}")));
-    for incident in client.reported_incidents().await.unwrap().list {
+    let incidents = client.reported_incidents().await.unwrap();
+    for incident in incidents.list {
         assert!(seen.insert(format!("{incident:?}")), "{incident:?} is listed twice");
     }
+    seen.extend(incidents.actions.iter().map(|action| format!("{action:?}")));
     for work in all {
         let key = &*key(*work);
         let answer = match KINDS[work.0] {

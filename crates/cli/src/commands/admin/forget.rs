@@ -1,9 +1,9 @@
 //! `leasehold forget`: deletes a key's stored state.
 
-use leasehold::Forgotten;
+use leasehold::{Forgotten, Note};
 
 use crate::args::{Common, ForgetArgs};
-use crate::backend::Backend;
+use crate::backend::{Backend, operator};
 use crate::commands::plain_client;
 use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
@@ -12,7 +12,8 @@ use crate::output::Output;
 pub(crate) async fn forget(args: &ForgetArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let key = args.key.as_str();
-    let outcome = match client.forget(args.key.clone()).await? {
+    let reason = args.reason.as_ref().map_or("", Note::as_str);
+    let outcome = match client.forget_as(args.key.clone(), &operator(&client), reason).await? {
         Forgotten::Held(ahead) => {
             let by = ahead.holder.as_ref().map_or_else(|| "another client".to_owned(), describe);
             let message = format!(

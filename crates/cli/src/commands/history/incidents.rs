@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
-use leasehold::{Incident, IncidentKind, Incidents};
+use leasehold::{ActionKind, Incident, IncidentKind, Incidents};
 
+use super::actions;
 use super::table::{DAY_AND_TIME, broken, local, table};
 use crate::args::HistoryArgs;
 use crate::backend::Backend;
@@ -31,20 +32,24 @@ pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) 
 fn human(incidents: &Incidents, store: &str) -> String {
     let (gaps, since) = (incidents.gaps(), local(incidents.since, "%F %T %Z"));
     let counts = incidents.list.iter().map(|incident| incident.earlier.saturating_add(1));
+    let has_forgotten = incidents.actions.iter().any(|action| action.kind == ActionKind::Forget);
     let found = match counts.fold(0, u64::saturating_add) {
-        0 if gaps.is_empty() => "no incidents".to_owned(),
+        0 if gaps.is_empty() && !has_forgotten => "no incidents".to_owned(),
         0 => "no recorded incidents".to_owned(),
         1 => "1 incident".to_owned(),
         count => format!("{count} incidents"),
     };
-    let mut text = format!("{STRONG}{found}{STRONG:#} since {since} at {store}\n\n");
+    let mut text = format!("{STRONG}{found}{STRONG:#} since {since} at {store}\n");
     if !incidents.list.is_empty() {
-        text += &table(["when", "key", "who", "what"], incidents.list.iter().map(row));
         text.push('\n');
+        text += &table(["when", "key", "who", "what"], incidents.list.iter().map(row));
     }
+    text += &actions::section(&incidents.actions);
+    text.push('\n');
+    let forgotten = if has_forgotten { "forgotten keys and " } else { "" };
     let reach = match incidents.complete_since() {
         since if since < incidents.now => format!(
-            "complete since {}, except for locks whose clients do not record history",
+            "complete since {}, except for {forgotten}locks whose clients do not record history",
             local(since, DAY_AND_TIME)
         ),
         _ => "incomplete for the whole period".to_owned(),

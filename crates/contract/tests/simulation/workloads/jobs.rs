@@ -1,4 +1,4 @@
-//! Jobs for periods and versions, migrations and pauses: `docs/job.md`.
+//! Jobs for periods and versions, migrations, pauses and retries: `docs/job.md`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -110,6 +110,17 @@ impl Jobs {
         }
     }
 
+    /// `Rule::JobRunsOnce` checks that a retry never repeats a success.
+    async fn retry(task: &Task, version: Option<&str>) -> Result<()> {
+        match task.may_cancel(task.client.retry_job(JOB, "an operator", "fixed", version)).await {
+            Ok(Some(retry)) if retry.is_allowed => task.reach(&["Client::retry_job"]),
+            // `Invalid` means that the store has no record of the job.
+            Err(error) if error.kind() != ErrorKind::Invalid => return Err(error),
+            _ => {}
+        }
+        Ok(())
+    }
+
     async fn pause(&self, task: &Task) -> Result<()> {
         let (asked, length) = (task.now(), task.run.plan.ttl * 2);
         match task.client.pause_job(JOB, "an operator", "audit", PauseEnd::After(length)).await {
@@ -140,12 +151,18 @@ impl Workload for Jobs {
             return self.pause(task).await;
         }
         let period = Duration::from_secs(plan.ttl.as_secs().div_ceil(3));
+        if task.is_troubled() && task.dice.one_in(6) {
+            Self::retry(task, None).await?;
+        }
         if !self.has_versions {
             return self.run(task, Schedule::every(period)?, None).await;
         }
         // Some instances are older than others. The record has room for all versions of a run.
         let newest = task.now().time.min(plan.troubled()).as_secs() / period.as_secs();
         let version = format!("v{}", newest.saturating_sub(task.dice.pick(&[0, 0, 1, 3])));
+        if task.is_troubled() && task.dice.one_in(6) {
+            Self::retry(task, Some(&version)).await?;
+        }
         if task.dice.one_in(2) {
             return self.migrate(task, &version).await;
         }

@@ -26,7 +26,8 @@ const OFFSET: &str = "leasehold:fences";
 const OF_USERS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
 
 /// The formats that `summaries` can merge.
-const SUMMARIES: [&str; 8] = [
+const SUMMARIES: [&str; 9] = [
+    "actions/1",
     "jobs/1",
     "offices/1",
     "list-page/1",

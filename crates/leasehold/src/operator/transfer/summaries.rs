@@ -1,5 +1,5 @@
-//! Splits and merges *summaries*, the records that cover many keys: lists, incidents and the
-//! budget.
+//! Splits and merges *summaries*, the records that cover many keys: lists, incidents, operator
+//! actions and the budget.
 //!
 //! Every shard and every fleet has its own copy under the same name. Each is a JSON object whose
 //! arrays merge as sets, and whose numbers are times that merge by maximum.
@@ -59,7 +59,7 @@ impl Summaries {
                 (Value::Array(known), Value::Array(new)) => {
                     let ids: BTreeSet<_> = known.iter().map(identity).collect();
                     known.extend(new.into_iter().filter(|it| !ids.contains(&identity(it))));
-                    // Only incidents have this field.
+                    // Only incidents and actions have this field.
                     known.sort_by_key(|it| it["at"].as_u64());
                 }
                 (known, new) if known.is_null() || new.as_u64() > known.as_u64() => *known = new,
@@ -122,6 +122,7 @@ fn truncate(body: &mut Value) {
         Some("incidents/1") => ("incidents", Some(("cut", Duration::ZERO))),
         Some("watched/1") => ("keys", Some(("crowded_until", Duration::ZERO))),
         Some(PAGE) => ("keys", Some(("incomplete_until", INCOMPLETE))),
+        Some("actions/1") => ("actions", None),
         Some("budget/1") => ("samples", None),
         _ => ("keys", None),
     };

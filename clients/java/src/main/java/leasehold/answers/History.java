@@ -4,6 +4,7 @@ package leasehold.answers;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import leasehold.internal.Json;
 
 /**
@@ -17,6 +18,11 @@ public final class History extends Answer {
     /** Reads the fields of the gateway's JSON. */
     public static History of(Map<String, Object> json) {
         return new History(json);
+    }
+
+    /** Up to 20 recent operator actions on the key, oldest first. Omitted if there are none. */
+    public Optional<List<OperatorAction>> actions() {
+        return optional("actions", listOf(value -> OperatorAction.of(Json.object(value))));
     }
 
     /**

@@ -18,6 +18,11 @@ public final class Job extends Answer {
         return new Job(json);
     }
 
+    /** Up to 20 recent operator actions on the job, oldest first. Omitted if there are none. */
+    public Optional<List<OperatorAction>> actions() {
+        return optional("actions", listOf(value -> OperatorAction.of(Json.object(value))));
+    }
+
     /** The exit code, if a program was run. */
     public Optional<Long> code() {
         return optional("code", Long.class::cast);
@@ -41,7 +46,7 @@ public final class Job extends Answer {
         return optional("failure_reason", String.class::cast);
     }
 
-    /** How many runs failed in this period. */
+    /** How many runs failed in this period, since the last {@code leasehold retry} if any. */
     public long failures() {
         return required("failures", Long.class::cast);
     }

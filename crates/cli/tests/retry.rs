@@ -1,0 +1,87 @@
+//! `leasehold retry`, and the operator actions that `history` and `jobs` show.
+
+use serde_json::json;
+
+use crate::lab::{Finished, Lab, eventually};
+use crate::serve::access::{entry, guarded};
+use crate::serve::gateway::Gateway;
+
+#[track_caller]
+fn shows(done: &Finished, code: i32, parts: &[&str]) {
+    assert_eq!(done.code, Some(code), "{done:?}");
+    for part in parts {
+        assert!(done.stdout.contains(part) || done.stderr.contains(part), "{part}: {done:?}");
+    }
+}
+
+#[test]
+fn a_failed_migration_is_retried_and_keeps_its_history() {
+    for has_gateway in [false, true] {
+        let lab = Lab::new();
+        let gateway = has_gateway.then(|| lab.gateway(&[]));
+        let url = gateway.as_ref().map_or_else(|| lab.store(), Gateway::url);
+        let run = |arguments: &[&str]| lab.run_through(&url, arguments);
+        let once = |version, command| run(&["once", "db", "--version", version, "--", command]);
+        shows(&run(&["retry", "db"]), 64, &["no job has run"]);
+        shows(&once("v1", "false"), 1, &[]);
+        shows(&once("v1", "true"), 99, &["`leasehold retry db`"]);
+        shows(&run(&["retry", "db", "--reason", "disk\u{1b}full"]), 0, &["run again", "\"v1\""]);
+        shows(&once("v1", "true"), 0, &[]);
+        shows(&run(&["retry", "db"]), 1, &["has succeeded"]);
+        shows(&once("v1", "false"), 0, &["already done"]);
+        let parts =
+            ["failed with exit code 1", "succeeded", "retry allowed for v1: disk\\u{1b}full"];
+        shows(&run(&["history", "db"]), 0, &parts);
+
+        shows(&once("v2", "false"), 1, &[]);
+        shows(&once("v3", "true"), 0, &[]);
+        shows(&once("v2", "true"), 99, &["`leasehold retry db --version=v2`"]);
+        shows(&run(&["retry", "db", "--version", "v2"]), 0, &["\"v2\""]);
+        shows(&once("v2", "true"), 0, &[]);
+    }
+}
+
+#[test]
+fn an_expired_pause_and_a_forget_leave_a_trace() {
+    let lab = Lab::new();
+    let as_carol = |arguments: &[&str]| {
+        let mut command = lab.leasehold(arguments);
+        crate::lab::Process::of(command.env("SUDO_USER", "carol")).finish()
+    };
+    shows(&lab.run(&["once", "tick", "--every", "1s", "--", "false"]), 1, &[]);
+    shows(&as_carol(&["pause", "tick", "--reason", "audit", "--for", "3s"]), 0, &[]);
+    eventually("the end of the pause", || {
+        lab.run(&["jobs", "--json"]).json()["pause"].is_null().then_some(())
+    });
+    for report in [&["jobs"][..], &["history", "tick"]] {
+        shows(&lab.run(report), 0, &["carol", "paused until", "periods skipped): audit"]);
+    }
+    assert_eq!(lab.run(&["jobs", "--json"]).json()["actions"][0]["kind"], "pause");
+
+    shows(&as_carol(&["forget", "tick", "--reason", "retired"]), 0, &[]);
+    shows(&lab.run(&["history", "tick"]), 0, &["carol", "forgotten", ": retired"]);
+    let parts = ["no recorded incidents", "tick", ": retired", "except for forgotten keys"];
+    shows(&lab.run(&["history"]), 0, &parts);
+}
+
+#[test]
+fn a_retry_needs_the_break_permission_for_its_key() {
+    let lab = Lab::new();
+    let tokens = [
+        entry("operator", "operator", r#"{ verbs = ["read", "break"] }"#),
+        entry("runner", "runner", r#"{ verbs = ["acquire", "read"] }"#),
+        entry("other", "other", r#"{ prefix = "web/", verbs = ["read", "break"] }"#),
+    ];
+    let mut gateway = guarded(&lab, &tokens.concat());
+    shows(&lab.run(&["once", "db", "--version", "v1", "--", "false"]), 1, &[]);
+    for (token, status) in [("runner", 403), ("other", 403), ("operator", 200)] {
+        gateway.token = Some(token.to_owned());
+        assert_eq!(gateway.post("/v1/jobs/db/retry", &json!({})).status, status, "{token}");
+    }
+    let too_long = json!({ "reason": "x".repeat(1025) });
+    assert_eq!(gateway.post("/v1/jobs/db/retry", &too_long).status, 422);
+    let actions = gateway.get("/v1/incidents").body["actions"].clone();
+    assert_eq!((&actions[0]["by"], &actions[1]), (&json!("operator"), &json!(null)));
+    gateway.token = Some("other".to_owned());
+    assert_eq!(gateway.get("/v1/incidents").body["actions"], json!(null));
+}

@@ -1,0 +1,98 @@
+//! Lets an operator run a failed job again without deleting its history.
+//!
+//! A retry only resets the counters that block a run, so runners of every release respect it. It
+//! uses compare-and-set instead of the job's lock, because a caller that found the lock held would
+//! skip its run.
+
+use leasehold_core::text::quoted;
+use leasehold_core::{Key, Provided};
+use leasehold_store::error::Result;
+
+use super::no_turn::utc;
+use super::operator::known;
+use super::run::RunState;
+use super::seen::{self, SeenJob};
+use super::state::JobState;
+use crate::records;
+use crate::session::Handle;
+
+/// The result of [`Client::retry_job`](crate::Client::retry_job).
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Retry {
+    /// Whether the job may now run again. If `false`, nothing was changed.
+    pub is_allowed: bool,
+    /// What happens next or why nothing does, as a clause whose subject is the job: "is running".
+    pub detail: String,
+}
+
+/// Also returns the version that may run again, or `None` for a period.
+pub(crate) async fn retry(
+    handle: &Handle,
+    job: &Key,
+    version: Option<&str>,
+) -> Result<(Retry, Option<String>)> {
+    let rejected = |detail| Ok((Retry { is_allowed: false, detail }, None));
+    known(handle, job, "retry the job").await?;
+    loop {
+        let Some(seen) = seen::look_at(handle, job).await? else {
+            return rejected(format!("has no recorded runs. {CATCH_UP}"));
+        };
+        let last_version = seen.last.period_begins.is_none().then_some(seen.last.period.as_str());
+        let version = version.or(last_version);
+        let what = match version {
+            Some(version) => format!("version {}", quoted(version)),
+            None => {
+                format!(
+                    "the period that started at {}",
+                    utc(seen.last.period_begins.unwrap_or_default())
+                )
+            }
+        };
+        let state = match decide(&seen, version.filter(|_| version != last_version), &what) {
+            Ok(state) => state,
+            Err(detail) => return rejected(detail),
+        };
+        // This fails if a run has started since the read. A runner that has read the record but not
+        // yet written it overwrites the retry, which at worst leaves another version failed.
+        if records::write(handle, job, Provided::Unchanged(seen.version), &state.record()).await? {
+            let holder = handle.holder(job).await.ok().flatten();
+            let when = match (seen.lasting_pause(), holder) {
+                (Some(_), _) => " after it has been resumed",
+                (_, Some(holder)) if holder.is_freeze() => " after it has been unfrozen",
+                _ => "",
+            };
+            let unless = version.map_or("", |_| ", unless another version succeeds first");
+            let detail = format!("will run again for {what} when it is next called{when}{unless}");
+            return Ok((Retry { is_allowed: true, detail }, version.map(str::to_owned)));
+        }
+    }
+}
+
+const CATCH_UP: &str = "The current period needs no retry, so call the job to run it. If that call \
+                        is too late, pass `--catch-up` or a longer `no_later_than`";
+
+/// Returns the new state, or why there is nothing to retry. `earlier` is a version other than the
+/// last run's, and `what` describes the period or version.
+fn decide(seen: &SeenJob, earlier: Option<&str>, what: &str) -> Result<JobState, String> {
+    let SeenJob { state, last, now, .. } = seen;
+    let succeeded = format!("has succeeded for {what}, so there is nothing to retry");
+    match (last.state, earlier) {
+        (RunState::Missed, _) => Err(format!("has no recorded runs. {CATCH_UP}")),
+        (RunState::Running, _) => {
+            Err("is running, so it was not retried. Wait for this run to end".to_owned())
+        }
+        (_, Some(version)) if state.is_done(version) => Err(succeeded),
+        (_, Some(version)) => state.retrying_earlier(version).ok_or_else(|| {
+            format!("has no failure recorded for {what}. `leasehold history` lists its versions")
+        }),
+        _ if last.next.is_some_and(|next| next <= *now) => {
+            Err(format!("last ran for {what}, which is over. {CATCH_UP}"))
+        }
+        (RunState::Succeeded, _) if state.has_earlier_failures() => {
+            Err(format!("{succeeded}. To retry an earlier version, specify that version"))
+        }
+        (RunState::Succeeded, _) => Err(succeeded),
+        _ => Ok(state.retrying(last.state, *now)),
+    }
+}
