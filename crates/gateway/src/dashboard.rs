@@ -6,7 +6,7 @@ use axum::routing::get;
 
 /// The files by path. They use relative links, so the dashboard also works under a proxy's path
 /// prefix.
-const FILES: [(&str, &str, &str); 15] = [
+const FILES: [(&str, &str, &str); 16] = [
     ("/", "text/html; charset=utf-8", include_str!("dashboard/index.html")),
     ("/dashboard/style.css", "text/css; charset=utf-8", include_str!("dashboard/style.css")),
     ("/dashboard/icon.svg", "image/svg+xml", include_str!("dashboard/icon.svg")),
@@ -20,6 +20,7 @@ const FILES: [(&str, &str, &str); 15] = [
     ("/dashboard/timeline.js", SCRIPT, include_str!("dashboard/timeline.js")),
     ("/dashboard/incidents.js", SCRIPT, include_str!("dashboard/incidents.js")),
     ("/dashboard/waits.js", SCRIPT, include_str!("dashboard/waits.js")),
+    ("/dashboard/actions.js", SCRIPT, include_str!("dashboard/actions.js")),
     ("/dashboard/advice.js", SCRIPT, include_str!("dashboard/advice.js")),
     ("/dashboard/lists.js", SCRIPT, include_str!("dashboard/lists.js")),
 ];

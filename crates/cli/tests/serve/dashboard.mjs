@@ -125,6 +125,42 @@ const walks = {
     assert.deepEqual(errorsOf(browser), []);
   },
 
+  async "a job is retried and a freeze is lifted"(browser) {
+    const shows = (selector, words) => browser.until(`${text(selector)}.includes("${words}")`);
+    const save = async (name) =>
+      fs.writeFileSync(picture.replace(/.png$/, ` ${name}.png`), await browser.screenshot());
+    const log = "table[aria-label='Operator actions']";
+    await browser.go(`${locks}/db%2Fschema`);
+    await shows(".head .faint", "job, last run failed");
+    assert.equal(await browser.evaluate("document.querySelector('[data-key=history] h2 + h2')"), null);
+    await browser.click("button", "Retry");
+    await browser.type("the disk was full");
+    await save("dialog");
+    await browser.press("Enter");
+    await shows("#news", "will run again");
+    await shows(log, "the disk was full");
+    await shows(".verdict", "A retry has been allowed");
+    await save("job");
+
+    await browser.go(`${locks}/deploy`);
+    await shows(".head .faint", "frozen");
+    await shows(log, "sale");
+    assert.equal(await browser.evaluate("document.querySelector('button[data-break]')"), null);
+    await save("freeze");
+    await browser.click("button", "Unfreeze");
+    await browser.click("#action button", "Unfreeze");
+    await shows(".head .faint", "free");
+
+    await browser.click("nav a", "Jobs");
+    await shows("tr[data-key=tick]", "periods skipped: <b>audit</b>");
+    await save("jobs");
+    await browser.click("nav a", "Incidents");
+    await shows(log, "retired");
+    await shows(log, "unfrozen");
+    assert.deepEqual(await browser.nameless(), []);
+    assert.deepEqual(errorsOf(browser), []);
+  },
+
   /** The names are those of commands of `leasehold run`, and one tries to get an element in. */
   async "a deadlock is drawn and a TTL is advised"(browser) {
     const claim = async (key, owner) => {

@@ -1,5 +1,6 @@
 //! The dashboard, in a headless Chromium.
 
+use std::error::Error;
 use std::path::Path;
 use std::time::Duration;
 
@@ -75,6 +76,28 @@ fn failure_reasons_freezes_and_all_holders_are_shown() {
         assert_eq!(frozen.code, Some(0), "{frozen:?}");
     }
     succeeds(walk(&lab, &gateway, "reasons, freezes and holders are shown"));
+}
+
+#[test]
+fn a_click_retries_a_job_or_lifts_a_freeze() {
+    let lab = Lab::new();
+    let migrate = |command| lab.run(&["once", "db/schema", "--version", "v1", "--", command]).code;
+    // Unlike the CLI, a library records the run without its hold.
+    let client = leasehold::blocking::Client::open(&lab.store()).unwrap();
+    let failed = client.migrate("db/schema", "v1", |_| Err::<(), Box<dyn Error>>("full".into()));
+    assert_eq!((failed.is_err(), migrate("true")), (true, Some(99)));
+    for line in [
+        "once tick --every 1s -- true",
+        "pause tick --reason <b>audit</b> --for 3s",
+        "freeze deploy --for 2h --reason sale",
+        "slots old 3",
+        "forget old --reason retired",
+    ] {
+        let done = lab.run(&line.split(' ').collect::<Vec<_>>());
+        assert_eq!(done.code, Some(0), "{done:?}");
+    }
+    succeeds(walk(&lab, &lab.gateway(&[]), "a job is retried and a freeze is lifted"));
+    assert_eq!(migrate("true"), Some(0));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 // The page with all that ended badly, across the store.
 
+import { actionLog } from "./actions.js";
 import { ask } from "./ask.js";
 import { choice } from "./controls.js";
 import { badge, count, keyLink, make, table, time, timeText, visible } from "./draw.js";
@@ -77,6 +78,7 @@ export const incidents = {
     const reach = complete < answer.now_unix_ms
       ? `Incident data is complete since ${timeText(complete)}`
       : "Incident data is incomplete for the whole period";
+    const hasForgotten = answer.actions?.some(({ kind }) => kind === "forget") ?? false;
     const mib = (bytes) => `${Number((bytes / 2 ** 20).toFixed(1))} MiB`;
     return [
       make("div", { class: "head" },
@@ -91,8 +93,10 @@ export const incidents = {
       incidents.length > 0
         ? table("Incidents", ["Key", "Type", "When", "Who", "Details"], incidents.map(row).reverse())
         : make("p", { class: "empty" },
-          isComplete ? "No incidents." : "No recorded incidents."),
-      make("p", { class: "faint legend" }, isComplete && `${reach}. `,
+          isComplete && !hasForgotten ? "No incidents." : "No recorded incidents."),
+      actionLog(answer.actions, true),
+      make("p", { class: "faint legend" },
+        isComplete && `${reach}${hasForgotten ? ", except for forgotten keys" : ""}. `,
         "Only clients that record history report incidents. Histories use about ",
         `${mib(answer.history_bytes)} of ${mib(answer.history_budget_bytes)}.`),
     ];

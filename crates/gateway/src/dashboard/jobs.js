@@ -1,5 +1,6 @@
 // The page of the jobs, and the past runs of a job.
 
+import { actionText } from "./actions.js";
 import { ask } from "./ask.js";
 import { addressWith, choice, searchField } from "./controls.js";
 import {
@@ -117,6 +118,8 @@ export function runTable(runs) {
 const HEALTH = { overdue: "overdue", too_long: "too long", retrying: "retrying", paused: "paused" };
 // The page says how old a list is that is older than this.
 const OLD_MS = 15_000;
+// How long the list shows a job's last operator action.
+const RECENT_ACTION_MS = 30 * 86_400_000;
 
 function pauseText({ by, reason, until_unix_ms: until }) {
   const end = until === null ? "" : ` until ${timeText(until)}`;
@@ -135,6 +138,14 @@ function lastRun(job) {
   ];
 }
 
+/** The last operator action. A resume or unfreeze says less than the action that it ended. */
+function lastAction({ actions = [] }) {
+  const last = actions.findLast(({ kind }) => kind !== "resume" && kind !== "unfreeze");
+  return last !== undefined
+    && Date.now() - (last.until_unix_ms ?? last.at_unix_ms) < RECENT_ACTION_MS
+    && make("span", { class: "note pause" }, actionText(last));
+}
+
 function cellsOf(job) {
   const exit = job.signal ? `signal ${job.signal}` : job.code && `exit code ${job.code}`;
   const failures = job.failures > 1 && `${job.failures} times`;
@@ -151,7 +162,7 @@ function cellsOf(job) {
     [
       make("span", { title: visible(job.health_reason) }, badge(state)),
       make("span", { class: job.pause ? "note pause" : "note" }, detail.filter(Boolean).join(", ")),
-      failureReason(job),
+      failureReason(job), !job.pause && lastAction(job),
     ],
     strip(job.runs),
     ...lastRun(job),

@@ -1,11 +1,13 @@
 // The table of locks, the page of a key, and the end of a hold by force.
 
+import { actionButton, actionLog } from "./actions.js";
 import { advice } from "./advice.js";
 import { Problem, ask } from "./ask.js";
 import { addressWith, choice, searchField, sortable } from "./controls.js";
 import {
   PAGE, badge, count, keyLink, make, pages, skipped, span, table, time, visible,
 } from "./draw.js";
+import { failureReason, outcome } from "./jobs.js";
 import { past } from "./timeline.js";
 import { deadlock, graph } from "./waits.js";
 
@@ -158,6 +160,23 @@ function studied(key, title, name, draw) {
   return make("section", { "data-key": name }, make("h2", {}, title), told);
 }
 
+const isFreeze = ({ owner, note }) => owner.startsWith("a freeze by ") && note.startsWith("frozen: ");
+
+/** The state of a job for the page's title, and a notice if its last run failed. */
+function jobSummary(key, { runs = [], actions = [], now_unix_ms: now }) {
+  const last = runs.findLast(({ state }) => state !== "missed");
+  const isPaused = actions.some(({ kind, until_unix_ms: until }) =>
+    kind === "pause" && (until ?? Infinity) > now);
+  const result = last === undefined ? "no recorded runs" : `last run ${outcome(last)}`;
+  const isRetried = actions.some(({ kind, version, at_unix_ms: at }) =>
+    kind === "retry" && at > last?.started_unix_ms && [null, last.period].includes(version));
+  const notice = ["failed", "died"].includes(last?.state)
+    && make("div", { class: "verdict danger job", "data-key": "failure" },
+      make("div", {}, `The ${result}.`, isRetried && " A retry has been allowed.", failureReason(last)),
+      actionButton("retry", key, last.is_periodic ? null : last.period));
+  return { title: `${isPaused ? "paused job" : "job"}, ${result}`, notice };
+}
+
 export const lock = {
   every: 2_000,
   title: (key) => visible(key),
@@ -179,6 +198,11 @@ export const lock = {
         + `${span(line.quarantine_ms)}.`];
     const room = document.getElementById("view").clientWidth - 40;
     const [why, history] = ["why", "history"].map((name) => answerTo(key, name));
+    const job = history?.kind === "job" ? jobSummary(key, history) : null;
+    const isFrozen = [...line.holders, ...line.waiters].some(isFreeze);
+    // A job's lock is usually free, which says nothing about the job.
+    const isIdleJob = line.record?.leasehold.startsWith("job/") && state === "free" && !isHeld;
+    const title = isFrozen ? "frozen" : isHeld ? "held" : isIdleJob ? job?.title ?? "job" : state;
     const age = (party) => (party.age_ms === null ? "" : span(party.age_ms + elapsed));
     const id = (party, index) => party.fence ?? `${index} ${party.owner}`;
     const holders = line.holders.map((party, index) => ({
@@ -196,14 +220,15 @@ export const lock = {
       make("p", { class: "path" }, make("a", { href: "#/locks" }, "Locks"), " /"),
       make("div", { class: "head" },
         make("h1", { class: "key" }, visible(key)),
-        make("p", { class: "faint" }, isHeld ? "held" : state)),
+        make("p", { class: "faint" }, title)),
+      job?.notice,
       isHeld && why?.links && deadlock(why),
       make("h2", {}, count(line.holders.length + line.more_holders, "holder", "holders")),
       isHeld
         ? table("Holders", ["Held by", "#Held for", "Time left", "Mode", "#Fencing token", ""], holders)
         : make("p", { class: "empty" }, withoutHolder),
       others(line.more_holders),
-      isHeld && studied(key, "What the holder is waiting for", "why",
+      !line.holders.every(isFreeze) && studied(key, "What the holder is waiting for", "why",
         (why, passed) => graph(why, passed, room)),
       isHeld && callersByOwner(why?.callers_by_owner ?? []),
       make("h2", {}, waiters.length > 0
@@ -212,6 +237,7 @@ export const lock = {
       waiters.length > 0 && table("Waiters", ["Who", "#Position", "#Waiting for", "Mode"], waiters),
       others(line.more_waiters),
       studied(key, "History", "history", (answer) => past(answer, query, room)),
+      actionLog(history?.actions, false),
       studied(key, "TTL", "advice", advice),
       history !== undefined && record(line.record, history),
     ];
@@ -241,6 +267,7 @@ const others = (number) =>
 
 function breakButton(key, party) {
   if (party.foreign) return "";
+  if (isFreeze(party)) return actionButton("unfreeze", key);
   const what = { owner: party.owner, fence: party.fence };
   const label = `Break the hold of ${visible(party.owner)}`;
   return make("button", {

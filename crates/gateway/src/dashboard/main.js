@@ -4,6 +4,7 @@
 // header, and not every proxy lets a stream through. It asks only while somebody can see it, and
 // pauses for longer after a slow answer, so that a slow store is not made slower.
 
+import { confirmAction } from "./actions.js";
 import { Problem, keepToken } from "./ask.js";
 import { addressWith } from "./controls.js";
 import { ZONE, make, patch, span } from "./draw.js";
@@ -134,13 +135,15 @@ addEventListener("hashchange", go);
 document.addEventListener("visibilitychange", () => document.hidden || look());
 
 view.addEventListener("click", ({ target }) => {
-  const button = target.closest("button[data-break]");
+  const button = target.closest("button[data-break], button[data-action]");
   if (button === null) return;
-  askToBreak(button.dataset.break, JSON.parse(button.dataset.hold), (outcome) => {
+  const report = (outcome) => {
     news.textContent = outcome;
     setTimeout(() => { news.textContent = ""; }, 8_000);
     look();
-  });
+  };
+  if ("action" in button.dataset) confirmAction(button.dataset, report);
+  else askToBreak(button.dataset.break, JSON.parse(button.dataset.hold), report);
 });
 
 // A search changes the address, so that it can be sent to somebody.

@@ -160,7 +160,7 @@ function holdTable(holds, isOffice) {
 export function past(history, query, room) {
   const { kind, runs, now_unix_ms: now, left_out: leftOut } = history;
   const complete = history.complete_since_unix_ms;
-  const ofRuns = runs.length > 0 ? [make("h2", {}, "Runs"), strip(runs), runTable(runs)] : [];
+  const ofRuns = [strip(runs), runTable(runs)];
   if (history.holds.length === 0) {
     return runs.length > 0 ? ofRuns : make("p", { class: "faint" }, "No recorded holds.");
   }
@@ -183,6 +183,7 @@ export function past(history, query, room) {
         + "so the key may have been held during a gap. ",
       (range === undefined ? !history.is_complete : begin < complete)
         && `The history is only complete since ${timeText(complete)}.`),
+    runs.length > 0 && make("h2", {}, "Runs"),
     runs.length > 0 ? ofRuns : holds.length > 0 && holdTable(holds, kind === "office"),
   ].flat();
 }
