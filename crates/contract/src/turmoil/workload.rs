@@ -150,6 +150,9 @@ impl Workload {
         let number = period + u128::from(caller.below(4));
         let kind = if purpose == Purpose::Job { "job" } else { "id" };
         let key = format!("{kind}/{}/{number}", self.run);
+        if purpose == Purpose::Job && caller.below(2) == 0 {
+            let _ = tokio::time::timeout(caller.ttl, caller.frontend.retry(&key)).await;
+        }
         let mut holds = caller.claim(&caller.claim_for(purpose, key, wait(caller))).await;
         caller.work(&mut holds, work(caller)).await;
         let Some(hold) = holds.pop() else { return };

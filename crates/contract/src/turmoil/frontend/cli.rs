@@ -245,6 +245,10 @@ impl Frontend for Cli {
         self.gateway.take(key, fields, wait).await
     }
 
+    async fn retry(&self, job: &str) {
+        self.gateway.retry(job).await;
+    }
+
     async fn call(&self, call: Call, key: &str, fields: Value) -> Result<Value, Problem> {
         self.gateway.call(call, key, fields).await
     }

@@ -168,6 +168,10 @@ impl Frontend for Gateway {
         }
     }
 
+    async fn retry(&self, job: &str) {
+        let _ = self.post(["jobs", job, "retry"], &json!({})).await;
+    }
+
     async fn call(&self, call: Call, key: &str, fields: Value) -> Result<Value, Problem> {
         let collection = if call == Call::Rebalance { "partitions" } else { "locks" };
         self.post([collection, key, call.name()], &fields).await

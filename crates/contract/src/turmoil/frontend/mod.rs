@@ -80,6 +80,9 @@ pub(super) trait Frontend: Send + Sync {
     async fn release(&self, lease: &Lease) -> Result<Released, Problem>;
     /// Records the outcome of a job or an idempotency key, and releases its lock.
     async fn complete(&self, lease: &Lease, outcome: &Outcome) -> Result<(), Problem>;
+    /// Asks for a job to be retried, if the protocol supports it. Its result does not matter,
+    /// because a job that has succeeded must never run again.
+    async fn retry(&self, _job: &str) {}
     /// Returns whether the permits were granted.
     async fn take(&self, key: &str, fields: Value, wait: Duration) -> Result<bool, Problem>;
     /// Sends a request that has the same fields and the same response in every protocol.
