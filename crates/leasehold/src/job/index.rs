@@ -14,7 +14,7 @@ use super::state::{self, JobState};
 use super::status::{self, JobStatus};
 use super::{pause, seen};
 use crate::key_list::{Arrival, Gap, KeyList, Listing, or_nothing};
-use crate::recorder::action_log::{self, OperatorAction};
+use crate::recorder::action_log::ActionReader;
 use crate::recorder::incident_log;
 use crate::recorder::stored::StoredHistory;
 use crate::records::{self, AT_ONCE};
@@ -124,9 +124,8 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
     names.extend(present.union(&former).cloned());
     let names = names.iter().filter(|name| name.starts_with(prefix));
     let keys: Vec<Key> = names.filter_map(|name| Key::new(name).ok()).collect();
-    let logged = &Box::pin(action_log::of_shard(handle)).await?;
+    let actions = &ActionReader::default();
     let reading = stream::iter(keys).map(|key| async move {
-        let actions = logged.iter().filter(|it| it.key == key.as_str()).cloned().collect();
         // An embedded store never yields, and renewals need this thread too.
         tokio::task::yield_now().await;
         (read(handle, &key, actions).await, key)
@@ -172,11 +171,12 @@ enum ListedJob {
     Missing,
 }
 
-async fn read(handle: &Handle, key: &Key, actions: Vec<OperatorAction>) -> Result<ListedJob> {
+async fn read(handle: &Handle, key: &Key, actions: &ActionReader) -> Result<ListedJob> {
     let Some(look) = seen::look_at(handle, key).await? else { return Ok(ListedJob::Missing) };
     if look.state.is_over(look.now) && look.lasting_pause().is_none() {
         return Ok(ListedJob::Left);
     }
+    let actions = actions.of_key(handle, key).await?;
     // Most jobs in a long list have run only once, so skip reading their history.
     let status = if look.state.is_one_off() && look.state.past().after == Some(0) {
         Some(status::of(key, look, StoredHistory::default(), actions))

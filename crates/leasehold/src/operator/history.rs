@@ -12,7 +12,7 @@ use leasehold_store::property::Property;
 use crate::client::Client;
 use crate::job::{self, PastRun, RunState};
 use crate::key_list::or_nothing;
-use crate::recorder::action_log::{self, ActionKind, OperatorAction, StoredAction};
+use crate::recorder::action_log::{ActionKind, ActionReader, OperatorAction, StoredAction};
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HoldState, KEPT, StoredHistory, StoredHold, id_of};
 use crate::recorder::{LAG, budget, of_party};
@@ -188,10 +188,11 @@ impl Client {
             tokio::time::sleep(doubt).await;
             look = HistoryLook::take(handle, &key).await?;
         }
+        let actions = ActionReader::default();
         let (own, ledger, logged) = futures::join!(
             records::reading(handle, &key),
             budget::read(handle),
-            action_log::of_key(handle, &key)
+            actions.of_key(handle, &key)
         );
         let (own, ledger, logged) =
             (own?.written, or_nothing(ledger.map(|found| found.body))?, logged?);

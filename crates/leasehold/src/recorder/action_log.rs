@@ -15,6 +15,7 @@ use leasehold_store::error::{ErrorKind, Result};
 use leasehold_store::property::Property;
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 
 use super::store_wide::{self, Found, RACE_PAUSES};
 use super::stored::{RUN_AGE, shortened};
@@ -24,7 +25,7 @@ use crate::session::Handle;
 
 const KIND: &str = "actions/1";
 /// Part of the stored format. Each page fits about 100 actions.
-const PAGES: u64 = 8;
+const PAGES: usize = 8;
 const MAX_PER_KEY: usize = 20;
 /// The most bytes kept of an operator's name or reason.
 const MAX_TEXT: usize = 200;
@@ -214,8 +215,12 @@ impl Page {
     }
 }
 
+fn page_of(key: &str) -> usize {
+    usize::from(hash(key).to_le_bytes()[0]) % PAGES
+}
+
 /// Every release reserves this prefix, and the documented permissions cover it.
-fn name(page: u64) -> String {
+fn name(page: usize) -> String {
     format!("leasehold:incidents:actions:{page}")
 }
 
@@ -234,7 +239,7 @@ pub(crate) async fn append(handle: &Handle, action: StoredAction) {
 }
 
 async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
-    let (name, mut backoff) = (name(hash(&action.key) % PAGES), random::backoff(RACE_PAUSES));
+    let (name, mut backoff) = (name(page_of(&action.key)), random::backoff(RACE_PAUSES));
     let mut is_repeated = false;
     loop {
         let Found { body, version, now, .. } =
@@ -258,11 +263,17 @@ async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
     }
 }
 
-/// The actions on `key`, oldest first.
-pub(crate) async fn of_key(handle: &Handle, key: &Key) -> Result<Vec<OperatorAction>> {
-    let mut actions = read_page(handle, hash(key.as_str()) % PAGES).await?;
-    actions.retain(|action| action.key == key.as_str());
-    Ok(actions)
+/// Reads the actions on many keys of one shard, with at most one request for each page.
+#[derive(Default)]
+pub(crate) struct ActionReader([OnceCell<Vec<OperatorAction>>; PAGES]);
+
+impl ActionReader {
+    /// The actions on `key`, oldest first.
+    pub(crate) async fn of_key(&self, handle: &Handle, key: &Key) -> Result<Vec<OperatorAction>> {
+        let page = page_of(key.as_str());
+        let actions = self.0[page].get_or_try_init(|| Box::pin(read_page(handle, page))).await?;
+        Ok(actions.iter().filter(|action| action.key == key.as_str()).cloned().collect())
+    }
 }
 
 /// The actions on all of a shard's keys. Each key's actions are in order.
@@ -270,7 +281,7 @@ pub(crate) async fn of_shard(handle: &Handle) -> Result<Vec<OperatorAction>> {
     Ok(try_join_all((0..PAGES).map(|page| read_page(handle, page))).await?.concat())
 }
 
-async fn read_page(handle: &Handle, page: u64) -> Result<Vec<OperatorAction>> {
+async fn read_page(handle: &Handle, page: usize) -> Result<Vec<OperatorAction>> {
     let found = store_wide::read::<Page>(handle, &name(page), KIND).await;
     let page = or_nothing(found.map(|found| found.body))?.unwrap_or_default();
     Ok(page.actions.into_iter().filter_map(StoredAction::into_public).collect())
