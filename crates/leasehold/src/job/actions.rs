@@ -25,7 +25,7 @@ pub(super) fn of_job(
     let latest = pause.map(|pause| add_pause(&mut logged, job, pause));
     let spans = logged.iter_mut().enumerate();
     for (index, action) in spans.filter(|(_, it)| it.kind.has_duration()) {
-        // An older release may have ended it without updating the log.
+        // An older release may have lifted it without updating the log.
         let replaced = pause.filter(|it| action.kind == ActionKind::Pause && action.at < it.since);
         let later =
             |run: &&PastRun| run.tries > 0 && action.at.saturating_add(START_DELAY) < run.started;
