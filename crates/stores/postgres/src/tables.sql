@@ -115,10 +115,19 @@ CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.claims (
 ) WITH (
     fillfactor = 70,
     autovacuum_vacuum_scale_factor = 0.0, autovacuum_vacuum_threshold = 1000,
-    autovacuum_vacuum_insert_scale_factor = 0.0, autovacuum_vacuum_insert_threshold = 10000,
     autovacuum_analyze_scale_factor = 0.0, autovacuum_analyze_threshold = 5000,
     autovacuum_vacuum_cost_delay = 0
 );
+DO $$
+BEGIN
+    -- PostgreSQL 12 lacks these settings. Only a new table gets them, and it has no index yet.
+    IF current_setting('server_version_num')::integer >= 130000
+        AND to_regclass('leasehold.claims_line') IS NULL
+    THEN
+        ALTER TABLE leasehold.claims SET (
+            autovacuum_vacuum_insert_scale_factor = 0.0, autovacuum_vacuum_insert_threshold = 10000);
+    END IF;
+END $$;
 CREATE UNIQUE INDEX IF NOT EXISTS claims_line ON leasehold.claims (key, ticket);
 
 -- The data that a crash must not forget: the kept sessions and their holds, in the same form as in

@@ -19,7 +19,12 @@ pub(crate) async fn start() -> ServiceBench<PostgresService> {
 }
 
 pub(crate) async fn start_18() -> ServiceBench<PostgresService> {
-    ServiceBench(PostgresService::start(Postgres::options().version_18(), None))
+    ServiceBench(PostgresService::start(Postgres::options().version(18), None))
+}
+
+/// The oldest supported version.
+pub(crate) async fn start_12() -> ServiceBench<PostgresService> {
+    ServiceBench(PostgresService::start(Postgres::options().version(12), None))
 }
 
 /// The clients connect to PgBouncer in transaction mode, where waiters cannot be woken.

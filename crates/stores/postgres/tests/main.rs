@@ -46,6 +46,7 @@ use leasehold_testbed::Postgres as Server;
 use tokio_postgres::NoTls;
 
 leasehold_contract::suite!(postgres, contract::start);
+leasehold_contract::suite!(postgres_12, contract::start_12);
 leasehold_contract::suite!(postgres_18, contract::start_18);
 leasehold_contract::suite!(postgres_pooler, contract::start_pooled);
 leasehold_contract::worker!(leasehold::stores::connect);

@@ -148,8 +148,29 @@ async fn a_schema_of_a_stranger_is_not_called_into() {
         error.to_string().contains("the function take belongs to the role \"other\""),
         "{error}"
     );
+    assert!(error.to_string().contains("transfer its objects to one of them"), "{error}");
     server.psql("REASSIGN OWNED BY other TO postgres");
     Node::new(&server.url()).await;
+}
+
+/// A new connection does not notice this, so the error must say how to repair it.
+#[tokio::test]
+async fn a_dropped_function_is_restored_by_the_schema_command() {
+    let server = Server::start();
+    Node::new(&server.url()).await;
+    server.psql("DROP FUNCTION leasehold.open");
+    let error = Postgres::new(&server.url()).unwrap().open(&terms(TTL)).await.unwrap_err();
+    assert!(error.to_string().contains("run `leasehold schema | psql`"), "{error}");
+    server.psql(leasehold::stores::postgres::SCHEMA_SQL);
+    Node::new(&server.url()).await;
+}
+
+#[tokio::test]
+async fn a_new_queue_table_is_vacuumed_after_inserts() {
+    let server = Server::start();
+    Node::new(&server.url()).await;
+    let options = server.psql("SELECT reloptions FROM pg_class WHERE relname = 'claims'");
+    assert!(options.contains("autovacuum_vacuum_insert_threshold=10000"), "{options}");
 }
 
 /// `GRANT ALL` on the tables lets a role make triggers, which run with the rights of each writer.

@@ -42,10 +42,10 @@ pub struct PostgresOptions {
 }
 
 impl PostgresOptions {
-    /// Uses PostgreSQL 18 instead of the system's version.
+    /// Uses this major version from conda-forge instead of the system's version.
     #[must_use]
-    pub fn version_18(mut self) -> Self {
-        let psql = conda("postgresql=18", "psql");
+    pub fn version(mut self, major: u32) -> Self {
+        let psql = conda(&format!("postgresql={major}"), "psql");
         let bin = psql.parent().expect("a file is in a directory").to_owned();
         self.programs = Some(Programs { bin, psql });
         self
@@ -452,7 +452,8 @@ impl Programs {
 fn template(programs: &Programs) -> PathBuf {
     // Each database adds 300 files to every copy, so the tests use the one that `initdb` made.
     let sql = format!(
-        "CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'\n\
+        "SET password_encryption = 'scram-sha-256'\n\
+         CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'\n\
          ALTER DATABASE postgres RENAME TO {DATABASE}\n\
          ALTER DATABASE {DATABASE} OWNER TO {ROLE}\n"
     );

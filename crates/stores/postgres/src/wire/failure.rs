@@ -299,9 +299,11 @@ fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
         }
         SqlState::UNDEFINED_FUNCTION
         | SqlState::UNDEFINED_TABLE
-        | SqlState::INVALID_SCHEMA_NAME => {
-            unavailable("the tables no longer exist, and will be recreated on the next connection")
-        }
+        | SqlState::INVALID_SCHEMA_NAME => unavailable(&format!(
+            "a table or function no longer exists. The next connection recreates a dropped schema. \
+             If the error persists, have the owner run `{} | psql` in this database",
+            config.schema_command()
+        )),
         SqlState::UNDEFINED_COLUMN => (
             Corrupt,
             "a table is missing a column, so it was upgraded by a newer leasehold or is corrupt"

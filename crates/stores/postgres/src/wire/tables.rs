@@ -308,7 +308,8 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
             let detail = format!(
                 "{} belongs to the role {owner:?}, so using it would let that role act with the \
                  privileges of {user:?}. {rotated}{connect} as {owner:?}. Or, if you trust that \
-                 role,{rights} add it to the URL: ?owner={}",
+                 role,{rights} add it to the URL: ?owner={}. If the schema has several owners, \
+                 transfer its objects to one of them",
                 shown(what),
                 url::encode(owner)
             );
