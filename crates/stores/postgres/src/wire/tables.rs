@@ -156,8 +156,14 @@ pub(super) fn prepare_if_current(lane: &Lane) -> String {
     let (schema, contents) = (&lane.config.schema, contents_sql(lane));
     let has_groups = has_groups_sql(schema);
     let strangers = format!("SELECT FROM ({}) o WHERE is_trusted IS NOT TRUE", owners_sql(lane));
+    // This query is much cheaper to plan, and usually finds nothing.
+    let others = format!(
+        "SELECT FROM ({}) o WHERE pg_get_userbyid(owner) NOT IN (current_user, {})",
+        objects_sql(lane),
+        named_owner(lane)
+    );
     format!(
-        "IF EXISTS ({strangers}) THEN RETURN; END IF; \
+        "IF EXISTS ({others}) THEN IF EXISTS ({strangers}) THEN RETURN; END IF; END IF; \
          IF NOT EXISTS (SELECT FROM ({contents}) c(has_state, has_functions, is_new, is_revised) \
              WHERE has_state AND has_functions AND is_new AND is_revised AND {has_groups}) \
          THEN RETURN; END IF; \
@@ -384,25 +390,31 @@ fn damaged(lane: &Lane, why: &str) -> Failure {
 /// Selects one row per owner in the schema: its id, its name, one object that it owns, and whether
 /// it is trusted regardless of the login's privileges.
 fn owners_sql(lane: &Lane) -> String {
-    let (name, named) = (lane.config.schema_name(), named_owner(lane));
+    let (objects, named) = (objects_sql(lane), named_owner(lane));
     format!(
         "SELECT o.owner, pg_get_userbyid(o.owner) AS who, \
                 (array_agg(o.what ORDER BY o.nth))[1] AS what, \
                 coalesce(bool_or(r.rolsuper), false) \
                     OR pg_get_userbyid(o.owner) IN (current_user, {named}) AS is_trusted \
-         FROM (SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
-                 FROM pg_namespace WHERE nspname = '{name}' \
-               UNION ALL SELECT 2, proowner, 'the function ' || proname \
-                 FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace \
-                 WHERE nspname = '{name}' \
-               UNION ALL SELECT 3, relowner, 'the table ' || relname \
-                 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
-                 WHERE nspname = '{name}' AND relkind <> 'i' \
-               UNION ALL SELECT 4, proowner, 'the function of the trigger ' || tgname \
-                 FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid \
-                 JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace \
-                 WHERE nspname = '{name}' AND NOT tgisinternal) o \
-         LEFT JOIN pg_roles r ON r.oid = o.owner GROUP BY o.owner"
+         FROM ({objects}) o LEFT JOIN pg_roles r ON r.oid = o.owner GROUP BY o.owner"
+    )
+}
+
+/// Selects the schema and its objects, with their owners. It has no joins, because a new backend
+/// takes milliseconds to plan them.
+fn objects_sql(lane: &Lane) -> String {
+    let schema = format!("to_regnamespace('{}')::oid", lane.config.schema);
+    format!(
+        "SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
+             FROM pg_namespace WHERE oid = {schema} \
+         UNION ALL SELECT 2, proowner, 'the function ' || proname \
+             FROM pg_proc WHERE pronamespace = {schema} \
+         UNION ALL SELECT 3, relowner, 'the table ' || relname \
+             FROM pg_class WHERE relnamespace = {schema} AND relkind <> 'i' \
+         UNION ALL SELECT 4, (SELECT proowner FROM pg_proc WHERE oid = tgfoid), \
+                 'the function of the trigger ' || tgname \
+             FROM pg_trigger WHERE NOT tgisinternal \
+                 AND (SELECT relnamespace FROM pg_class WHERE oid = tgrelid) = {schema}"
     )
 }
 
