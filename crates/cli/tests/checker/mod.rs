@@ -65,6 +65,14 @@ fn postgres_keeps_the_rules() {
     check("postgres", &postgres.url(), &REPLICATED, |turn| postgres.crash(turn.is_multiple_of(2)));
 }
 
+/// With only durable holds, no quarantine follows a crash.
+#[test]
+fn postgres_keeps_the_rules_with_durable_holds() {
+    let mut postgres = ReplicatedPostgres::start();
+    let url = format!("{}?durability=commit", postgres.url());
+    check("durable", &url, &REPLICATED, |turn| postgres.crash(turn.is_multiple_of(2)));
+}
+
 /// The seventh process takes its locks with the CLI, through a gateway.
 #[test]
 fn on_redis_with_the_cli() {

@@ -284,16 +284,19 @@ CREATE OR REPLACE FUNCTION leasehold.enter(
 #variable_conflict use_column
 DECLARE
     at timestamptz;
-    lasting boolean;
+    added leasehold.claims;
+    -- Assigning a result is cheaper than PERFORM, which runs a query.
+    unused text;
 BEGIN
     -- Connections without a pooler have the settings of ready() from their start.
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
-        PERFORM leasehold.ready();
+        unused := leasehold.ready();
     END IF;
-    IF how <> 'stay'
-        AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C")
-    THEN
-        PERFORM leasehold.lock_key(the_key);
+    -- This is leasehold.take for a row that stores no hold.
+    UPDATE leasehold.locks SET vacant = false, session = NULL
+        WHERE id = leasehold.lock_of(the_key) AND (vacant OR session IS NULL) AND how <> 'stay'
+            AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C");
+    IF FOUND THEN
         -- The clock is read under the lock, because the transaction may have waited for it.
         at := clock_timestamp();
         INSERT INTO leasehold.claims AS c SELECT
@@ -303,11 +306,15 @@ BEGIN
             FROM leasehold.sessions s
             WHERE s.id = the_session AND NOT s.dead AND s.expires > at AND s.grants_from <= at
                 AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C")
-            RETURNING c.fence, c.kept INTO held, lasting;
+            RETURNING c.* INTO added;
         IF FOUND THEN
-            IF lasting THEN
-                PERFORM leasehold.keep(the_session, the_claim);
+            IF added.kept THEN
+                -- This is leasehold.keep for a claim that has no copy yet.
+                unused := leasehold.durable();
+                INSERT INTO leasehold.kept_claims SELECT added.* FROM leasehold.kept_sessions
+                    WHERE id = the_session FOR KEY SHARE;
             END IF;
+            held := added.fence;
             outcome := 'held';
             RETURN;
         END IF;
@@ -440,12 +447,14 @@ DECLARE
     -- Whether the quarantine is over. NULL if the session has expired.
     settled boolean;
     wanted boolean;
+    -- As in leasehold.enter.
+    unused text;
 BEGIN
     -- Connections without a pooler have the settings of ready() from their start.
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
-        PERFORM leasehold.ready();
+        unused := leasehold.ready();
     END IF;
-    PERFORM leasehold.lock_key(the_key);
+    unused := leasehold.take(leasehold.lock_of(the_key));
     -- `|| ''`, as in leasehold.must_wait.
     DELETE FROM leasehold.claims c
         WHERE c.session = the_session AND c.id = the_claim AND c.key || '' = the_key COLLATE "C"
@@ -463,7 +472,10 @@ BEGIN
         PERFORM leasehold.note_end(the_claim);
     END IF;
     IF lasting AND held THEN
-        PERFORM leasehold.keep(the_session, the_claim);
+        -- This is leasehold.keep for a claim that has ended.
+        unused := leasehold.durable();
+        DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim
+            AND EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE);
     ELSIF lasting THEN
         -- The disk is enough for a claim that waited. A crash could revive it only if the service
         -- logs this table.

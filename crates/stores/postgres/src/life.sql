@@ -93,13 +93,16 @@ END $$;
 -- If no standby answers, the transaction fails, so that it does not hang with its locks.
 CREATE OR REPLACE FUNCTION leasehold.durable() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    -- As in leasehold.enter.
+    unused text;
 BEGIN
     IF current_setting('synchronous_commit') <> 'on' THEN
         IF leasehold.lacks_standby() THEN
             RAISE EXCEPTION USING ERRCODE = '55000', MESSAGE =
                 'no synchronous standby answers, and a failover must not forget this request';
         END IF;
-        PERFORM set_config('synchronous_commit', 'on', true);
+        unused := set_config('synchronous_commit', 'on', true);
     END IF;
 END $$;
 
@@ -109,7 +112,7 @@ END $$;
 CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
-    -- These functions are revision 6. A client reads this line, and replaces earlier functions.
+    -- These functions are revision 7. A client reads this line, and replaces earlier functions.
     --
     -- In other isolation levels the whole transaction has one snapshot. This snapshot would be
     -- older than the wait for the lock of the key, and would miss the claims that were granted
@@ -235,7 +238,6 @@ BEGIN
     DELETE FROM leasehold.claims;
     DELETE FROM leasehold.ended;
     DELETE FROM leasehold.locks;
-    INSERT INTO leasehold.locks (id) SELECT generate_series(-1, 4095);
     -- A crash may take back the last numbers of the sequence. So the new fences begin at the time
     -- at which the quarantine ends. In case the clock was set back, they also begin above the old
     -- fences by the length of the pause.
@@ -247,6 +249,10 @@ BEGIN
     INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
         SELECT id, owner, channel, ttl, expires, from_then, true FROM leasehold.kept_sessions;
     INSERT INTO leasehold.claims SELECT * FROM leasehold.kept_claims;
+    -- Vacant locks let the first claims take the fast path (enter.sql).
+    INSERT INTO leasehold.locks (id, vacant) SELECT n, n >= 0 AND NOT EXISTS
+        (SELECT FROM leasehold.claims WHERE leasehold.lock_of(key) = n)
+        FROM generate_series(-1, 4095) n;
     INSERT INTO leasehold.life (born, grants_from)
         VALUES (txid_current() & 4294967295, from_then);
 END $$;

@@ -49,9 +49,10 @@ fn alone(server: &Server) -> String {
     server.psql("SELECT count(*) FROM leasehold.locks WHERE session IS NOT NULL AND NOT vacant")
 }
 
-/// A session in a server where the lock of the key `k` is vacant. The first release makes it so.
+/// A session in a server where only the lock of the key `k` is vacant. A release makes it so.
 async fn vacant(server: &Server) -> Node {
     let node = Node::with_ttl(&server.url(), BRIEFLY).await;
+    server.psql("UPDATE leasehold.locks SET vacant = false");
     let first = claim("k");
     node.acquire(&first).await;
     assert_eq!(alone(server), "0");
@@ -66,6 +67,49 @@ pub(super) fn neighbour(server: &Server) -> String {
         "SELECT 'n' || n FROM generate_series(1, 100000) n \
          WHERE leasehold.lock_of('n' || n) = leasehold.lock_of('k') LIMIT 1",
     )
+}
+
+#[tokio::test]
+async fn the_first_hold_of_a_key_takes_the_fast_path() {
+    let server = Server::start();
+    let node = Node::with_ttl(&server.url(), BRIEFLY).await;
+    node.acquire(&claim("k")).await;
+    assert_eq!(alone(&server), "1");
+}
+
+/// A crash rebuilds the lock rows. A restored hold's row must not be vacant.
+#[tokio::test]
+async fn the_fast_path_respects_a_durable_hold_after_a_crash() {
+    let server = Server::start();
+    let durable = Node::new(&server.url()).await;
+    let first = durable.acquire(&claim("k")).await;
+    server.kill();
+    server.start_again();
+    let node = Node::with_ttl(&server.url(), BRIEFLY).await;
+    let shortcuts = Shortcuts::new(&server).await;
+    let answer = shortcuts.enter(&node.session, &claim("k")).await;
+    assert!(answer.contains(r#""outcome":"waiting""#), "{answer}");
+    let other = shortcuts.enter(&node.session, &claim("other")).await;
+    assert!(other.parse::<u64>().unwrap() > first.get(), "{other}");
+}
+
+/// A durable claim must not overwrite the hold that is stored in its lock row.
+#[tokio::test]
+async fn a_durable_claim_respects_a_hold_in_its_lock_row() {
+    let server = Server::start();
+    let (alice, durable) = (vacant(&server).await, Node::new(&server.url()).await);
+    for name in ["k", &neighbour(&server)] {
+        let (held, other) = (claim("k"), claim(name));
+        alice.acquire(&held).await;
+        assert_eq!(alone(&server), "1");
+        let place = durable.enter(&other).await;
+        assert_eq!(matches!(place, Place::Held(_)), name != "k", "{place:?}");
+        let copies = server.psql("SELECT key FROM leasehold.kept_claims");
+        assert_eq!(copies, if name == "k" { "" } else { name });
+        durable.leave(&other).await;
+        assert_eq!(server.psql("SELECT count(*) FROM leasehold.kept_claims"), "0");
+        assert_eq!(alice.leave(&held).await, Left::Released);
+    }
 }
 
 /// A lock is vacant only if none of its keys has a claim.

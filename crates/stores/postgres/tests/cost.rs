@@ -107,6 +107,29 @@ async fn every_call_is_one_round_trip() {
     one("the end of a session without claims");
 }
 
+/// Each statement has a fixed cost in the server, which dominates an uncontended lock.
+#[tokio::test]
+async fn an_uncontended_lock_runs_few_statements() {
+    const STATEMENTS: &str =
+        "SELECT sum(calls) FROM pg_stat_statements WHERE userid = 'app'::regrole";
+    for (ttl, expected) in [(Duration::from_mins(1), 2), (TTL, 9)] {
+        let options = Server::options().config("shared_preload_libraries", "pg_stat_statements");
+        let server = options.config("pg_stat_statements.track", "all").start();
+        let node = Node::with_ttl(&server.url(), ttl).await;
+        server.psql("CREATE EXTENSION pg_stat_statements");
+        // Planning and reconnecting add statements, so the smallest count is the true one.
+        let mut counts: Vec<u32> = Vec::new();
+        for number in 0..10 {
+            server.psql("SELECT pg_stat_statements_reset()");
+            let held = claim(&format!("k{number}"));
+            node.acquire(&held).await;
+            assert_eq!(node.leave(&held).await, Left::Released);
+            counts.push(server.psql(STATEMENTS).parse().unwrap());
+        }
+        assert_eq!(counts.iter().min(), Some(&expected), "{counts:?} with a TTL of {ttl:?}");
+    }
+}
+
 #[tokio::test]
 async fn a_detached_lock_and_its_release_are_two_requests() {
     let server = Server::start();
@@ -172,8 +195,7 @@ async fn thirty_requests_are_one_batch() {
         futures::future::join_all(claims.iter().map(|claim| node.leave(claim))).await;
         requests.load(Ordering::SeqCst) - before
     };
-    // The first releases make the locks vacant. The second connection is made then, or later. On a
-    // slow machine, connections may also be made anew.
+    // Opening the second connection takes extra requests, and so may reconnecting on a slow machine.
     soon(async { while spent().await != 2 {} }).await;
 }
 

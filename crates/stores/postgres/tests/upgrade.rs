@@ -46,6 +46,10 @@ pub(super) const SIXTH: Release = Release {
 pub(super) const WITH_GROUPS: Release =
     Release { dump: include_str!("../../../../tests/formats/b815a4a6/postgres.sql"), ..SIXTH };
 
+/// Version 6 with revision 6 of the functions.
+const REVISION_6: Release =
+    Release { dump: include_str!("../../../../tests/formats/4b559112/postgres.sql"), ..SIXTH };
+
 /// A client of a release, with a hold.
 struct OldHolder {
     connection: tokio_postgres::Client,
@@ -343,6 +347,31 @@ async fn the_functions_of_an_earlier_revision_are_replaced() {
     assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("6".to_owned(), fresh));
     assert!(SIXTH.renews(&old).await, "a process that still runs keeps its hold");
     old.is_carried_over(&nodes[0]).await;
+}
+
+/// Revision 6 is only slower, so a role that cannot replace it needs no warning or extra requests.
+#[tokio::test]
+async fn only_their_owner_minds_the_functions_of_0_2_3() {
+    // Each request that checks a connection sets the search path.
+    const CHECKS: &str = "SELECT sum(calls) FROM pg_stat_statements \
+         WHERE userid = 'guest'::regrole AND query LIKE 'SET LOCAL search_path%'";
+    let server = Server::options().config("shared_preload_libraries", "pg_stat_statements").start();
+    Node::new(&server.url()).await;
+    let fresh = server.psql(SHAPE);
+    let old = REVISION_6.with_hold(&server).await;
+    server.psql("CREATE ROLE guest LOGIN PASSWORD 'hush-4712' IN ROLE pg_read_all_data");
+    server.psql("GRANT pg_write_all_data TO guest");
+    server.psql("CREATE EXTENSION pg_stat_statements");
+    let url = server.url_as("guest", "hush-4712", &format!("127.0.0.1:{}", server.port()), "locks");
+    let guest = Postgres::new(&format!("{url}?owner=app&timeout=3600")).unwrap();
+    guest.read(&key("k")).await.unwrap();
+    assert_eq!(server.psql(CHECKS), "1", "the connection was checked in one request");
+    assert_ne!(server.psql(SHAPE), fresh);
+
+    let owner = Node::new(&server.url()).await;
+    assert_eq!(server.psql(SHAPE), fresh);
+    assert!(REVISION_6.renews(&old).await, "a running process keeps its hold");
+    old.is_carried_over(&owner).await;
 }
 
 #[tokio::test]

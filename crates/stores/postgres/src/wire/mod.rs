@@ -43,7 +43,9 @@ use link::ServerLink;
 pub(super) use link::Wire;
 use params::{Id, Param, in_micros};
 pub(super) use setup::POLL;
-use shortcuts::{ENTER, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE};
+use shortcuts::{
+    ENTER, ENTER_ALONE, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_ALONE, LEAVE_SOLE,
+};
 use told::{Told, ToldLine, fence, get, micros};
 
 /// The longest lease that a crash can lose (`life.sql`).
@@ -224,7 +226,9 @@ impl Wire {
         }
         let was_in_use = self.waited.lock().as_ref().is_some_and(|(last, _)| *last == claim.key);
         let follows = was_in_use && limit == 1 && enter == Enter::Wait;
-        let row = self.row_of(claim, if follows { FOLLOW } else { ENTER }, &params).await?;
+        let fast = if follows { FOLLOW } else { ENTER_ALONE };
+        let sql = if self.holds.has(session) { fast } else { ENTER };
+        let row = self.row_of(claim, sql, &params).await?;
         let entered = Self::entered(&row)?;
         let mut waited = self.waited.lock();
         if matches!(entered, Entered::Waiting { .. }) {
@@ -285,7 +289,8 @@ impl Wire {
     pub(super) async fn leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         let key = claim.key.as_str();
         let has_waited = self.waited.lock().as_ref().is_some_and(|(_, last)| *last == claim.id);
-        let sql = if has_waited { HAND_OVER } else { LEAVE };
+        let fast = if has_waited { HAND_OVER } else { LEAVE_ALONE };
+        let sql = if self.holds.has(session) { fast } else { LEAVE };
         let row = self.row_of(claim, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
         left(&row)
     }

@@ -3,10 +3,14 @@
 
 use tokio_postgres::types::Type;
 
-/// The plain function calls, which are sent as they are behind a pooler.
+/// The plain function calls, for durable holds. No fast path applies to them.
 pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
+/// Variants that first try the fast path for an uncontended key.
+pub(super) const ENTER_ALONE: &str = "SELECT \
+     pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text AS alone";
+pub(super) const LEAVE_ALONE: &str = "SELECT leasehold.leave($1, $2, $3) AS alone";
 /// Variants for a recently contended key, where trying the fast path would be wasted.
 pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6), \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text)";
@@ -49,11 +53,13 @@ pub(super) fn of(schema: &str, has_groups: bool) -> Vec<Shortcut> {
         (LEAVE_ID, include_str!("../leave_id.sql"), [claims, ends].concat()),
     ];
     [
-        (ENTER, include_str!("../enter.sql"), [&claim[..], &share].concat()),
+        (ENTER, ENTER, [&claim[..], &share].concat()),
+        (ENTER_ALONE, include_str!("../enter.sql"), [&claim[..], &share].concat()),
         (FOLLOW, FOLLOW, [&claim[..], &share].concat()),
         (HAND_OVER, HAND_OVER, claim.to_vec()),
         (AWAIT_TURN, AWAIT_TURN, claim.to_vec()),
-        (LEAVE, include_str!("../leave.sql"), claim.to_vec()),
+        (LEAVE, LEAVE, claim.to_vec()),
+        (LEAVE_ALONE, include_str!("../leave.sql"), claim.to_vec()),
         (ENTER_SOLE, ENTER_SOLE, [&claim[..], &share, &terms].concat()),
         (LEAVE_SOLE, LEAVE_SOLE, claim.to_vec()),
     ]

@@ -20,7 +20,10 @@ const VERSION: i32 = 6;
 const RELEASED: [i32; 2] = [3, 1];
 /// The revision of the functions, as written in the source of `leasehold.ready`. Revisions preserve
 /// every function signature within a version, so all clients interoperate.
-const REVISION: i32 = 6;
+const REVISION: i32 = 7;
+/// The oldest revision that differs from [`REVISION`] only in speed. A role that cannot replace
+/// these functions uses them without a warning.
+const EQUIVALENT_REVISION: i32 = 6;
 /// A function that only this version has. A dump of individual tables omits functions.
 const NEWEST_FUNCTION: &str = "await_turn";
 
@@ -140,12 +143,13 @@ async fn revise(lane: &Lane) -> Result<(), Failure> {
     Ok(())
 }
 
-/// An SQL condition: the functions are at least this revision. The number is read from a function's
-/// source, because an earlier release may have reinstalled its own functions.
+/// An SQL condition: the functions are recent enough for this role. The revision is read from a
+/// function's source, because an earlier release may have reinstalled its own functions.
 fn is_revised_sql(schema: &str) -> String {
     format!(
         "EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc('{schema}.ready') \
-             AND substring(prosrc FROM 'are revision ([0-9]+)')::int >= {REVISION})"
+             AND substring(prosrc FROM 'are revision ([0-9]+)')::int >= CASE \
+                 WHEN pg_has_role(proowner, 'USAGE') THEN {REVISION} ELSE {EQUIVALENT_REVISION} END)"
     )
 }
 
