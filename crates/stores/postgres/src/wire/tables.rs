@@ -314,12 +314,16 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
                     url::encode(service)
                 )
             });
+            let mixed = if rows.len() > 1 {
+                "The schema has several owners, so first transfer its objects to one of them. "
+            } else {
+                ""
+            };
             let connect = if rotated.is_empty() { "Connect" } else { "Otherwise connect" };
             let detail = format!(
                 "{} belongs to the role {owner:?}, so using it would let that role act with the \
-                 privileges of {user:?}. {rotated}{connect} as {owner:?}. Or, if you trust that \
-                 role,{rights} add it to the URL: ?owner={}. If the schema has several owners, \
-                 transfer its objects to one of them",
+                 privileges of {user:?}. {mixed}{rotated}{connect} as {owner:?}. Or, if you trust \
+                 that role,{rights} add it to the URL: ?owner={}",
                 shown(what),
                 url::encode(owner)
             );
