@@ -1,6 +1,6 @@
-//! Errors about JSON, for readers who do not know Rust.
+//! Rewords serde's errors for users who do not know Rust.
 
-/// Rewords the part of an error of serde after "expected", which may begin with a type of Rust.
+/// Replaces a Rust type with its JSON equivalent in the part of a serde error after "expected".
 #[must_use]
 pub fn in_words_of_json(expected: &str) -> String {
     let (kind, place) = expected.split_at(expected.find(" at line ").unwrap_or(expected.len()));

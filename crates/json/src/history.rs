@@ -145,7 +145,7 @@ pub struct PastRun {
 }
 
 impl PastRun {
-    /// A run that was read at `now`.
+    /// Converts a run that was read at the store's time `now`.
     #[must_use]
     pub fn new(run: &leasehold::PastRun, now: Duration) -> Self {
         Self {
@@ -167,7 +167,7 @@ impl PastRun {
     }
 }
 
-// The inverses of the conversions above. They return `None` for a name that this version lacks.
+// Conversions from JSON back to library types. They return `None` for an unknown name.
 
 impl History {
     #[doc(hidden)]

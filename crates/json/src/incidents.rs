@@ -120,7 +120,7 @@ impl From<leasehold::Incident> for Incident {
     }
 }
 
-// The inverses of the conversions above. They return `None` for a name that this version lacks.
+// Conversions from JSON back to library types. They return `None` for an unknown name.
 
 impl Incidents {
     /// Leaks the few `gaps`, which the library returns as static strings, so it only suits the CLI.

@@ -88,7 +88,7 @@ impl From<JobStatus> for Job {
 }
 
 impl Job {
-    /// The job of `key` with this run.
+    /// Describes the job `key` by its last run.
     #[must_use]
     pub fn new(key: &Key, run: Run) -> Self {
         Self {
@@ -161,7 +161,7 @@ impl From<leasehold::Pause> for Pause {
     }
 }
 
-// The inverses of the conversions above. They return `None` for a name that this version lacks.
+// Conversions from JSON back to library types. They return `None` for an unknown name.
 
 impl Job {
     #[doc(hidden)]

@@ -1,6 +1,7 @@
-//! The JSON that the program, the HTTP gateway and the native packages of leasehold have in common.
-//! The names of the fields are part of their interfaces. The comments on the fields are the text of
-//! the gateway's `/openapi.json`.
+//! JSON types shared by leasehold's CLI, HTTP gateway and native packages.
+//!
+//! The field names are part of their public interfaces, and the field comments become the
+//! descriptions in the gateway's `/openapi.json`.
 
 mod actions;
 mod errors;
@@ -48,7 +49,7 @@ pub struct Party {
     /// Whether its renewal is late, meaning that less than a third of `lease_ms` remains.
     #[serde(skip_serializing_if = "Option::is_none")]
     is_late: Option<bool>,
-    // An `int32` of Java ends at 2147483647, so the descriptions of such numbers say `int64`.
+    // These numbers can exceed Java's `int32`, so the schema declares them as `int64`.
     /// How many units it holds or is requesting.
     #[schema(value_type = u64)]
     units: u32,
@@ -60,16 +61,16 @@ pub struct Party {
 }
 
 impl Party {
-    /// A party with its [`shown_note`].
+    /// Converts a holder or waiter, using its [`shown_note`].
     #[must_use]
     pub fn shown(party: &leasehold::Party) -> Self {
         Self::new(party, shown_note(&party.note))
     }
 
-    /// A party with this text as its note. The gateway hides a note that only names a span for
-    /// traces, and the program shows it.
+    /// Converts a holder or waiter, with `note` as its note. The gateway hides a note that only
+    /// identifies a trace span, while the CLI shows it.
     ///
-    /// The claim is left out on purpose, because it is enough to end the hold.
+    /// The claim id is deliberately omitted, because anyone who knows it can release the hold.
     #[must_use]
     pub fn new(party: &leasehold::Party, note: String) -> Self {
         Self {
@@ -106,7 +107,7 @@ impl Party {
         party
     }
 
-    /// The same holder, with the length of its lease.
+    /// Sets the holder's lease length.
     #[must_use]
     pub fn with_lease(self, lease: Duration, is_late: bool) -> Self {
         Self { lease_ms: Some(millis(lease)), is_late: Some(is_late), ..self }
@@ -144,7 +145,7 @@ pub struct Link {
 }
 
 impl Link {
-    /// A link whose parties are shown by `show`.
+    /// Converts a link, using `show` for its holder and waiter.
     #[must_use]
     pub fn new(link: &leasehold::Link, show: fn(&leasehold::Party) -> Party) -> Self {
         let waiter = link.waiter.as_ref().map(show);
@@ -184,7 +185,7 @@ pub struct Why {
 }
 
 impl Why {
-    /// The answer, with parties that are shown by `show`. Only the gateway gives `is_complete`.
+    /// Converts the result, using `show` for each party. Only the gateway sets `is_complete`.
     #[must_use]
     pub fn new(
         why: &leasehold::Why,
@@ -227,7 +228,7 @@ impl Why {
         Some((why, callers.collect(), self.is_complete != Some(false)))
     }
 
-    /// The same answer, with the callers that wait for its key.
+    /// Adds the callers that are waiting for the key.
     #[must_use]
     pub fn with_callers(self, callers: &[leasehold::Callers]) -> Self {
         Self { callers_by_owner: callers.iter().map(Into::into).collect(), ..self }
@@ -247,7 +248,7 @@ pub struct Deadlock {
 }
 
 impl Deadlock {
-    /// The circle of `why`, with parties that are shown by `show`.
+    /// Converts the deadlock in `why`, using `show` for each party.
     #[must_use]
     pub fn new(why: &leasehold::Why, show: fn(&leasehold::Party) -> Party) -> Self {
         Self {
@@ -347,7 +348,8 @@ pub struct Choice {
 }
 
 impl Advice {
-    /// The advice on a lock whose present TTL is `ttl`. `advised` and `choices` are from `seen`.
+    /// Builds the advice for a lock whose current TTL is `ttl`. `advised` and `choices` must be
+    /// computed from `seen`.
     #[must_use]
     pub fn new(
         key: &Key,

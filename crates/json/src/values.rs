@@ -1,24 +1,23 @@
-//! Notes and durations, as the JSON has them.
+//! Conversions of notes, durations and enum names to and from JSON.
 
 use std::time::Duration;
 
 use leasehold::{Note, RunState};
 use serde::de::value::{Error, StrDeserializer};
 
-/// The beginning of a note that names a span. The rest is a `traceparent` of the W3C.
+/// The prefix of a note that identifies the holder's trace span. A W3C `traceparent` follows it.
 ///
-/// A waiter knows only the claim, the name and the note of the holder. The ids of the span cannot
-/// be derived from the claim, because the trace is older than the claim.
+/// A waiter only sees the holder's claim, name and note. The span's ids cannot be derived from the
+/// claim, because the trace starts before the claim exists, so they travel in the note.
 pub const NAMES_SPAN: &str = "traceparent=";
 
-/// Whether a note names a span. Such a note is for programs, and tells people nothing.
+/// Whether a note only identifies a trace span, and is therefore meaningless to people.
 #[must_use]
 pub fn names_span(note: &str) -> bool {
     note.starts_with(NAMES_SPAN)
 }
 
-/// A note for people to read. A note that names the span of a `leasehold run` is for others that
-/// trace, and counts as empty.
+/// Returns a note for display. A note that only identifies a trace span becomes an empty string.
 #[must_use]
 pub fn shown_note(note: &Note) -> String {
     if names_span(note.as_str()) { String::new() } else { note.as_str().to_owned() }
@@ -30,13 +29,13 @@ pub fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Whole milliseconds, rounded up. A caller that waits for so long does not come too early.
+/// Whole milliseconds, rounded up so that a caller that waits this long does not retry too early.
 #[must_use]
 pub fn millis_up(span: Duration) -> u64 {
     u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
-/// The value of an enum whose variants serde knows by their names in the JSON.
+/// Parses an enum variant from its serde name.
 pub(crate) fn named<'a, T: serde::Deserialize<'a>>(name: &'a str) -> Option<T> {
     T::deserialize(StrDeserializer::<Error>::new(name)).ok()
 }
@@ -48,7 +47,7 @@ pub(crate) fn run_state(name: &str) -> Option<RunState> {
         .find(|it| it.as_str() == name)
 }
 
-/// When a period began, if it is a time.
+/// Parses the start time of a periodic job's period.
 pub(crate) fn period_begins(period: &str, is_periodic: bool) -> Option<Duration> {
     period.parse().ok().filter(|_| is_periodic).map(Duration::from_millis)
 }

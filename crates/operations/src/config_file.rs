@@ -1,4 +1,4 @@
-//! The configuration file: where it is, and what it says.
+//! Locates and parses the configuration file.
 
 use std::path::{Path, PathBuf};
 
@@ -11,15 +11,15 @@ use toml::Spanned;
 use crate::origin::{Environment, Origin, SettingError};
 use crate::{exit_code, typos};
 
-/// The format that this version reads. A file without `format` has the first one.
+/// The newest supported format. A file without `format` is format 1.
 const FORMAT: u32 = 1;
-/// The variable that names the file.
+/// The environment variable that sets the configuration file's path.
 pub const CONFIG_VARIABLE: &str = "LEASEHOLD_CONFIG";
 
 const BACKSLASH: &str = "A backslash in double quotes starts an escape sequence. Put Windows \
                          paths in single quotes, as in store = 'sqlite:C:\\data\\locks.db'";
 
-/// The settings of the file.
+/// The settings in the configuration file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the manual of the program explains the settings")]
@@ -40,27 +40,27 @@ pub struct Contents {
     _format: Option<u32>,
 }
 
-/// The part of the file that every format has.
+/// Parsed first, so that a newer format is reported as such and not as unknown settings.
 #[derive(Deserialize)]
 struct Heading {
     format: Option<std::num::NonZeroU32>,
 }
 
-/// The configuration file, with its text, so that an error can name a line.
+/// A parsed configuration file. The source text is kept to report line numbers.
 #[derive(Debug, Default)]
 pub(crate) struct SettingsFile {
     pub(crate) path: PathBuf,
-    /// Whether a flag or a variable names the file.
+    /// Whether the user selected the file with a flag or an environment variable.
     pub(crate) is_named: bool,
     text: String,
     pub(crate) contents: Contents,
-    /// The reason to believe that a file should have named the store, if none does.
+    /// Why the user probably expected a file to set the store. Shown if nothing sets it.
     pub(crate) doubt: Option<String>,
 }
 
 impl SettingsFile {
-    /// Finds the file. A file that the user named must exist; the default file need not.
-    /// `has_store` says that a flag or a variable names the store.
+    /// Finds and parses the file, which must exist if the user selected it. `has_store` is true if
+    /// a flag or an environment variable sets the store.
     pub(crate) fn find(
         flag: Option<&Path>,
         has_store: bool,
@@ -90,7 +90,7 @@ impl SettingsFile {
         let path = base.join("leasehold").join("config.toml");
         let error = match input::read_file(&path) {
             Ok(text) => {
-                // An editor or a full disk may have left it so.
+                // An editor crash or a full disk may have truncated the file.
                 let is_empty = text.trim().is_empty();
                 let doubt = format!("the configuration file {} is empty", shown(&path));
                 return Ok(Self { doubt: is_empty.then_some(doubt), ..Self::parse(path, text)? });
@@ -107,7 +107,7 @@ impl SettingsFile {
             return Ok(Self { doubt, ..Self::default() });
         }
         let said = unreadable(&path, &error);
-        // The file may name the store. With the default store, the lock would exclude nobody else.
+        // Falling back to the default store would not exclude processes that can read the file.
         if !has_store {
             let message = format!("{said}. The file may set the store, so fix it or pass --store");
             return Err(SettingError::new(exit_code::CONFIG, message));
@@ -132,7 +132,7 @@ impl SettingsFile {
         Ok(file)
     }
 
-    /// Refuses a path such as `"C:\temp\new.db"`, in which TOML reads a tab and the end of a line.
+    /// Rejects a path such as `"C:\temp\new.db"`, in which TOML reads `\t` and `\n` as escapes.
     fn check_backslashes(&self) -> Result<(), SettingError> {
         let Contents { store, tls_cert, tls_key, tls_client_ca, .. } = &self.contents;
         for path in [store, tls_cert, tls_key, tls_client_ca].into_iter().flatten() {
@@ -150,8 +150,7 @@ impl SettingsFile {
             let at = error.span().map_or(0, |span| span.start);
             let unknown = error.message().strip_prefix("unknown field `");
             let said = match unknown.and_then(|rest| rest.rsplit_once("`, expected ")) {
-                // The message repeats an unknown name. The name may be a misplaced URL with its
-                // password.
+                // The parser's message quotes the unknown name, which may be a URL with a password.
                 _ if error.message().contains("://") => {
                     "a URL needs a setting name: store = \"URL\"".to_owned()
                 }
@@ -162,7 +161,8 @@ impl SettingsFile {
                 Some((name, _)) => unknown_setting(name),
                 None => shown(error.message().replace('\n', " ")),
             };
-            // Web pages and word processors put these in the place of blanks and quotes.
+            // Text pasted from web pages and word processors has these instead of spaces and
+            // quotes.
             let line = self.text.split('\n').nth(self.line(at) - 1).unwrap_or_default();
             let is_escape =
                 line.contains('\\') && ["escape", "unicode"].iter().any(|it| said.contains(it));
@@ -178,7 +178,7 @@ impl SettingsFile {
         })
     }
 
-    /// The line that has the byte `at`.
+    /// Returns the path and line for the byte offset `at`.
     pub(crate) fn origin(&self, at: usize) -> Origin {
         Origin::File(self.path.clone(), self.line(at))
     }
@@ -188,7 +188,7 @@ impl SettingsFile {
     }
 }
 
-/// An unknown setting is never ignored, because it may decide which lock is taken.
+/// An unknown setting is an error, because it may be meant to select a different lock or store.
 fn unknown_setting(name: &str) -> String {
     let advice = typos::setting_meant(name).map_or_else(
         || {
@@ -203,7 +203,8 @@ fn unknown_setting(name: &str) -> String {
     format!("unknown field `{}`. {advice}", shown(name))
 }
 
-/// The path that a flag or a variable means. A file may really have blanks or `#` in its name.
+/// Trims a path from a flag or variable. An existing file is used as is, because its name may
+/// really contain spaces or `#`.
 fn named(path: &Path, origin: &Origin) -> Result<PathBuf, SettingError> {
     let Some(text) = path.to_str().filter(|_| !path.exists()) else { return Ok(path.to_owned()) };
     input::value(text).map(PathBuf::from).map_err(|why| {
@@ -218,19 +219,19 @@ fn unreadable(path: &Path, error: &std::io::Error) -> String {
     format!("cannot read the configuration file {}: {error}", shown(path))
 }
 
-/// Whether there is no such file. A symbolic link that leads nowhere was meant to lead to a file.
+/// Whether the file does not exist. A dangling symlink is treated as an unreadable file instead.
 fn is_missing(path: &Path, error: &std::io::Error) -> bool {
     let none = [std::io::ErrorKind::NotFound, std::io::ErrorKind::NotADirectory];
     let leads_nowhere = |part: &Path| part.is_symlink() && !part.exists();
     none.contains(&error.kind()) && !path.ancestors().any(leads_nowhere)
 }
 
-/// The user's directories for configuration files. Only the first one counts.
+/// The user's configuration directories. Only the first is read; the others are used for warnings.
 fn bases(environment: Environment<'_>) -> Vec<PathBuf> {
     folders::config(environment).into_iter().chain(folders::usual_config(environment)).collect()
 }
 
-/// A file that was probably meant as the default file.
+/// Finds a file that the user probably intended as the configuration file.
 fn misplaced(base: &Path) -> Option<PathBuf> {
     let inside = ["config.toml", "config", "config.yaml", "config.yml", "leasehold.toml"];
     let inside = inside.into_iter().map(|name| base.join("leasehold").join(name));
@@ -252,7 +253,7 @@ mod tests {
         }
     }
 
-    /// Root may read every file, so no test of the program can show this.
+    /// The CLI tests cannot cover this, because root can read every file.
     #[test]
     fn a_file_that_may_not_be_read_is_not_missing() {
         use std::io::{Error, ErrorKind};

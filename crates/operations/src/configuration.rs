@@ -1,5 +1,5 @@
-//! The settings of a process. A flag goes before an environment variable, and a variable goes
-//! before the configuration file.
+//! Resolves settings. A flag overrides an environment variable, which overrides the configuration
+//! file.
 
 use std::fmt::{self, Display};
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use crate::origin::{Environment, Origin, SettingError, Sourced, process_environm
 use crate::store_choice::{self, STORE_VARIABLE};
 use crate::{credentials, exit_code, typos};
 
-/// The environment and the configuration file, and the store that they name.
+/// The settings from the environment and the configuration file, and the store that they select.
 pub struct Configuration<'a> {
     environment: Environment<'a>,
     file: SettingsFile,
@@ -21,7 +21,7 @@ pub struct Configuration<'a> {
     credentials_command: Option<Sourced<String>>,
 }
 
-/// The URL is left out, because it may have a password.
+/// Omits the URL, which may contain a password.
 impl fmt::Debug for Configuration<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Configuration").finish_non_exhaustive()
@@ -29,8 +29,8 @@ impl fmt::Debug for Configuration<'_> {
 }
 
 impl<'a> Configuration<'a> {
-    /// Reads the file, and chooses the store. `config` is the value of `--config`, and `store` is a
-    /// flag that names the store, with its URL.
+    /// Reads the configuration file and selects the store. `config` is the value of `--config`, and
+    /// `store` is the name and value of a flag that sets the store URL.
     pub fn load(
         config: Option<&Path>,
         store: Option<(&'static str, String)>,
@@ -61,13 +61,13 @@ impl<'a> Configuration<'a> {
         Ok(Self { credentials_command: command, ..self })
     }
 
-    /// The command that prints the credentials of the [store](Self::store).
+    /// The command that prints credentials for the [store](Self::store).
     #[must_use]
     pub const fn credentials_command(&self) -> Option<&Sourced<String>> {
         self.credentials_command.as_ref()
     }
 
-    /// A new provider that runs this command.
+    /// Creates a provider that runs the credentials command, if there is one.
     #[must_use]
     pub fn credentials(&self) -> Option<CredentialsProvider> {
         self.credentials_command().map(|command| CredentialsProvider::shell(&command.value))
@@ -79,8 +79,8 @@ impl<'a> Configuration<'a> {
         &self.store
     }
 
-    /// The warnings about settings of this process that went missing. Show them in any case,
-    /// because the lock would exclude nobody and nothing else would tell.
+    /// Returns warnings about settings that were probably intended but did not take effect. Always
+    /// show them: they are the only sign that the process may be locking in the wrong store.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         let has_store = self.store.origin != Origin::Default;
@@ -97,7 +97,8 @@ impl<'a> Configuration<'a> {
         missing.chain(typos::of_variables(&variables, has_store)).collect()
     }
 
-    /// Picks a path. A relative path in the configuration file begins at the folder of this file.
+    /// Resolves a path setting. A relative path in the configuration file is relative to that
+    /// file's directory.
     pub fn path(
         &self,
         flag: &'static str,
@@ -113,7 +114,7 @@ impl<'a> Configuration<'a> {
         Ok(path)
     }
 
-    /// Picks the value of a flag, or else of a variable, or else of the file.
+    /// Resolves a setting from its flag, its environment variable or the file, in that order.
     pub fn pick<T, E: Display>(
         &self,
         flag: &'static str,
@@ -149,9 +150,9 @@ impl<'a> Configuration<'a> {
     }
 }
 
-/// The store of `leasehold run` without flags.
+/// The store that `leasehold run` uses when no flags are passed.
 pub struct DefaultStore {
-    /// It may have a password.
+    /// The store URL, which may contain a password.
     pub url: String,
     /// See [`Configuration::warnings`].
     pub warnings: Vec<String>,
@@ -172,7 +173,7 @@ impl fmt::Debug for DefaultStore {
     }
 }
 
-/// Chooses the store in which `leasehold run` would lock, and refuses the same mistakes.
+/// Selects the store as `leasehold run` does, and rejects the same misconfigurations.
 pub fn default_store() -> Result<DefaultStore, SettingError> {
     let configuration = Configuration::load(None, None, &process_environment)?;
     store_choice::check_default(&configuration.store, &process_environment)?;

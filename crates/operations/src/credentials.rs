@@ -1,4 +1,4 @@
-//! The setting `credentials_command`. Its password must reach only the store that it is meant for.
+//! Resolves `credentials_command`, so that its password is only sent to the store it was set for.
 
 use leasehold::input::trimmed;
 use leasehold_system::files::{Facts, owner_under_sudo};
@@ -8,12 +8,14 @@ use crate::exit_code;
 use crate::origin::{Environment, Origin, SettingError, Sourced};
 use crate::store_choice::STORE_VARIABLE;
 
-/// The variable with the command that prints the credentials.
+/// The environment variable that sets the credentials command.
 pub const CREDENTIALS_VARIABLE: &str = "LEASEHOLD_CREDENTIALS_COMMAND";
-/// For a leasehold inside a command: the URL of the outer store, a blank, and its credentials command.
+/// Passed to nested leasehold processes: the parent's store URL, a space, and its credentials
+/// command.
 pub const OUTER_CREDENTIALS_VARIABLE: &str = "LEASEHOLD_OUTER_CREDENTIALS";
 
-/// The command for `store`. The environment or the file does not count if it names another store.
+/// Returns the credentials command for `store`. A command from the environment or the file is
+/// ignored if that source also sets a different store.
 pub(crate) fn command_for(
     store: &str,
     file: &SettingsFile,

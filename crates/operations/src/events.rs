@@ -1,4 +1,4 @@
-//! The events of a key or an office, and their names.
+//! Event streams for locks and elections.
 
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ pub struct Event {
     pub problem: Option<Value>,
 }
 
-/// Each front end has its own body of a problem, and the gateway describes its body.
+/// Each front end has its own problem body, so this only refers to the gateway's `Problem` schema.
 fn problem_schema() -> OneOfBuilder {
     let problem = RefBuilder::new().ref_location_from_schema_name("Problem");
     let problem = problem.description(Some("The reason for a `trouble` event."));
@@ -47,14 +47,14 @@ fn problem_schema() -> OneOfBuilder {
 }
 
 impl Event {
-    /// An event that is about nobody.
+    /// Creates an event without a holder, waiter or leader.
     #[must_use]
     pub fn new(event: &'static str, key: &Key) -> Self {
         let key = key.to_string();
         Self { event, key, fence: None, owner: None, note: None, changes: None, problem: None }
     }
 
-    /// The event that says that the store does not answer.
+    /// Creates the `trouble` event, which reports a store error.
     #[must_use]
     pub fn trouble(key: &Key, problem: Value) -> Self {
         Self { problem: Some(problem), ..Self::new("trouble", key) }
@@ -65,7 +65,8 @@ impl Event {
         Self { fence: fence.map(Fence::get), owner, note, ..self }
     }
 
-    /// The events that lead from one line to another. Without the first line, they tell the state.
+    /// Returns the events between two snapshots of a queue. Without `before`, they describe the
+    /// current state.
     fn of_line(key: &Key, before: Option<&Line>, now: &Line) -> Vec<Self> {
         let event = |change| match event_of(change) {
             (name, Some(who)) => Self::new(name, key).about(who.fence, &who.owner, &who.note),
@@ -74,7 +75,7 @@ impl Event {
         changes(before, now).into_iter().map(event).collect()
     }
 
-    /// The event for a change of leader.
+    /// Creates the event for a change of leader.
     #[must_use]
     pub fn of_office(key: &Key, observed: &Observed) -> Self {
         match observed {
@@ -85,7 +86,7 @@ impl Event {
     }
 }
 
-/// The name of the event for a change of a line, and the party that it is about.
+/// Returns the event name for a queue change, and the holder or waiter that it concerns.
 #[must_use]
 pub const fn event_of(change: Change<'_>) -> (&'static str, Option<&Party>) {
     match change {
@@ -97,7 +98,7 @@ pub const fn event_of(change: Change<'_>) -> (&'static str, Option<&Party>) {
     }
 }
 
-/// Follows a key or an office, from look to look.
+/// Polls a lock or an election, and reports its changes as events.
 #[derive(Debug)]
 pub struct Watch {
     /// The key.
@@ -107,32 +108,32 @@ pub struct Watch {
 
 #[derive(Debug)]
 enum Subject {
-    /// With the line at the last look.
+    /// A lock, with its queue at the last poll.
     Line(Arc<dyn Store>, Option<Line>),
-    /// With the last event.
+    /// An election, with its last event.
     Office(Box<OfficeObserver>, Option<Event>),
 }
 
 impl Watch {
-    /// Follows the holders and the waiters of a key.
+    /// Watches a key's holders and waiters.
     #[must_use]
     pub fn line(client: &Client, key: Key) -> Self {
         Self { key, subject: Subject::Line(Arc::clone(client.store()), None) }
     }
 
-    /// Follows the leaders of an office.
+    /// Watches an election's leader.
     pub fn office(client: &Client, key: Key) -> Result<Self> {
         let observer = Box::new(client.election(key.clone())?.observer());
         Ok(Self { key, subject: Subject::Office(observer, None) })
     }
 
-    /// Whether it follows an office.
+    /// Whether this watches an election.
     #[must_use]
     pub const fn is_office(&self) -> bool {
         matches!(self.subject, Subject::Office(..))
     }
 
-    /// Asks the store. Returns the events since the last look. The future may be dropped.
+    /// Polls the store, and returns the events since the last poll. This method is cancel safe.
     pub async fn look(&mut self) -> Result<Vec<Event>> {
         let key = &self.key;
         match &mut self.subject {
@@ -151,7 +152,7 @@ impl Watch {
         }
     }
 
-    /// The events that tell the state at the last look.
+    /// Returns events that describe the state at the last poll.
     #[must_use]
     pub fn state(&self) -> Vec<Event> {
         match &self.subject {

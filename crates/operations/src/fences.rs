@@ -1,10 +1,10 @@
-//! The SQL by which a database refuses stale fencing tokens.
+//! Generates the SQL that makes a database reject stale fencing tokens.
 
 use leasehold::fence::sql;
 use leasehold::{Error, ErrorKind, Result};
 
-/// The SQL for a dialect. With a `table`, it has a trigger: `key` is the column that names a row,
-/// and `column` has the fencing token of the writer.
+/// Returns the fencing SQL for `dialect`. If `table` is set, the SQL includes a trigger for it,
+/// where `key` is the column that identifies a row and `column` holds the writer's fencing token.
 pub fn fence_sql(
     dialect: &str,
     schema: &str,

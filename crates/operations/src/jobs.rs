@@ -1,4 +1,4 @@
-//! The request for the run of a job, and its answer.
+//! The request to run a job, and its response.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -54,7 +54,7 @@ pub struct JobRequest {
 }
 
 impl JobRequest {
-    /// The schedule.
+    /// Builds the schedule from `every_ms`, `cron` or `version`.
     pub fn schedule(&self) -> Result<Schedule> {
         let invalid = |detail| Err(Error::new(ErrorKind::Invalid, "create a schedule", detail));
         match (self.every_ms, &self.cron, &self.version) {
@@ -77,8 +77,8 @@ impl JobRequest {
         }
     }
 
-    /// The job of a caller that has `waited` already. This time does not count as lateness. The TTL
-    /// and the owner are those of `client`.
+    /// Builds the job, with the TTL and owner of `client`. The time that the caller has already
+    /// `waited` is added to `no_later_than_ms`, so waiting cannot make it miss the period.
     pub fn job(
         &self,
         client: &Client,
@@ -137,7 +137,7 @@ pub struct JobAnswer {
 }
 
 impl JobAnswer {
-    /// The answer of `job` for `begin`, which is no turn.
+    /// Builds the response for a caller that must not run the job now.
     #[must_use]
     pub fn not_now(job: &leasehold::Job, begin: Begin, times: Option<leasehold::Times>) -> Self {
         let key = job.lock().key();
@@ -171,7 +171,7 @@ impl JobAnswer {
         }
     }
 
-    /// The answer for a caller that runs the job now.
+    /// Builds the response for a caller that must run the job now.
     #[must_use]
     pub fn turn(turn: Granted) -> Self {
         Self::run(turn.key.clone(), Some(turn))
@@ -194,7 +194,7 @@ impl JobAnswer {
     }
 }
 
-/// The end of the message about a missed job.
+/// Formats the schedule's times for the message about a missed period.
 fn show(times: &leasehold::Times) -> String {
     let [previous, next] = [times.previous, times.next].map(|time| {
         let second = time.and_then(|time| i64::try_from(time.as_secs()).ok());

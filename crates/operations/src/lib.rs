@@ -1,12 +1,12 @@
-//! The operations that the program, the gateway and the native packages have in common.
+//! Request types and settings shared by the CLI, the gateway and the native packages.
 //!
-//! The requests are typed data with the gateway's field names, their defaults and their checks. The
-//! comments on their fields are the text of the gateway's `/openapi.json`. The options and the types of the
-//! clients are generated from them too (`schema.rs`). A front end adds only its
-//! transport. [`ErrorCodes`] is the table of the problems and the exit codes of all front ends.
+//! Each request type defines the gateway's field names, defaults and validation, so a front end
+//! only adds its transport. The field comments become the descriptions in `/openapi.json`, and the
+//! clients' options and types are generated from them (`schema.rs`). [`ErrorCodes`] maps library
+//! errors to HTTP problems and exit codes.
 //!
-//! [`Configuration`] decides which store is meant. Two programs that decided this differently would
-//! not exclude each other, and nothing would tell.
+//! [`Configuration`] selects the store. It is shared because two front ends that selected different
+//! stores would silently fail to exclude each other.
 
 mod config_file;
 mod configuration;

@@ -1,4 +1,4 @@
-//! The request for a lock or an office, and the answers about its hold.
+//! Lock and election requests, and the responses to a grant and a release.
 
 use std::fmt::Display;
 
@@ -71,15 +71,15 @@ pub enum OnDeadlock {
     Fail,
 }
 
-/// These methods apply the fields that belong to a [`Lock`]. The front end gives the TTL and the
-/// owner to `client`, and does the waiting.
+/// These methods apply only the fields that belong to a [`Lock`]. The front end sets the TTL and
+/// the owner on `client`, and does the waiting.
 impl LockRequest {
-    /// The fields that an office does not have.
+    /// The fields that an election does not accept.
     pub const SHARE: [&str; 4] = ["shared", "slots", "stored_slots", "units"];
-    /// The fields that only the request for a single lock has.
+    /// The fields that only a single-lock request accepts.
     pub const ONE_KEY: [&str; 2] = ["newest", "sequence"];
 
-    /// The lock of `key`.
+    /// Builds the lock for `key`.
     pub fn lock(&self, client: &Client, key: impl TryInto<Key, Error: Display>) -> Result<Lock> {
         let is_stored = self.stored_slots == Some(true);
         let lock = match (self.shared == Some(true), self.slots, self.units) {
@@ -104,12 +104,13 @@ impl LockRequest {
         self.apply(if self.is_newest() { lock.newest_wins(self.sequence)? } else { lock })
     }
 
-    /// The pool of these keys.
+    /// Builds a pool from `keys`.
     pub fn pool(&self, client: &Client, keys: &[&str]) -> Result<Pool> {
         Pool::new(self.locks(client, keys)?)
     }
 
-    /// The lock of each key. A caller without keys would do its work under no lock at all.
+    /// Builds one lock per key. An empty list is rejected, because the caller would run
+    /// unprotected.
     pub fn locks(&self, client: &Client, keys: &[&str]) -> Result<Vec<Lock>> {
         if keys.is_empty() {
             return invalid("pass at least one key");
@@ -117,7 +118,7 @@ impl LockRequest {
         keys.iter().map(|key| self.lock(client, *key)).collect()
     }
 
-    /// The election of `key`, and the lock that a candidate waits for.
+    /// Builds the election for `key`, and the lock that its candidates wait for.
     pub fn office(
         &self,
         client: &Client,
@@ -159,7 +160,8 @@ fn invalid<T>(detail: &'static str) -> Result<T> {
     Err(Error::new(ErrorKind::Invalid, "create a lock", detail))
 }
 
-/// Reads an array of JSON objects. serde would take the values of an array for the fields.
+/// Deserializes an array of JSON objects. By default, serde would also accept an array in the
+/// position of an object, and assign its values to the fields in order.
 pub fn objects<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     from: D,
 ) -> Result<Vec<T>, D::Error> {
@@ -193,7 +195,8 @@ pub struct Ended {
     pub held: bool,
 }
 
-/// Ends the hold of a token, or gives up its place. The history learns of a hold that was lost.
+/// Releases a token's hold, or cancels its place in the queue. A hold that was already lost is
+/// recorded as lost in the history.
 pub async fn release(client: &Client, grant: &Grant) -> Result<Ended> {
     let held = client.release(grant).await? == Released::Held;
     if !held && !grant.is_place() {

@@ -1,4 +1,4 @@
-//! The requests of operators: a look at a key and at its past, and the end of a hold by force.
+//! Operator requests: inspecting a key, reading its history and breaking a hold.
 
 use std::fmt;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub struct Inspection {
 }
 
 impl Inspection {
-    /// Reads a key, with at most `most` holders and as many waiters. `show` shows a holder.
+    /// Reads up to `most` holders and `most` waiters of a key. `show` converts each holder to JSON.
     pub async fn read(
         store: &Arc<dyn Store>,
         key: &Key,
@@ -57,7 +57,8 @@ impl Inspection {
     }
 }
 
-/// The record of a key if a primitive of leasehold wrote it. Other records may be secret.
+/// Returns a key's record if leasehold wrote it. Application records are hidden, because they may
+/// contain secrets.
 pub async fn record_of(store: &Arc<dyn Store>, key: &Key) -> Result<Option<Map<String, Value>>> {
     if !store.guarantees().has(Property::Records) {
         return Ok(None);
@@ -65,7 +66,7 @@ pub async fn record_of(store: &Arc<dyn Store>, key: &Key) -> Result<Option<Map<S
     let written = store.read(key).await?.written;
     let fields = written.and_then(|record| serde_json::from_slice(&record.value).ok());
     let mut fields = fields.filter(|fields: &Map<_, _>| fields.contains_key("leasehold"));
-    // The result of an idempotency key is only for the callers that could have done its work.
+    // An idempotency key's result is only for callers that are allowed to do its work.
     fields.as_mut().map(|fields| fields.remove("result"));
     Ok(fields)
 }
@@ -84,7 +85,7 @@ pub struct HistoryRequest {
 }
 
 impl HistoryRequest {
-    /// The part of a history that was asked for.
+    /// Filters `history` to the requested time range.
     #[must_use]
     pub fn part_of(&self, mut history: KeyHistory) -> History {
         let Self { at_unix_ms: at, since_unix_ms: since, until_unix_ms: until } = *self;
@@ -111,14 +112,15 @@ pub struct BreakRequest {
 }
 
 impl BreakRequest {
-    /// Fails if the history cannot keep the reason.
+    /// Checks that the reason can be stored in the history.
     pub fn check(&self) -> Result<()> {
         let invalid =
             |why| Error::new(ErrorKind::Invalid, "break a hold", format!("`reason`: {why}"));
         Note::new(&self.reason).map(drop).map_err(invalid)
     }
 
-    /// The holds to end. Fails if one of them belongs to another program, before any has ended.
+    /// Selects the holds to break. Fails if any of them belongs to another program, so that the
+    /// caller breaks all of them or none.
     pub fn chosen<'a>(
         &self,
         key: &'a Key,
@@ -133,7 +135,7 @@ impl BreakRequest {
     }
 }
 
-/// A holder that is not a client of leasehold. No break ends its hold.
+/// The error for a holder that is not a leasehold client, whose hold cannot be broken.
 #[derive(Debug)]
 pub struct ForeignHolder<'a> {
     key: &'a Key,
@@ -155,8 +157,7 @@ mod tests {
 
     use super::*;
 
-    /// Readers of Curator may hold beside those of leasehold. Such a reader kept the others from
-    /// being ended.
+    /// Curator readers can share a lock with leasehold readers, and must not prevent breaking them.
     #[test]
     fn a_hold_is_ended_beside_that_of_another_program() {
         let foreign = leasehold::Party::new(1, u32::MAX);

@@ -1,4 +1,4 @@
-//! Where the value of a setting came from, so that an error can name it.
+//! Tracks where each setting came from, so that errors can point to it.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -9,13 +9,13 @@ use crate::exit_code;
 /// Where a value came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
-    /// Nobody set it.
+    /// The built-in default.
     Default,
-    /// This flag.
+    /// A command-line flag.
     Flag(&'static str),
-    /// This environment variable.
+    /// An environment variable.
     Variable(&'static str),
-    /// This line of the configuration file.
+    /// The configuration file's path, and a line number.
     File(PathBuf, usize),
 }
 
@@ -40,12 +40,12 @@ impl Origin {
     }
 }
 
-/// A setting that is refused.
+/// An invalid setting.
 #[derive(Debug)]
 pub struct SettingError {
-    /// The exit code of the program.
+    /// The CLI's exit code for this error.
     pub exit_code: u8,
-    /// One sentence without a full stop, and without a password.
+    /// The message, without a final period. It never contains a password.
     pub message: String,
 }
 
@@ -64,16 +64,15 @@ pub struct Sourced<T> {
     pub origin: Origin,
 }
 
-/// Reads an environment variable. It is an argument, so that tests need not change the environment
-/// of their process.
+/// A function that reads an environment variable. Tests pass their own instead of changing the
+/// process environment.
 pub type Environment<'a> = &'a dyn Fn(&'static str) -> Option<OsString>;
 
-/// The environment of this process.
+/// Reads a variable from the process environment.
 #[must_use]
 pub fn process_environment(name: &'static str) -> Option<OsString> {
-    // Many tools set a variable to the empty text to unset it. An empty store is a mistake all the
-    // same: with the default store, the lock would exclude no other machine. So is an empty name of
-    // the file that names the store.
+    // Many tools unset a variable by making it empty. An empty store or configuration path is still
+    // reported, because silently using the default store would not exclude other machines.
     let names_the_store = ["LEASEHOLD_STORE", "LEASEHOLD_CONFIG"].contains(&name);
     std::env::var_os(name).filter(|value| !value.is_empty() || names_the_store)
 }

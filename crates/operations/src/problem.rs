@@ -1,4 +1,4 @@
-//! The kinds of problems, and the code that each front end gives to a failure.
+//! Problem types, and the mapping from library errors to each front end's error codes.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use leasehold::{Error, ErrorKind};
 
 use crate::exit_code;
 
-/// How long the gateway and the engines let the store take for a request that has no wait.
+/// How long the gateway and the native engines wait for the store on a request that has no wait.
 pub const ANSWER: Duration = Duration::from_secs(10);
 
-/// The address of the heading that explains a problem. Clients match its fragment.
+/// The URL of a problem's explanation. Clients match on its fragment.
 macro_rules! page {
     ($name:literal) => {
         concat!("/problems#", $name)
     };
 }
 
-/// The kinds of problems.
+/// A problem type, as reported in error responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the titles and the gateway's page explain them")]
 pub enum Kind {
@@ -55,7 +55,7 @@ impl Kind {
         self.parts().1.trim_start_matches(page!(""))
     }
 
-    /// The status, the address of the explanation, and the title.
+    /// Returns the HTTP status, the URL of the explanation, and the title.
     #[must_use]
     pub const fn parts(self) -> (u16, &'static str, &'static str) {
         match self {
@@ -91,36 +91,37 @@ impl Kind {
     }
 }
 
-/// The answers of the front ends to one failure. The kinds differ only where the releases did.
+/// How each front end reports an error. The gateway and the engine only differ where earlier
+/// releases did.
 #[derive(Debug, Clone, Copy)]
 pub struct ErrorCodes {
-    /// Over HTTP.
+    /// The gateway's problem type.
     pub gateway: Kind,
-    /// In the native packages and the pipe.
+    /// The problem type in the native packages and the pipe.
     pub engine: Kind,
-    /// The exit code.
+    /// The CLI's exit code.
     pub program: u8,
 }
 
 impl ErrorCodes {
-    /// A [`ForeignHolder`](crate::ForeignHolder) cannot be ended.
+    /// The codes for an attempt to break a [`ForeignHolder`](crate::ForeignHolder).
     pub const FOREIGN_HOLDER: Self =
         Self { gateway: Kind::Forbidden, engine: Kind::Invalid, program: exit_code::DENIED };
 
-    /// The answers to an error of the library.
+    /// Returns the codes for a library error.
     #[must_use]
     pub fn of(error: &Error) -> Self {
         Self::of_kind(error.kind())
     }
 
-    /// The member `reason` of the problem, for an error that callers must tell from others of its
-    /// kind.
+    /// Returns the problem's `reason` field, for an error that callers must distinguish from others
+    /// of the same kind.
     #[must_use]
     pub fn reason(error: &Error) -> Option<&'static str> {
         error.is_no_result().then_some("no-result")
     }
 
-    /// The answers to an error of this kind.
+    /// Returns the codes for an error kind.
     #[must_use]
     pub const fn of_kind(kind: ErrorKind) -> Self {
         let (gateway, engine, program) = match kind {

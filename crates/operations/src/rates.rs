@@ -1,4 +1,4 @@
-//! The request for the permits of a rate.
+//! The request for permits from a rate limiter.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub struct RateRequest {
 }
 
 impl RateRequest {
-    /// The limiter of `key`.
+    /// Builds the rate limiter for `key`.
     pub fn limiter(&self, client: &Client, key: &str, away: Away) -> Result<Limiter> {
         let limiter = client.limiter(key, self.rate.as_str(), away)?;
         self.burst.into_iter().try_fold(limiter, Limiter::burst)
@@ -41,7 +41,8 @@ impl RateRequest {
     }
 }
 
-/// Waits for permits. If they cannot be there in time, the refusal comes at once.
+/// Waits up to `wait` for permits. Returns a denial immediately if they cannot be available in
+/// time.
 pub async fn take_within(limiter: &Limiter, permits: u32, wait: Duration) -> Result<Decision> {
     let began = clock::now();
     let tried = limiter.try_acquire(permits).await;
@@ -53,7 +54,7 @@ pub async fn take_within(limiter: &Limiter, permits: u32, wait: Duration) -> Res
         _ => {}
     }
     match limiter.acquire_within(permits, wait).await {
-        // The refusal says when to ask again.
+        // Unlike a timeout, a denial tells the caller when to retry.
         Err(error) if error.kind() == ErrorKind::TimedOut => limiter.try_acquire(permits).await,
         taken => taken,
     }

@@ -1,4 +1,4 @@
-//! The requests for idempotency keys, partitions and freezes, and their answers.
+//! Requests and responses for idempotency keys, partition groups and freezes.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -20,7 +20,7 @@ pub struct IdempotentRequest {
 }
 
 impl IdempotentRequest {
-    /// The idempotency key `key`.
+    /// Builds the idempotency key with this request's options.
     pub fn key(
         &self,
         client: &Client,
@@ -86,7 +86,7 @@ pub struct Rebalance {
 }
 
 impl RebalanceRequest {
-    /// Reads the group `key`.
+    /// Reads the partition group `key`, and plans the worker's next steps.
     pub async fn answer(&self, client: &Client, key: Key) -> Result<Rebalance> {
         let group = match (&self.names, self.count) {
             (Some(names), None) => client.partition_group(key, names)?,
@@ -131,7 +131,7 @@ pub struct Frozen {
 }
 
 impl FreezeRequest {
-    /// Freezes `key` in the name of `by`.
+    /// Freezes `key` on behalf of the operator `by`.
     pub async fn freeze(&self, client: &Client, key: Key, by: &str) -> Result<Frozen> {
         let length = self.for_ms.map_or(Timing::MAX_FREEZE, Duration::from_millis);
         let frozen = client.freeze(key, by, &self.reason, length).await?;

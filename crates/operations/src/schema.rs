@@ -1,5 +1,5 @@
-//! Writes `schema.json`, from which `tools/generate.py` makes the options and the types of the
-//! clients, and the tables of the pipe's page.
+//! Writes `schema.json`, from which `tools/generate.py` generates the clients' options and types,
+//! and the tables in `docs/pipe.md`.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,8 @@ use crate::{
     JobAnswer, JobRequest, LockRequest, RateRequest, Rebalance, RebalanceRequest, StoredResult,
 };
 
-/// The fields that the engine reads itself, each with its type and its meaning. They replace the
-/// fields of the same name in a request, whose comments describe the gateway.
+/// The name, type and description of each field that the engine reads itself. They override request
+/// fields of the same name, whose comments describe the gateway.
 const COMMON: [(&str, &str, &str); 22] = [
     ("key", "string", "The key."),
     ("keys", "string[]", "One or more keys."),
@@ -65,7 +65,7 @@ const COMMON: [(&str, &str, &str); 22] = [
 
 const HOLD: &str = "ttl_ms wait_ms owner max_hold_ms";
 
-/// Collects the types that the operations name.
+/// The operations, and the types that they use.
 #[derive(Default)]
 struct Schema {
     types: BTreeMap<String, Value>,
@@ -73,7 +73,7 @@ struct Schema {
 }
 
 impl Schema {
-    /// Adds a type with all that it refers to, and returns its fields.
+    /// Adds a type and every type it refers to, and returns its fields.
     fn add<T: ToSchema>(&mut self) -> Map<String, Value> {
         let mut all = vec![(T::name().into_owned(), T::schema())];
         T::schemas(&mut all);
@@ -81,7 +81,7 @@ impl Schema {
         self.types[&*T::name()]["properties"].as_object().cloned().unwrap_or_default()
     }
 
-    /// `common` has names from [`COMMON`]. `value` describes the answer.
+    /// `common` lists field names from [`COMMON`], and `value` describes the response.
     fn operation(&mut self, op: &str, common: &str, mut fields: Map<String, Value>, value: &str) {
         for name in common.split_whitespace() {
             let (_, kind, description) = COMMON.iter().find(|(own, ..)| *own == name).unwrap();

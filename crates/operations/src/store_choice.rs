@@ -1,5 +1,5 @@
-//! The checks of the store that the settings name. Each of them refuses a store in which a lock
-//! would exclude fewer processes than the user believes.
+//! Validates the selected store. Each check detects a setup in which a lock would exclude fewer
+//! processes than the user expects.
 
 use std::path::{Path, PathBuf};
 
@@ -11,20 +11,21 @@ use leasehold_system::{BACKEND, Backend};
 use crate::exit_code;
 use crate::origin::{Environment, Origin, SettingError, Sourced};
 
-/// The variable that names the store, also for the command under a lock.
+/// The environment variable that sets the store. It is also passed to a command that runs under a
+/// lock.
 pub const STORE_VARIABLE: &str = "LEASEHOLD_STORE";
-/// Set beside `LEASEHOLD_STORE` if the password was taken out, and to the same value. If
-/// `LEASEHOLD_STORE` is then set anew inside the command, the two values differ.
+/// Set to the same value as `LEASEHOLD_STORE` when the password was removed from that URL. If the
+/// command then overrides `LEASEHOLD_STORE`, the two values differ.
 pub const REDACTED_VARIABLE: &str = "LEASEHOLD_STORE_REDACTED";
 
-/// Drops the blanks around the URL. Released versions took blanks at the end for a part of a file's
-/// name. If there is such a file, their processes may hold locks in it, and its jobs would run
-/// again.
+/// Trims whitespace from the URL. Earlier releases kept trailing spaces as part of a SQLite file
+/// name. If such a file exists, this fails: older processes may hold locks in it, and its jobs
+/// would run again in the new file.
 pub(crate) fn trimmed(store: Sourced<String>) -> Result<Sourced<String>, SettingError> {
     let Sourced { value, origin } = store;
     let meant = input::trimmed(&value);
     let path = value.trim_end_matches(['\n', '\r']).strip_prefix("sqlite:").unwrap_or_default();
-    // Windows ignores blanks at the end of a name, and `set X=… && …` of cmd.exe leaves one.
+    // Windows ignores trailing spaces in file names, and cmd.exe's `set X=… && …` leaves one.
     if BACKEND != Backend::Windows && !meant.ends_with(path) && Path::new(path).is_file() {
         let message = format!(
             "{origin} ends with a space, and an earlier version kept locks in the file {}. Stop \
@@ -38,8 +39,8 @@ pub(crate) fn trimmed(store: Sourced<String>) -> Result<Sourced<String>, Setting
     Ok(Sourced { value: meant.to_owned(), origin })
 }
 
-/// Refuses a store whose password is missing, unless the configuration file has the same store with
-/// its password.
+/// Rejects an inherited URL whose password was removed, unless the configuration file has the full
+/// URL for the same store.
 pub(crate) fn without_guessing(
     store: Sourced<String>,
     in_file: Option<&str>,
@@ -66,9 +67,8 @@ pub(crate) fn without_guessing(
     ))
 }
 
-/// Refuses a relative path in the environment or the configuration file. The programs that read
-/// these have different working directories (cron, systemd, a shell). So each of them would have a
-/// store of its own, and their locks would not exclude each other.
+/// Rejects a relative SQLite path in the environment or the configuration file. Cron, systemd and
+/// shells have different working directories, so each would lock in a different file.
 pub(crate) fn check_path(store: &Sourced<String>) -> Result<(), SettingError> {
     let Sourced { value, origin } = store;
     let path = value.strip_prefix("sqlite:").unwrap_or_default();
@@ -76,7 +76,7 @@ pub(crate) fn check_path(store: &Sourced<String>) -> Result<(), SettingError> {
     // On Windows `/data` depends on the drive of the working directory, and `///C:/data` does not.
     let is_absolute =
         [path, path.trim_start_matches('/')].iter().any(|it| Path::new(it).is_absolute());
-    // `sqlite:` and `sqlite:?prefix=…` name the default file. The library explains a bad URL.
+    // `sqlite:` and `sqlite:?prefix=…` select the default file. The library reports invalid URLs.
     if typed || path.is_empty() || is_absolute || path.starts_with('?') || connect(value).is_err() {
         return Ok(());
     }
@@ -90,7 +90,7 @@ pub(crate) fn check_path(store: &Sourced<String>) -> Result<(), SettingError> {
     Err(SettingError::new(origin.exit_code(), message))
 }
 
-/// Refuses the default store if there is a second one.
+/// Rejects the default store if this user has two default files. See [`check_state_file`].
 pub fn check_default(
     store: &Sourced<String>,
     environment: Environment<'_>,
@@ -99,7 +99,7 @@ pub fn check_default(
     if is_default { check_state_file("leasehold.db", "--store", environment) } else { Ok(()) }
 }
 
-/// Refuses a store that no other process can reach.
+/// Rejects the in-memory store, which no other process can reach.
 pub fn check_shared(store: &Sourced<String>) -> Result<(), SettingError> {
     let Sourced { value, origin } = store;
     if !value.starts_with("memory:") {
@@ -112,9 +112,9 @@ pub fn check_shared(store: &Sourced<String>) -> Result<(), SettingError> {
     Err(SettingError::new(origin.exit_code(), message))
 }
 
-/// Says that other processes of this user have used another store, because they lack a setting of
-/// this process. cron sets hardly any variable, so its jobs use the default store. Locks there do
-/// not exclude locks here. `shown` is the name that the store of this process gives itself.
+/// Returns a warning if this user's other processes appear to use a different store, whose locks
+/// would not exclude this one's. This is typical of cron jobs, which lack the shell's variables and
+/// fall back to the default store. `shown` is the current store's display URL.
 #[must_use]
 pub fn second_store(
     store: &Sourced<String>,
@@ -127,7 +127,7 @@ pub fn second_store(
     }
     let default = usual_file("leasehold.db", environment)?;
     let own = Path::new(shown.strip_prefix("sqlite:").unwrap_or_default());
-    // A job of cron has the flags that its line in the crontab gives it.
+    // A flag is not lost under cron, because it is part of the crontab line.
     let is_flag = matches!(origin, Origin::Flag(_));
     if is_flag || !default.exists() || own.canonicalize().ok() == default.canonicalize().ok() {
         return None;
@@ -147,9 +147,9 @@ fn usual_file(name: &str, environment: Environment<'_>) -> Option<PathBuf> {
     Some(folders::usual_state(environment)?.join("leasehold").join(name))
 }
 
-/// Refuses a file in the state directory if processes without `XDG_STATE_HOME` have another one. A
-/// shell may set this variable, and cron does not. So neither would see the locks or the fences of
-/// the other. `flag` names another file.
+/// Fails if the state file `name` also exists where processes without `XDG_STATE_HOME` look for it.
+/// A shell may set this variable while cron does not, and then neither sees the other's locks or
+/// fencing tokens. The error suggests `flag` for choosing one file.
 pub fn check_state_file(
     name: &str,
     flag: &str,

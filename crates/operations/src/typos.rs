@@ -1,11 +1,11 @@
-//! Settings under a wrong name. Such a slip may lead to a lock that excludes nobody.
+//! Detects misspelled setting names, which could make a process lock in the wrong store.
 
 use std::ffi::OsString;
 
 use leasehold::input::{self, nearest, shown};
 
-/// The names of the settings in the file. Their variables have the same names, in capitals and
-/// behind [`PREFIX`].
+/// The settings in the configuration file. Each has an environment variable with the same name in
+/// uppercase, after [`PREFIX`].
 pub(crate) const SETTINGS: [&str; 12] = [
     "store",
     "ttl",
@@ -22,7 +22,7 @@ pub(crate) const SETTINGS: [&str; 12] = [
 ];
 const PREFIX: &str = "leasehold";
 
-/// The other variables that the program reads or sets.
+/// The other environment variables that the CLI reads or sets.
 const OTHERS: [&str; 12] = [
     "config",
     "access_token",
@@ -38,11 +38,11 @@ const OTHERS: [&str; 12] = [
     "new_credentials_command",
 ];
 
-/// The words by which other programs name their store.
+/// Words that other tools use for their store setting.
 const FOR_THE_STORE: &str = "url uri dsn db database backend storage server host addr address \
                              endpoint connection system redis postgres etcd zookeeper sqlite";
 
-/// The setting that a wrong name in the file probably means.
+/// Suggests the setting that an unknown name in the file was meant to be.
 pub(crate) fn setting_meant(name: &str) -> Option<&'static str> {
     let name = name.to_lowercase();
     let name = after_the_prefix(&name).unwrap_or(&name);
@@ -53,7 +53,7 @@ fn is_for_the_store(name: &str) -> bool {
     name.split(['_', '-']).any(|word| FOR_THE_STORE.split(' ').any(|other| other == word))
 }
 
-/// The rest of a name that begins with the name of the program, even if that is misspelt.
+/// Strips the `leasehold` prefix from a name, even if the prefix is misspelled.
 fn after_the_prefix(name: &str) -> Option<&str> {
     let misspelt = name.match_indices('_').map(|(at, _)| name.split_at(at)).find(|(head, _)| {
         head.len().abs_diff(PREFIX.len()) < 2 && nearest(head, [PREFIX]).is_some()
@@ -62,9 +62,9 @@ fn after_the_prefix(name: &str) -> Option<&str> {
     Some(rest.trim_start_matches(['_', '-', '.']))
 }
 
-/// The warnings about variables that look like settings and are none. Users and Kubernetes have
-/// variables of their own that begin with the name of the program. So a name that is merely unknown
-/// gets no warning. No value is shown, because it may have a password.
+/// Returns warnings about variables that look like misspelled settings. Names that are merely
+/// unknown are ignored, because users and Kubernetes define their own `LEASEHOLD_*` variables.
+/// Values are never shown, since they may contain passwords.
 pub(crate) fn of_variables(variables: &[(OsString, OsString)], has_store: bool) -> Vec<String> {
     let variable = |setting: &str| format!("{PREFIX}_{setting}").to_uppercase();
     let is_set = |name: &str| variables.iter().any(|(set, _)| set == name);
