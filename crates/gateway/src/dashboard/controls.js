@@ -1,11 +1,11 @@
-// The controls of a table: its search, its order and its filters. Each is a part of the address, so
-// a view can be reloaded and sent to somebody.
+// A table's search, sort and filter controls. Their state is kept in the URL, so that a view can be
+// reloaded and shared.
 
 import { make } from "./draw.js";
 
 /**
- * The address of the open page with these changes of its query. It shows the first rows, unless the
- * changes name others. An empty value removes a parameter.
+ * Returns the current URL with these query parameters changed. Paging restarts unless the changes
+ * select a page. An empty value removes a parameter.
  * @param {Record<string, string | number | false>} changes
  * @returns {string}
  */
@@ -20,7 +20,7 @@ export function addressWith(changes) {
 }
 
 /**
- * The field of the search. `main.js` puts its text into the address.
+ * The search box. `main.js` copies its value into the URL.
  * @param {URLSearchParams} query
  * @param {string} label
  */
@@ -30,7 +30,7 @@ export const searchField = (query, label) => make("input", {
 });
 
 /**
- * A link that switches something on or off.
+ * A link that toggles a filter.
  * @param {string} text
  * @param {boolean} isOn
  * @param {Record<string, string | false>} changes
@@ -40,10 +40,10 @@ export const choice = (text, isOn, changes) => make("a", {
 }, text);
 
 /**
- * The head of a column by which the table can be sorted. A second click turns the order round.
+ * A sortable column header. A second click reverses the order.
  * @param {string} head as for `table`
  * @param {URLSearchParams} query
- * @param {string} sort the name of the order; empty for the default
+ * @param {string} sort the sort key, or empty for the default
  * @param {boolean} descends whether the greatest value comes first
  */
 export function sortable(head, query, sort, descends) {

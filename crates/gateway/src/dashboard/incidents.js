@@ -1,4 +1,4 @@
-// The page with all that ended badly, across the store.
+// The incidents page: holds and runs that ended abnormally, across all keys.
 
 import { actionLog } from "./actions.js";
 import { ask } from "./ask.js";
@@ -67,7 +67,7 @@ function row(incident) {
 }
 
 export const incidents = {
-  // The gateway looks at each watched key for this.
+  // This makes the gateway read every watched key.
   every: 15_000,
   title: () => "Incidents",
   ask: (_, query) => ask(`v1/incidents?last_ms=${RANGES[rangeOf(query)]}`),

@@ -1,4 +1,4 @@
-// The page of the jobs, and the past runs of a job.
+// The jobs page, and a job's run history.
 
 import { actionText } from "./actions.js";
 import { ask } from "./ask.js";
@@ -24,12 +24,12 @@ import {
  * @property {boolean} [missed_is_exact]
  */
 
-// How many runs the strip has, and the size of their columns.
+// The number of runs in the bar chart, and the size of its bars.
 const RUNS = 20;
 const STEP = 9;
 const HIGH = 22;
 
-// The marks below the columns, so that the colour is not needed.
+// Symbols under the bars, so that the chart does not rely on colour.
 const MARKS = {
   failed: "M0 0l6 6m0-6l-6 6", died: "M0 0l6 6m0-6l-6 6", interrupted: "M0 3h6",
   missed: "M0 0h6v6h-6z", running: "M1 0l4 3l-4 3",
@@ -71,7 +71,7 @@ function says(run) {
 }
 
 /**
- * The last runs, the newest at the right. The longer a run took, the higher is its column.
+ * A bar chart of recent run durations, with the newest on the right.
  * @param {Run[]} all
  */
 export function strip(all) {
@@ -92,7 +92,7 @@ export function strip(all) {
 }
 
 /**
- * The runs of a job, the newest first.
+ * A table of a job's runs, newest first.
  * @param {Run[]} runs
  */
 export function runTable(runs) {
@@ -116,7 +116,7 @@ export function runTable(runs) {
 
 // The badge of a job whose health says more than the state of its last run.
 const HEALTH = { overdue: "overdue", too_long: "too long", retrying: "retrying", paused: "paused" };
-// The page says how old a list is that is older than this.
+// The page shows a list's age once it exceeds this.
 const OLD_MS = 15_000;
 // How long the list shows a job's last operator action.
 const RECENT_ACTION_MS = 30 * 86_400_000;

@@ -1,4 +1,4 @@
-// The first screen: the counts, and everything that needs attention, the worst first.
+// The overview page: totals, and everything that needs attention, most severe first.
 
 import { ask } from "./ask.js";
 import { count, keyLink, make, span, table, time, visible } from "./draw.js";
@@ -18,7 +18,7 @@ const holders = ({ holders: first, more_holders: more }, show) => [
 ];
 
 /**
- * For each kind of concern: its label, the page that has all of them, and its sentence.
+ * For each kind of concern: its label, the page that lists them all, and its description.
  * @type {Record<string, [string, string, (concern: Concern, elapsed: number) => Part[]]>}
  */
 const KINDS = {

@@ -1,4 +1,4 @@
-// The past of a key, from the history in the store: a timeline of its holds, and their table.
+// A key's stored history, shown as a timeline and a table of its holds.
 
 import { choice } from "./controls.js";
 import {
@@ -13,7 +13,7 @@ import { runTable, strip } from "./jobs.js";
  * @property {number | null} fence
  * @property {string} state
  * @property {number} began_unix_ms
- * @property {number} seen_unix_ms it certainly held until then
+ * @property {number} seen_unix_ms the hold lasted at least until this time
  * @property {number | null} ended_unix_ms
  * @property {number | null} waited_ms
  * @property {string | null} broken_by
@@ -22,7 +22,7 @@ import { runTable, strip } from "./jobs.js";
 
 const LANES = 6;
 const LANE = 26;
-// The room above the lanes, for the marks of bad ends.
+// The space above the lanes, for markers of abnormal endings.
 const TOP = 4;
 const AXIS = 24;
 const MINUTE = 60_000;
@@ -45,8 +45,8 @@ function length({ began_unix_ms: began, seen_unix_ms: seen, ended_unix_ms: ended
 }
 
 /**
- * The lane of each hold. A hold that is alone has the first lane, also if its time overlaps with
- * the doubtful end of the hold before it.
+ * Assigns each hold a lane. An exclusive hold gets the first lane, even if it overlaps the
+ * uncertain end of the previous hold.
  * @param {Hold[]} holds the oldest first
  * @returns {number[]}
  */
@@ -75,7 +75,7 @@ function bar(hold, lane, xOf) {
   return shape("g", { class: isBad(hold) && "lost", role: "img", "aria-label": says },
     shape("title", {}, says),
     doubt > 0 && shape("rect", { class: "doubt", x: x + width, y, width: doubt, height }),
-    // The inner drawing cuts off a name with wide letters.
+    // The nested SVG clips a name that is wider than estimated.
     shape("svg", { x, y, width, height },
       shape("rect", { class: "hold", width: "100%", height: "100%", rx: 3 }),
       width > 48 && shape("text", { x: 6, y: 15 }, shorten(owner, Math.floor((width - 10) / 7)))),
@@ -83,7 +83,7 @@ function bar(hold, lane, xOf) {
 }
 
 /**
- * Marks at round times of the reader's zone.
+ * Axis ticks at round times in the browser's time zone.
  * @param {number} begin
  * @param {number} end
  * @param {(moment: number) => number} xOf
@@ -152,7 +152,7 @@ function holdTable(holds, isOffice) {
 }
 
 /**
- * The history of a key. `room` is the width that it may have.
+ * Renders a key's history. `room` is the available width.
  * @param {{ kind: string, holds: Hold[], runs: object[], [field: string]: any }} history
  * @param {URLSearchParams} query
  * @param {number} room
