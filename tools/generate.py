@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Writes the files that follow from the definitions in crates/operations, and from docs/examples.
+"""Generates files from the definitions in crates/operations and from docs/examples.
 
     tools/generate.py           writes them
     tools/generate.py --schema  first writes schema.json from the Rust types, which needs cargo
     tools/generate.py --check   fails if one of them is stale
 
-Each module in tools/codegen has a function `files`, which gives the text of each of its paths.
+Each module in tools/codegen has a `files` function, which maps each path to its contents.
 """
 
 import importlib

@@ -145,7 +145,7 @@ type Decision struct {
 	ResetAfter time.Duration
 	// The time until enough permits may be available. 0 if the caller got them.
 	RetryAfter time.Duration
-	// Whether the store is unavailable, and [FailOpen] decided.
+	// Whether [FailOpen] decided locally, with the store down.
 	Alone bool
 }
 

@@ -3,7 +3,7 @@
 
 package leasehold
 
-// redisFenceKeys has keys with the names of their fences. A refused key has no name.
+// redisFenceKeys maps keys to their fence keys. A rejected key has no fence key.
 var redisFenceKeys = [][2]string{
 	{"report", "leasehold:fence:{report}"},
 	{"{report}:text", "leasehold:fence:tagged:{report}:text"},

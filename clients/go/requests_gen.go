@@ -5,13 +5,13 @@ package leasehold
 
 import "time"
 
-// waitOps has the requests with the field wait_ms.
+// waitOps lists the requests that accept wait_ms.
 const waitOps = "acquire acquire_all acquire_any campaign begin idempotent take"
 
-// withinOps has the requests with the field within.
+// withinOps lists the requests that accept within.
 const withinOps = "acquire acquire_all campaign begin idempotent"
 
-// payloadOps has the requests with the field fingerprint.
+// payloadOps lists the requests that accept fingerprint.
 const payloadOps = "idempotent"
 
 // AlarmAfter is an option for a job. Raise an alarm only if no run has succeeded for this long, or
@@ -32,8 +32,7 @@ func At(t time.Time) Option {
 	return Option{"history", "at_unix_ms", t.UnixMilli()}
 }
 
-// FailOpen is an option for a rate. This process keeps to the rate alone while the store is
-// unavailable.
+// FailOpen is an option for a rate. The rate is enforced locally while the store is unavailable.
 func FailOpen() Option {
 	return Option{"take", "away", "open"}
 }
@@ -74,7 +73,7 @@ func Keep(d time.Duration) Option {
 
 // MaxHold is an option for a lock, several locks, a pool, an election, a job or an idempotency
 // key. The maximum hold time. After it the hold is lost, so hung work cannot keep the lock. Its
-// context ends a twentieth of the TTL earlier.
+// context is canceled a twentieth of the TTL earlier.
 func MaxHold(d time.Duration) Option {
 	return Option{"acquire acquire_all acquire_any campaign begin idempotent", "max_hold_ms", millis(d)}
 }
@@ -100,8 +99,9 @@ func Note(text string) Option {
 }
 
 // FailOnDeadlock is an option for a lock, several locks or an election. A wait that is part of a
-// deadlock fails with [ErrDeadlock]. A call waits inside the hold from whose context its own
-// context is derived. If that is the hold of a callback, the holds around the callback count too.
+// deadlock fails with [ErrDeadlock]. A call is treated as keeping a hold while it waits if its
+// context derives from that hold's context. For a callback's hold, this includes the holds that
+// enclose the callback.
 func FailOnDeadlock() Option {
 	return Option{"acquire acquire_all campaign", "on_deadlock", "fail"}
 }
@@ -184,10 +184,10 @@ func Zone(text string) Option {
 	return Option{"begin", "zone", text}
 }
 
-// MaxResultBytes is the size of the longest JSON text that [Idempotent] stores.
+// MaxResultBytes is the maximum size of the JSON result that [Idempotent] stores.
 const MaxResultBytes = 8000
 
-// RedisFenceScript is for EVAL. It runs one command unless its fencing token is stale.
+// RedisFenceScript is an EVAL script that runs one command unless its token is stale.
 // See [RedisFenceKey] and [RedisFenceError].
 const RedisFenceScript = `-- Carries out a command, unless its fence is smaller than the greatest that was seen.
 --

@@ -1,4 +1,4 @@
-"""The options, the types of the answers and the constants of the client for Java."""
+"""Generates the Java client's options, response types and constants."""
 
 import json
 import re
@@ -18,14 +18,14 @@ REMARKS = {
     "detached": "See `Hold.detach`.",
     "max_hold_ms": "The loss is signalled a twentieth of the TTL earlier, so the time must be "
     "longer than this.",
-    "ttl_ms": "If the holder's machine fails, the others wait for this time at most.",
+    "ttl_ms": "If the holder's machine fails, waiters are blocked for at most this long.",
 }
 
-#: The answers that a call returns. The types of their fields are generated too.
+#: The response types that calls return. The types of their fields are generated too.
 ANSWERS = ["Decision", "Event", "Frozen", "History", "Job", "Leader", "Line", "Rebalance"]
 
-#: The released types with these names cannot get further fields. A further component of a record
-#: would change its constructor, its patterns and its equality.
+#: The released records with these names cannot gain fields, because a new component would change
+#: their constructors, patterns and equality.
 RENAMED = {name: f"{name}Details" for name in ("Decision", "Event", "Leader", "Party")}
 
 #: The type of a field, its type in a list or an `Optional`, and its reader in `Answer`.
@@ -155,7 +155,7 @@ def answer(schema: Schema, name: str) -> str:
     body = "\n".join(members)
     code = re.sub(r"(?s)/\*\*.*?\*/", "", body)
     imports = [it for it in IMPORTS if re.search(rf"\b{it.rsplit('.', 1)[1]}\b", code)]
-    # The times of Java are no numbers.
+    # Java options take a Duration, so drop examples in milliseconds.
     about = re.sub(r"milliseconds since\s1970,\s", "", schema["types"][name]["description"])
     return (
         f"// {NOTICE}\npackage leasehold.answers;\n\n"

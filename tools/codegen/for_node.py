@@ -1,4 +1,4 @@
-"""The options of the client for Node, the fields that they become, and the types of its answers."""
+"""Generates the Node client's options, their mapping to request fields, and its response types."""
 
 import json
 import re
@@ -14,7 +14,7 @@ OPERATIONS = ["acquire", "acquire_all", "acquire_any", "campaign", "begin", "ide
 HIDDEN = {"key", "keys", "within", "migration", "fingerprint"}
 #: The fields of `HoldOptions`.
 TERMS = {"ttl_ms", "wait_ms", "owner", "max_hold_ms", "on_deadlock"}
-#: The options that a gateway does not get as they are.
+#: The options that are not forwarded to a gateway unchanged.
 NOT_PLAIN = TERMS | {"detached"}
 RENAMES = {"on_deadlock": "failOnDeadlock"}
 KINDS = {"integer": "number", "object": "Record<string, unknown>"}
@@ -28,7 +28,7 @@ class Answer(NamedTuple):
     source: str
     #: The fields that are always there.
     always: str
-    #: The fields that are left out in place of being `null`.
+    #: The fields that are omitted instead of being `null`.
     never_null: str = ""
     #: The fields whose type is narrower than that of the schema.
     narrow: dict[str, str] | None = None
@@ -195,7 +195,7 @@ const FIELDS = {{
 const REQUESTS = {{
 {names(set())}}};
 
-/** Those that a gateway gets as they are. */
+/** The options that are forwarded to a gateway unchanged. */
 const PLAIN = {{
 {names(NOT_PLAIN)}}};
 

@@ -1,4 +1,4 @@
-"""The options, the types of the answers and the constants of the client for Python."""
+"""Generates the Python client's options, response types and constants."""
 
 import json
 import re
@@ -10,14 +10,14 @@ from .schema import NOTICE, ROOT, Field, Schema, fields_of_operation, fields_of_
 PACKAGE = "clients/python/leasehold_client"
 KINDS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool"}
 
-#: The client treats these fields itself: they name the lock, or belong to its hold or its wait.
+#: Fields that hand-written code sets, because they identify the lock or control the hold or wait.
 OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock".split()
 #: The released options whose default is not None. They are not sent if they are false or empty.
 DEFAULTS = {"shared": "False", "migration": "False", "at_least_ms": "0.0", "retries": "0"}
 DEFAULTS |= {"stored_slots": "False"}
 #: `migrate` has no schedule, and its version is an argument.
 SCHEDULE = "every_ms cron zone version no_later_than_ms".split()
-#: The options that the methods of an operation take in another way.
+#: Fields that an operation's methods do not expose as keyword options.
 NOT_OFFERED = {"campaign": ["note"], "begin": ["migration"]}
 #: The method that runs each operation in a `with` block.
 BLOCKS = {"acquire": "lock", "acquire_all": "lock_all", "acquire_any": "lock_any"}
@@ -25,12 +25,12 @@ BLOCKS |= {"campaign": "lead", "begin": "job"}
 
 
 class Shape(NamedTuple):
-    """The released form of an answer. Other fields may be missing, as at an older gateway."""
+    """A response type as released. Other fields are optional, as older gateways omit them."""
 
     name: str
     #: The fields that every release sends.
     always: str
-    #: The fields that are left out in place of `null`.
+    #: The fields that are omitted instead of being `null`.
     never_null: str = ""
 
 
@@ -56,7 +56,7 @@ SHAPES = {
     ),
     "History": Shape("History", "key kind now_unix_ms holds runs left_out left_out_is_exact"),
 }
-#: The released values of the fields that the schema has as texts.
+#: The released values of fields that the schema declares as plain strings.
 WORDS = {
     ("Event", "event"): "held ended waiting gave_up free leads vacant missed trouble",
     ("PastRun", "state"): "running succeeded failed interrupted died missed",
@@ -64,9 +64,9 @@ WORDS = {
     ("PastHold", "state"): "held released lost broken died ended",
     ("History", "kind"): "lock job office",
 }
-#: `Decision` is a tuple, so its released fields keep their places.
+#: `Decision` is a tuple, so its released fields keep their positions.
 DECISION = "allowed retry_after_ms remaining limit reset_after_ms alone".split()
-ALONE = "Whether the store was away, so that this process decided alone."
+ALONE = "Whether this process decided locally because the store was unreachable."
 
 
 def is_time(field: Field) -> bool:
@@ -74,7 +74,7 @@ def is_time(field: Field) -> bool:
 
 
 def name_of(field: Field) -> str:
-    """The name of an option, whose times are in seconds."""
+    """Drops the `_ms` suffix, because options take seconds."""
     return field.name.removesuffix("_ms")
 
 
@@ -168,7 +168,7 @@ def options(schema: Schema) -> str:
     lines += option_class(schema, "JobOptions", "MigrationOptions, RunTerms", schedule)
     for op in BLOCKS:
         lines += request_function(schema, op)
-    return module("The options of the calls, and the fields of a request that they become.", lines)
+    return module("Keyword options, and their conversion to request fields.", lines)
 
 
 def answer_classes(schema: Schema, name: str) -> list[str]:
@@ -203,7 +203,7 @@ def decision(schema: Schema) -> list[str]:
         members += member(name_of(field), kind, field.description)
         values.append(f"        {value},")
     members += ["", "    def __bool__(self) -> bool:", "        return self.allowed"]
-    about = "The answer of a rate. It is true if the permits were taken. Times are in seconds."
+    about = "A rate limiter's result, which is truthy if permits were taken. Times are in seconds."
     reader = ["", "", "def decision_of(said: dict[str, Any]) -> Decision:", "    return Decision("]
     return [*class_of("Decision(NamedTuple)", about, members), *reader, *values, "    )"]
 
@@ -212,7 +212,7 @@ def shapes(schema: Schema) -> str:
     lines = ["from __future__ import annotations", ""]
     lines += ["from typing import Any, Literal, NamedTuple, TypedDict"]
     lines += [line for name in SHAPES for line in answer_classes(schema, name)]
-    about = "The types of the answers that the client returns. Later versions may add fields."
+    about = "Response types. Later versions may add fields."
     return module(about, lines + decision(schema))
 
 
@@ -221,13 +221,13 @@ def constants(schema: Schema) -> str:
     script = values["redis_fence_script"].splitlines(keepends=True)
     pieces = [line[at : at + 88] for line in script for at in range(0, len(line), 88)]
     lines = [f"MAX_RESULT_BYTES = {values['max_result_bytes']}"]
-    lines += ["#: Carries out one command of Redis, unless a greater fencing token was seen."]
+    lines += ["#: Runs one Redis command, unless a higher fencing token has been seen."]
     lines += ["REDIS_FENCE_SCRIPT = (", *(f"    {json.dumps(it)}" for it in pieces), ")"]
     return module("The limits and the scripts that all clients share.", lines)
 
 
 def client(schema: Schema) -> str:
-    """Three methods name each option, because programs may read their signatures."""
+    """Lists every option in three methods, because programs may inspect their signatures."""
     text = (ROOT / PACKAGE / "client.py").read_text(encoding="utf-8")
     for op in ("acquire", "campaign", "begin"):
         fields = offered(schema, op)

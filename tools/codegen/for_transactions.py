@@ -48,12 +48,12 @@ RECORDS = {
 class Syntax(NamedTuple):
     """The literals of a language. `@` stands for a name or a type, and `…` for the contents."""
 
-    #: The types of a text, a flag, a list, a record and a number.
+    #: The types of a string, a boolean, a list, a record and a number.
     types: tuple[str, str, str, str, str]
     sequence: str
     record: str
     field: str
-    #: Stands between the lines of a long text. Without it, a text stays on one line.
+    #: Joins the lines of a long string. If unset, strings are not wrapped.
     plus: str | None = None
     indent: str = "    "
     last_comma: str = ","

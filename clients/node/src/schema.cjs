@@ -40,7 +40,7 @@ const REQUESTS = {
   freeze: ["for", "reason"],
 };
 
-/** Those that a gateway gets as they are. */
+/** The options that are forwarded to a gateway unchanged. */
 const PLAIN = {
   acquire: ["newest", "note", "sequence", "shared", "slots", "storedSlots", "units"],
   acquire_all: ["note", "shared", "slots", "storedSlots", "units"],

@@ -2,7 +2,7 @@
 """The limits and the scripts that all clients share."""
 
 MAX_RESULT_BYTES = 8000
-#: Carries out one command of Redis, unless a greater fencing token was seen.
+#: Runs one Redis command, unless a higher fencing token has been seen.
 REDIS_FENCE_SCRIPT = (
     "-- Carries out a command, unless its fence is smaller than the greatest that was seen.\n"
     "--\n"

@@ -93,8 +93,8 @@ public final class LockOptions {
     }
 
     /**
-     * How long the hold lasts after each renewal. Default: 30 seconds. If the holder's machine fails, the others wait
-     * for this time at most.
+     * How long the hold lasts after each renewal. Default: 30 seconds. If the holder's machine fails, waiters are
+     * blocked for at most this long.
      */
     public LockOptions ttl(Duration time) {
         return withTime("ttl", time);
