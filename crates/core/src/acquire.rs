@@ -19,8 +19,8 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use crate::{Ahead, Enter, Fence, Place, Together, Waiting};
 
-/// How many times a try-lock is sent while its outcome stays unknown, and how many times it gets a
-/// new session.
+/// The maximum attempts for a try-lock whose outcome stays unknown. It also limits how often an
+/// expired session is replaced without reporting an error.
 const TRIES: u32 = 4;
 
 /// The next action for a claim.

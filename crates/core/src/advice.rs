@@ -1,10 +1,9 @@
 //! Recommends a TTL for a lock, based on the renewal delays that its holders observed.
 //!
-//! With a short TTL, a holder loses the lock when a process pause or a slow store delays a renewal.
-//! With a long TTL, everyone waits longer after a holder crashes. The delays depend on the
-//! machines, the network and the store, so the best TTL has to be measured. [`Experience`] collects
-//! renewal delays and estimates how often each TTL would lose a lock spuriously.
-//! [`Experience::advice`] returns the shortest TTL that appears safe.
+//! With a short TTL, a process pause or a slow store can delay a renewal enough to lose the lock.
+//! With a long TTL, everyone waits longer after a holder crashes. The delays differ between
+//! deployments, so [`Experience`] measures them, and [`Experience::advice`] returns the shortest
+//! TTL that appears safe.
 //!
 //! The estimate assumes that the future resembles the past. `tests/advice.rs` compares it with the
 //! losses of simulated holders whose pauses are known.
@@ -13,7 +12,6 @@ use std::time::Duration;
 
 use crate::Timing;
 
-/// The candidate TTLs, in seconds.
 const TTLS: [u64; 14] = [1, 2, 3, 5, 10, 15, 20, 30, 60, 120, 300, 600, 1800, 3600];
 
 /// A histogram of renewal delays or hold times.
@@ -86,7 +84,7 @@ impl Durations {
     }
 }
 
-/// A bucket's upper bound: 1 ms, 1.5 ms, 2 ms, 3 ms, 4 ms, 6 ms…
+/// The bounds are 1 ms, 1.5 ms, 2 ms, 3 ms, 4 ms, 6 ms and so on.
 fn end_of(group: usize) -> Duration {
     let half_millis = (2 + group as u64 % 2) << (group / 2);
     Duration::from_micros(half_millis * 500)
@@ -141,9 +139,8 @@ pub struct Choice {
 }
 
 impl Experience {
-    /// A shorter TTL is recommended only if it almost certainly loses fewer holds per 1,000.
+    /// A shorter TTL is recommended only if it almost certainly stays within this loss rate.
     const FEW: f64 = 10.0;
-    /// The number of holds needed to recommend a `max_hold`.
     const ENOUGH_HOLDS: u64 = 20;
 
     /// Adds another holder's statistics.

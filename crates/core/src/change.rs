@@ -47,7 +47,7 @@ pub fn changes<'a>(before: Option<&'a Line>, now: &'a Line) -> Vec<Change<'a>> {
         .collect()
 }
 
-/// Identifies a party. Another library's client has no claim id, so only its owner name is used.
+/// Another library's client has no claim id, so its owner name identifies it.
 fn name(party: &Party) -> (Option<ClaimId>, &str) {
     (party.claim, party.owner.as_str())
 }

@@ -96,7 +96,7 @@ pub(crate) fn nanos(text: &str) -> Option<u128> {
     }
 }
 
-/// Sums number-unit pairs, whose units must be strictly decreasing.
+/// The units must be strictly decreasing.
 fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     let (mut total, mut last) = (0, u128::MAX);
     loop {
@@ -115,7 +115,7 @@ fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     }
 }
 
-/// Multiplies a decimal number by `length`, rounding down.
+/// Rounds down.
 fn times(number: &str, length: u128) -> Option<u128> {
     let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
     let whole =

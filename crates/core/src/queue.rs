@@ -1,8 +1,7 @@
 //! A client's local queue of tasks that want the same key.
 //!
-//! Ten thousand tasks in one process may want one key. If they all joined the store's queue, each
-//! would cost the store requests and memory. They wait here instead, and the store sees only one or
-//! two of them.
+//! If ten thousand tasks in one process all joined the store's queue for a key, each would cost the
+//! store requests and memory. They wait here instead, and the store sees only one or two of them.
 //!
 //! - **A task sends a request** if its share fits alongside this client's pending requests and the
 //!   holds whose quantum is still running, and no other local task is in the store's queue. This
@@ -24,7 +23,7 @@
 //! use leasehold_core::{Moment, line::Share, queue::Queue};
 //!
 //! let (mut queue, now) = (Queue::new(Duration::from_millis(10)), Moment::ORIGIN);
-//! let first = queue.start(Share::MUTEX, now).unwrap(); // It asks the store.
+//! let first = queue.start(Share::MUTEX, now).unwrap(); // It sends a request.
 //! assert_eq!(queue.start(Share::MUTEX, now), None);
 //! let second = queue.join(Share::MUTEX, "the second task"); // It waits here.
 //! queue.granted(first, now);
@@ -48,8 +47,7 @@ pub use self::linger::{IdleStep, LINGER_PATIENCE};
 use crate::Moment;
 use crate::line::{self, Share};
 
-/// The maximum number of concurrent requests per queue. Only readers and semaphores can reach it,
-/// because two mutex requests never fit together.
+/// Only readers and semaphores can reach this limit, because two mutex requests never fit together.
 const MOST_ASKING: usize = 64;
 
 /// Identifies a task in its queue. Tickets increase in arrival order.
@@ -320,8 +318,7 @@ impl<W> Queue<W> {
 
     fn insert(&mut self, ticket: Ticket, claimed: QueuedClaim) {
         if self.claims.capacity() == 0 {
-            // A client may hold 100,000 keys, and most queues never get a second claim. By default,
-            // a `Vec` would allocate room for four.
+            // A client may hold 100,000 keys, most with one claim, and a `Vec` would allocate four.
             self.claims.reserve_exact(1);
             self.fresh.reserve_exact(1);
         }

@@ -13,7 +13,6 @@ fn tolerance_of(span: Duration) -> Duration {
     (span / 10).min(TOLERANCE)
 }
 
-/// The delay after a period's first failure, and the maximum delay.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
 
 fn pause_after(failures: u32) -> Duration {
@@ -110,8 +109,7 @@ impl LastRun<'_> {
         self.period != period.name && self.started > now.saturating_add(period.tolerance())
     }
 
-    /// The remaining backoff after a failure. Without it, hosts that trigger at the same time would
-    /// use up all retries at once.
+    /// Without this backoff, hosts that trigger at the same time would use up all retries at once.
     fn rest(&self, now: Duration, period: &Period) -> Option<Duration> {
         // A new period ignores the previous period's failure. Versions have no such boundary, and
         // two of them may fail alternately.

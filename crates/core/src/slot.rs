@@ -24,7 +24,6 @@ pub fn slot(key: &str) -> u16 {
 #[must_use]
 pub fn tag(key: &str) -> &'static str {
     let tag = trimmed(&TAGS[usize::from(slot(key))]);
-    // The tag is ASCII.
     std::str::from_utf8(tag).unwrap_or_default()
 }
 

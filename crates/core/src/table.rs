@@ -13,7 +13,6 @@ use crate::rate::{Order, Taken};
 use crate::record::{Provided, Record, Version, Written};
 use crate::{Claim, ClaimId, Enter, Fence, Fences, Key, Moment, SessionId, Terms, waiter};
 
-/// How often a waiting claim polls if it gets no notification.
 const RECHECK: Duration = Duration::from_secs(5);
 
 /// Below this many records, expired ones stay until they are read.
@@ -174,7 +173,7 @@ impl Table {
                 Entry { claim: claim.clone(), session: id.clone(), entered: now, grant: None };
             let session = self.live(now, id).ok_or(NoEntry::NoSession)?;
             session.claims.insert(claim.id, claim.key.clone());
-            // Most queues have one claim, and a `Vec` would allocate room for four by default.
+            // Most queues have one claim, and a `Vec` would allocate four.
             let line = self.lines.entry(claim.key.clone());
             line.or_insert_with(|| Vec::with_capacity(1)).push(entry);
         }

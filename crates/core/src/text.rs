@@ -4,9 +4,7 @@
 use std::borrow::Cow;
 use std::ffi::OsStr;
 
-/// The maximum number of characters shown for one value.
 const VALUE: usize = 200;
-/// The maximum number of characters in a message.
 const MESSAGE: usize = 4000;
 
 /// Formats a value or path for a message. It is escaped, and its middle is elided if it is long.

@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use crate::Key;
 
-/// Until this many waits, a caller keeps its locks only briefly.
+/// Until it has waited this many times, a caller keeps its locks only briefly.
 const YIELDS: u32 = 3;
 
-/// The upper bound on "briefly". It is enough for a key that others hold for milliseconds.
+/// This is enough for a key that others hold for milliseconds.
 const MOMENT: Duration = Duration::from_secs(1);
 
-/// The initial and maximum time that a caller then keeps a mutex while it waits for a semaphore
-/// with a smaller key. The time doubles with each wait.
+/// The initial and maximum time that a caller keeps a mutex while it waits for a semaphore with a
+/// smaller key. The time doubles with each wait.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(10));
 
 /// After this many waits, only key order applies. A caller that takes its semaphores last would

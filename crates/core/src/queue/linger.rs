@@ -19,7 +19,6 @@ use crate::line::Share;
 /// valid for the same time, measured from its request.
 pub const LINGER_PATIENCE: Duration = Duration::from_millis(250);
 
-/// The minimum interval between checks for a hold that stays idle.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The caller's next action for an idle hold.

@@ -3,7 +3,7 @@
 use super::{Vote, majority};
 use crate::Fence;
 
-/// A counter that exceeds the smallest by more than this many microseconds indicates a bad clock.
+/// A counter that exceeds the smallest by more than this indicates a bad clock.
 const FAR_AHEAD: u64 = 60_000_000;
 
 /// One claim's attempt to get a grant from a majority.
@@ -18,7 +18,7 @@ pub struct Attempt {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum ServerState {
     Asked,
-    /// The server has our token, and its counter has this value.
+    /// The value is the server's counter.
     Stands(u64),
     /// The server has our token, and was told to raise its counter from the first value to the
     /// second.

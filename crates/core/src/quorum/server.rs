@@ -8,8 +8,8 @@ use crate::{Fence, Fences};
 /// one client with a bad clock from exhausting the numbers.
 pub const PROPOSAL_AHEAD: u64 = 10_000_000;
 
-/// How far a client's reserved fences may be ahead of its proposals, in microseconds. Without this
-/// margin, it could not reserve fences after a client whose clock is slightly ahead.
+/// How far a client's reserved fences may be ahead of its proposals. Without this margin, it could
+/// not reserve fences after a client whose clock is slightly ahead.
 const RESERVED_AHEAD: u64 = 1_000_000;
 
 /// A server's response to an attempt.

@@ -7,11 +7,9 @@ use super::order::Order;
 use super::quota::{ANSWER, Quota, window};
 use crate::Moment;
 
-/// The shortest retry delay reported to a rejected caller.
 const SOON: Duration = Duration::from_nanos(1);
 
-/// The process prefetches permits once it sees this many calls per batch interval. Below that, it
-/// takes exactly what callers request.
+/// Below this many calls per batch interval, the process takes exactly what callers request.
 const MANY: u32 = 8;
 
 /// How long a process relies on the last state that it saw in the store. After that, another client
@@ -136,15 +134,14 @@ impl Batch {
         Some(self.estimate(now)?.wait_for(wanted.min(self.quota.burst())))
     }
 
-    /// The number of permits that justifies a request: the demand, capped at what accrues in one
-    /// batch interval and at half the burst.
+    /// The number of permits that justifies a request to the store.
     fn worth(&self, queued: u32) -> u32 {
         let pressure = self.demand.heavy().permits.max(queued);
         pressure.min(self.earned()).min(self.quota.burst() / 2)
     }
 
-    /// The batch interval, or how long a batch should last: half its window. A slow response takes
-    /// just as long, so the next batch accrues while it is in flight.
+    /// How long a batch should last: half its window. A slow response takes just as long, so the
+    /// next batch accrues while it is in flight.
     fn pace(&self) -> Duration {
         window(self.answer) / 2
     }

@@ -170,7 +170,7 @@ impl Meter {
         self.decision(0, Duration::ZERO)
     }
 
-    /// Takes `permits` even if they have not accrued yet.
+    /// Adds the debt even if the permits have not accrued yet.
     pub(super) fn owe(&mut self, permits: u32) {
         self.debt += self.quota.cost(permits);
     }
@@ -234,7 +234,7 @@ impl Meter {
     }
 }
 
-/// Converts a debt to the same number of permits at another rate, rounding up.
+/// Keeps the number of permits owed, rounding up.
 fn exchanged(debt: u128, from: Rate, to: Rate) -> u128 {
     let (from, to) = (u128::from(from.period), u128::from(to.period));
     // Convert whole permits first, because debt × period could overflow. Another program can write

@@ -7,7 +7,6 @@ use std::time::Duration;
 use crate::Record;
 use crate::duration::{self, exact};
 
-/// A microsecond in nanoseconds.
 pub(super) const MICRO: u64 = 1_000;
 
 /// How long a batch of permits stays valid, measured from the start of its request.
@@ -189,7 +188,7 @@ impl Quota {
         self.rate.gives(window(slowest_answer) + clocks_apart).saturating_add(1)
     }
 
-    /// The debt for a full burst, in [`Meter`](super::Meter) units.
+    /// The result is in [`Meter`](super::Meter) units.
     pub(super) fn full(self) -> u128 {
         self.cost(self.burst)
     }
@@ -209,7 +208,7 @@ impl Quota {
     }
 }
 
-/// Saturates at `u64::MAX`, which is over 500 years in nanoseconds.
+/// `u64::MAX` nanoseconds is over 500 years.
 pub(super) fn whole_nanos(number: u128) -> u64 {
     u64::try_from(number).unwrap_or(u64::MAX)
 }

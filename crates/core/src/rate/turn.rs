@@ -19,7 +19,7 @@ use super::order::{Drawn, Order};
 use super::quota::{ANSWER, Quota, WINDOW};
 use crate::{Moment, Record};
 
-/// How long a call waits at the front of its queue before it reserves.
+/// This is measured from when the call reaches the front of its queue.
 const PATIENCE: Duration = Duration::from_millis(250);
 /// The longest backlog of other reservations that a waiter may join. Several killed waiters
 /// therefore block the key for up to this much longer than one would.
@@ -28,9 +28,9 @@ const HORIZON: Duration = Duration::from_secs(10);
 /// some, or a stream of small reservations would starve a large one. With this value, a process in
 /// a crash loop leaves the others about half of the rate.
 const BLOCKED_DISCOUNT: u32 = 8;
-/// The longest wait for which a reservation may be made without a compare-and-set. If waiters
-/// reserve at the same instant and are then killed, each can block the key for this much longer,
-/// but no more than it had waited.
+/// The longest wait that may be reserved without a compare-and-set. If waiters reserve at the same
+/// instant and are then killed, each can block the key for this much longer, but no more than it
+/// had waited.
 const UNCHECKED: Duration = Duration::from_mins(1);
 
 /// The waiting state of the first call in one process's queue.
@@ -52,7 +52,6 @@ pub struct Turn {
 pub struct Booking {
     quota: Quota,
     permits: u32,
-    /// The longest backlog that the waiter may join.
     horizon: Duration,
     left: Duration,
     /// How far ahead the reservation may reach.
@@ -187,12 +186,12 @@ impl Turn {
     }
 }
 
-/// The most permits that several small calls reserve together.
+/// Limits how many permits several small calls reserve together.
 fn group(quota: Quota) -> u32 {
     u32::try_from(quota.rate().gives(PATIENCE)).unwrap_or(u32::MAX).min(quota.burst())
 }
 
-/// The backlog that a waiter may join. It grows towards [`HORIZON`], so older waiters come first.
+/// The result grows towards [`HORIZON`], so older waiters reserve first.
 fn horizon(waited: Duration) -> Duration {
     HORIZON.mul_f64(waited.div_duration_f64(waited + HORIZON))
 }

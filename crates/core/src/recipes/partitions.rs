@@ -23,11 +23,10 @@ use crate::{Line, Party};
 
 /// A handover that takes this long is reported.
 pub const STUCK: Duration = Duration::from_secs(10);
-/// The minimum interval between two warnings of the same kind.
+/// This applies separately to each kind of warning.
 const QUIET: Duration = Duration::from_mins(1);
-/// After this many pauses, a free partition is not expected to be taken by the worker that lacks
-/// it. For example, that worker's old work may still be running after a loss. Another worker then
-/// adopts the partition, even beyond its quota.
+/// If a partition stays free for this many pauses, another worker adopts it, even beyond its quota.
+/// The worker that lacks it may be blocked, for example by old work that still runs after a loss.
 const ORPHANED: u32 = 4;
 
 /// Returns how many of `partitions` belong to the worker with this `rank` among `workers`. Quotas

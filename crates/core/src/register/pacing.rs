@@ -20,7 +20,7 @@ use super::view::{Bounds, View};
 use super::writer::Writer;
 use crate::Moment;
 
-/// The longest quiet window for a holder that is close to its server.
+/// A holder that is far from its server gets two round trips more.
 const LONGEST_WINDOW: Duration = Duration::from_secs(3);
 /// This many sessions may queue regardless of how slow their writes are, so that one service stall
 /// does not break the order of a short queue.

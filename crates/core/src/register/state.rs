@@ -6,9 +6,9 @@ use crate::line::Share;
 use crate::record::Written;
 use crate::{ClaimId, Fence, Note};
 
-/// The maximum size of a queue. Together with a record, it fits in a 256 KiB Kubernetes object.
+/// A queue of this size and a record together fit in a 256 KiB Kubernetes object.
 const LINE_BYTES: usize = 128 * 1024;
-/// The maximum size of a claim, excluding its strings.
+/// This excludes the claim's strings.
 const ENTRY_BYTES: usize = 320;
 /// The maximum size of one string byte after JSON escaping.
 const ESCAPED: usize = 6;

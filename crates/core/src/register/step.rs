@@ -111,7 +111,7 @@ impl Writer {
             });
             step.grant();
             needs_line |= !matches!(operation, Operation::Read);
-            // A request to enter may still be in flight.
+            // A release must write, to invalidate a request to enter that may still be in flight.
             leaves |= matches!(operation, Operation::Leave(_));
         }
         let may_be_stale = bounds.stale_reads || self.must_confirm || view.is_behind();

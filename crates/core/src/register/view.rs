@@ -9,7 +9,7 @@ use crate::{ClaimId, Moment, Note, Party};
 /// How long a register is kept after it was last needed.
 pub const IDLE: Duration = Duration::from_mins(10);
 
-/// Reads are assumed to be at most this stale. Cleanup never deletes a register this soon.
+/// This bound is an assumption. Cleanup never deletes a register this soon.
 const STALEST: Duration = Duration::from_mins(5);
 
 /// The limits of a service that the rules depend on.
