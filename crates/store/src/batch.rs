@@ -4,12 +4,11 @@
 //! sends its claims and releases in *batches*. A batch serves only requests that need no queue. Any
 //! other request is then sent individually, as it is when the handle is not busy.
 //!
-//! A batch uses no timer, and is sent once the other ready tasks have run. It runs as a separate
+//! A batch is sent once the other ready tasks have run, without a timer. It runs as a separate
 //! task, so a caller that is not being polled cannot block the others.
 //!
-//! Responses to several batches often arrive together. If all their callers ran at once, the server
-//! would sit idle until the last had made its next request. Batches therefore wake their callers
-//! one batch at a time, so that the server can already work on the first batch's next requests.
+//! Responses to several batches often arrive together. They wake their callers one batch at a time,
+//! so that the server can work on the first batch's next requests while the other callers run.
 //!
 //! A disk flush takes much longer than a request, so batches that wait for one use *group commit*:
 //! each collects requests until the previous batch has its response. The backlog then waits in the
@@ -29,8 +28,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::failure::Failure;
 use crate::error::ErrorKind;
 
-/// A handle is busy, and batches its next request, if this many requests are in flight or its last
-/// batch was worth sending.
+/// The next request is batched if this many are in flight, or if the last batch was useful.
 const BUSY: usize = 2;
 /// Below this size, individual requests cost the server less than a batch.
 const FEWEST: usize = 4;
@@ -51,15 +49,15 @@ enum Turns {
 /// requests.
 pub type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
 
-/// Batches requests of type `Q`, whose responses are of type `A`. `S` is the failure's sign.
+/// Batches requests of type `Q`, whose responses are of type `A`. For `S`, see [`Failure`].
 pub struct Batches<Q, A, S> {
     most: usize,
     turns: Turns,
     under_way: AtomicUsize,
     /// Each completed batch keeps a weak reference to this until its callers have run.
     answered: Arc<()>,
-    /// Whether the last finished batch was worth sending. Many callers often get their responses
-    /// together, and the first of them would then see no other request in flight.
+    /// Whether the last finished batch had several responses. Its callers resume together, and the
+    /// first of them would otherwise see no other request in flight.
     was_worth_it: AtomicBool,
     /// Oldest first. Finished batches are removed when the next one starts.
     begun: Mutex<Vec<Batch<Q, A, S>>>,
@@ -193,7 +191,7 @@ where
         }
     }
 
-    /// Adds the request to a batch, and returns the batch's task and the request's index.
+    /// Returns the batch's task and the request's index in it.
     fn join<F>(
         &self,
         claim: ClaimId,

@@ -104,7 +104,6 @@ mod simulated {
         RANDOM.set(Some(Random::new(seed)));
     }
 
-    /// Returns `None` if this thread has no seed.
     pub(crate) fn random_bits() -> Option<u64> {
         RANDOM.with_borrow_mut(|random| random.as_mut().map(Random::bits))
     }

@@ -8,8 +8,7 @@ use async_trait::async_trait;
 use crate::clock;
 use crate::error::Result;
 
-/// The round trips per measurement: enough for a median, but few enough for a server on another
-/// continent.
+/// This is enough for a median, but few enough for a server on another continent.
 const EXCHANGES: u32 = 8;
 
 /// Lets a store check its own servers.
@@ -289,8 +288,7 @@ pub struct Probe {
     pub leave: Duration,
 }
 
-/// The offset of a clock that reported `told` during a round trip that started at `wall` on our
-/// clock and took `span`.
+/// Estimates a clock's offset from a round trip that started at `wall` and took `span`.
 fn offset(wall: u64, span: Duration, told: u64) -> ClockOffset {
     let half = span / 2;
     let middle = i128::from(wall) + i128::try_from(half.as_micros()).unwrap_or(i128::MAX);

@@ -15,13 +15,12 @@ use tokio::sync::Notify;
 
 use crate::{clock, random};
 
-/// The number of attempts allowed without delay. Most failures are a single broken connection.
+/// Most failures are a single broken connection, so the first attempts have no delay.
 const FREE: u32 = 3;
 
-/// The minimum and maximum backoff between later attempts.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The maximum delay while a hold depends on the connection.
+/// This applies while a hold depends on the connection.
 const HURRIED: Duration = Duration::from_millis(20);
 
 /// If no new connection was needed for this long, the last one is assumed to have worked.

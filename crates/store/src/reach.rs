@@ -10,7 +10,7 @@ mod port;
 
 pub use port::Port;
 
-/// The delay before the next candidate starts, as recommended by RFC 8305, section 5.
+/// RFC 8305, section 5, recommends this value.
 const STAGGER: Duration = Duration::from_millis(250);
 
 /// Connects to any responsive address of `host`. The caller is responsible for the timeout.

@@ -144,8 +144,8 @@ impl CredentialsProvider {
             cache.overtaken = CancellationToken::new();
             let overtaken = cache.overtaken.clone().cancelled_owned();
             let asking = async move {
-                // A hold cannot wait for a hung refresh to time out, so restart the fetch once
-                // if a login is rejected and the fetch is `SLOW` old.
+                // A hold cannot wait for a hung refresh to time out, so a rejected login restarts
+                // the fetch once, as soon as it has become slow.
                 let answer = tokio::select! {
                     biased;
                     answer = source.ask() => answer,

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use leasehold_core::Moment;
 
-/// The minimum and maximum delay between fetches while logins or fetches are failing.
+/// The delay between fetches while logins or fetches are failing.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
-/// The delays after denied requests. They are longer, because most denials are intentional.
+/// These delays are longer, because most denials are intentional.
 const DENIAL_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(1));
 /// Some tools return the same token until it expires, so its lifetime shrinks with each fetch.
 const LEAST_REFRESH: Duration = Duration::from_secs(1);
@@ -60,7 +60,6 @@ impl Schedule {
         series.is_none()
     }
 
-    /// Whether the last denial justifies a fetch.
     pub(super) fn doubts_denial(&self) -> bool {
         self.asked.zip(self.denials).is_none_or(|(asked, (first, last))| {
             last >= asked + (asked.since(first) / 4).clamp(DENIAL_PAUSES.0, DENIAL_PAUSES.1)

@@ -22,7 +22,7 @@ use crate::input::{self, shown};
 use crate::{clock, url};
 
 const LIMIT: Duration = Duration::from_secs(30);
-/// A thread that is stuck in a read cannot be killed, so the number of threads is limited.
+/// A thread that is stuck in a read cannot be killed.
 const MOST_THREADS: usize = 16;
 /// Written after a command exits, because a background helper may keep the pipe open.
 const END: &[u8] = b"\0the command has exited\n";

@@ -21,11 +21,10 @@ use crate::error::ErrorKind;
 use crate::failure::Failure;
 use crate::url;
 
-/// The timeout for probing a port.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// How long a result is cached. A probe takes up to three connections, and a server that closes
-/// every connection would otherwise be probed on every attempt.
+/// A probe takes up to three connections. Without a cache, a server that closes every connection
+/// would be probed on every attempt.
 const REMEMBERED: Duration = Duration::from_secs(30);
 
 /// A protocol's name, and the prefix of its URL schemes.
@@ -48,7 +47,6 @@ const SSL_REQUEST: &[u8] = b"\x00\x00\x00\x08\x04\xd2\x16\x2f";
 const CLIENT_HELLO: &[u8] = b"\x16\x03\x01\x0a\x00\x01\x00\x09\xfc\x03\x03\
     leasehold asks what answers here\x00\x00\x02\x13\x01\x01\x00\x09\xd1\x00\x15\x09\xcd";
 
-/// The length of the padded `ClientHello`.
 const CLIENT_HELLO_BYTES: usize = 5 + 0x0a00;
 
 const TLS: &str = "TLS";
@@ -132,7 +130,6 @@ impl Port<'_> {
     }
 }
 
-/// Returns a port's protocol, probing it unless a recent result is cached.
 async fn recall(host: &str, port: u16, wants_tls: bool) -> Option<Spoken> {
     let question = (host.to_owned(), port, wants_tls);
     {

@@ -80,7 +80,6 @@ fn servers(reason: &CertificateError, option: &str) -> String {
     }
 }
 
-/// Explains why the server rejected the client certificate.
 fn ours(alert: AlertDescription) -> Option<String> {
     let detail = match alert {
         AlertDescription::CertificateRequired => {

@@ -15,8 +15,7 @@ const OTHERS: &[(&[&str], &str)] = &[
     (&["prefix"], "namespace keyprefix"),
 ];
 
-/// Returns advice for the unknown option `name`, without quoting it, since it may be part of a
-/// password.
+/// The advice never quotes `name`, since it may be part of a password.
 pub(super) fn instead_of(
     name: &str,
     scheme: &str,

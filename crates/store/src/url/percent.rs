@@ -1,4 +1,4 @@
-//! Percent-encoding.
+//! Percent-encodes and decodes the components of a URL.
 
 use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 
