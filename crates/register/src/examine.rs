@@ -15,7 +15,7 @@ use crate::register::{Loaded, Profile, Register, Swapped, Value};
 use crate::service::nonce;
 use crate::throttle::patiently;
 
-/// The key for the write race. It is fixed, because some services cannot delete it.
+/// The key is fixed, because some services cannot delete it.
 const SCRATCH: &str = "leasehold:doctor";
 const RACERS: usize = 8;
 

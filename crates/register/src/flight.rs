@@ -1,4 +1,4 @@
-//! Waits for an in-flight request, and resends or abandons it if it seems to hang.
+//! Hedged requests: a request that seems to hang is resent or abandoned.
 
 use std::time::Duration;
 
@@ -10,10 +10,8 @@ use crate::pending::Pending;
 
 /// A request that takes this long may be hanging.
 pub(crate) const SLOW: Duration = Duration::from_millis(250);
-/// The maximum number of in-flight copies of a request.
 const COPIES: usize = 4;
 
-/// The first response to a request.
 pub(crate) struct Landed<T> {
     pub(crate) answer: T,
     /// Whether another copy of the request may still arrive.

@@ -14,7 +14,7 @@ use crate::register::Register;
 use crate::service::{Service, Snapshot};
 use crate::worker::submit;
 
-/// With a watch, a waiter's polling interval is multiplied by this factor.
+/// With a watch, a waiter polls this many times less often.
 const WATCHED: u32 = 10;
 
 /// When to read a key again.

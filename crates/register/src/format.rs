@@ -17,11 +17,11 @@ use crate::register::ServerTime;
 const FORMAT: u64 = 1;
 /// No clock reaches this fencing token, so a greater one is corrupt and could overflow.
 const GREATEST_FENCE: u64 = 1 << 62;
-/// How many writers a register remembers.
+/// The register remembers about this many writers.
 const WRITERS: usize = 16;
-/// Latency hints below this value are omitted. They are stored in milliseconds.
+/// Smaller hints are omitted. Hints are stored in milliseconds.
 const QUICK: Duration = Duration::from_millis(20);
-/// The minimum size of a value that contains a claim, excluding its key.
+/// This excludes the length of the key.
 const CLAIMED_BYTES: u64 = 290;
 
 /// The latest write nonces, oldest first and roughly one per writer. They make each value unique,
@@ -134,7 +134,6 @@ pub(crate) struct Contents {
     pub(crate) paces: Vec<(u64, Pace)>,
 }
 
-/// `pace` returns the latency hint for a beat.
 pub(crate) fn encode(
     key: &Key,
     state: &RegisterState,

@@ -1,4 +1,4 @@
-//! A handle's state for one key (a lane): pending requests and the latest snapshot.
+//! A handle's context for one key: pending requests and the latest snapshot.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,17 +16,14 @@ use crate::register::Profile;
 use crate::service::Snapshot;
 use crate::throttle::{ReadBackoff, Throttling};
 
-/// Lanes are only pruned once there are this many.
 const MANY: usize = 256;
-/// How long a key without claims is safe from pruning.
+/// A key without claims is safe from pruning for this long.
 const REMEMBERED: Duration = Duration::from_mins(1);
-/// How long a measured write latency stays valid.
 const MEASURED: Duration = Duration::from_secs(10);
 
 /// A request that only refreshes the snapshot gets `Ok(None)`.
 pub(crate) type Reply = Result<Option<Response>, Failure>;
 
-/// The kind of claim that a request refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum About {
     /// No other handle uses the claim, so only this handle can report a grant to its owner.
@@ -112,7 +109,7 @@ impl<V> Lane<V> {
 
 pub(crate) struct Lanes<V> {
     by_key: HashMap<Key, Arc<Lane<V>>>,
-    /// The lane count that triggers the next pruning.
+    /// The number of contexts that triggers the next pruning.
     prune_at: usize,
 }
 

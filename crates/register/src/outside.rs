@@ -35,7 +35,6 @@ impl Outsiders {
         self.0.iter().filter_map(|(id, it)| Some((*id, it.ahead.clone()?))).collect()
     }
 
-    /// Records that a write includes `operation`.
     pub(crate) fn sends(&mut self, operation: &Operation) {
         if let Operation::Enter(ticket, ..) = operation
             && let Some(outsider) = self.0.get_mut(&ticket.claim.id)

@@ -13,7 +13,7 @@ use crate::lane::{About, Reply, Request};
 use crate::throttle::Priority;
 use crate::traffic::Route;
 
-/// The maximum time that a request yields, however many holders are late.
+/// This limit applies however many holders are late.
 const LONGEST_YIELD: Duration = Duration::from_secs(4);
 /// How long a key is assumed to stay busy after a snapshot showed a queue.
 const STILL_BUSY: Duration = Duration::from_secs(5);
@@ -26,7 +26,6 @@ pub(crate) struct Pending {
     pub(crate) before: Option<Nonces>,
     /// Whether one of its writes failed or conflicted, which excludes it from backend batches.
     pub(crate) is_repeated: bool,
-    /// Whether it has yielded for long enough.
     pub(crate) insists: bool,
     /// Keeps the reply channel open for a background request, which has no caller.
     unheard: Option<oneshot::Receiver<Reply>>,
@@ -93,7 +92,6 @@ pub(crate) fn route(requests: &[Pending], view: &View) -> Route {
     }
 }
 
-/// The priority of the next read or write for these requests.
 pub(crate) fn priority(requests: &[Pending], view: &View) -> Priority {
     if requests.iter().any(|pending| pending.request.is_of_a_holder(view)) {
         Priority::Holder
@@ -202,7 +200,7 @@ impl Request {
         }
     }
 
-    /// When the request stops yielding. A claim's lease keeps running while it yields.
+    /// A claim's lease keeps running while it yields, so the deadline depends on its TTL.
     pub(crate) fn patient_until(&self, view: &View) -> Moment {
         let share = self.entry(view).map(|entry| entry.ttl / 8).or(self.ttl().map(|ttl| ttl / 2));
         self.made + share.map_or(LONGEST_YIELD, |share| share.min(LONGEST_YIELD))

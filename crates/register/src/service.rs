@@ -17,15 +17,15 @@ use crate::register::{Loaded, Register, ServerTime, Stored, Swapped, Value};
 use crate::throttle::patiently;
 use crate::traffic::{Route, Traffic};
 
-/// The granularity of [`Value::needed_until`]: ten minutes, in microseconds.
+/// [`Value::needed_until`] is rounded up to a multiple of this.
 const COARSE: u64 = 600_000_000;
 
 /// Cleanup runs on a handle's first new key, and then after every this many. Each run deletes up to
 /// twice as many registers, so it keeps up with any creation rate.
 const CREATIONS: usize = 16;
-/// The number of concurrent deletions. A short-lived process creates fewer registers than this.
+/// A short-lived process creates fewer registers than this.
 const DELETIONS: usize = 4;
-/// The maximum number of cleanups merged into one run, which scales its limits accordingly.
+/// A merged cleanup scales its limits by the number of cleanups that it replaces.
 const MERGED: usize = 16;
 
 pub(crate) struct Service<R> {
@@ -254,7 +254,6 @@ fn digest(nonces: &Nonces, shown: Option<&Foreign>) -> u64 {
     hasher.finish()
 }
 
-/// Generates a random number that identifies one write.
 pub(crate) fn nonce() -> Result<u64, Failure> {
     let failed = |error| {
         Failure::new(ErrorKind::Unavailable, "could not generate a random number").because(error)

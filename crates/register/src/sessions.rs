@@ -8,7 +8,6 @@ use leasehold_core::{Claim, ClaimId, Moment, SessionId, Terms};
 use leasehold_store::clock;
 use sha2::{Digest as _, Sha256};
 
-/// Sessions are only pruned once there are this many.
 const MANY: usize = 256;
 
 #[derive(Default)]
@@ -38,7 +37,7 @@ impl Sessions {
         self.by_id.insert(id, Session { terms, is_closed: false, used, claims: BTreeMap::new() });
     }
 
-    /// Records an entering claim. Returns the terms if the session is open in this handle.
+    /// Returns the terms if the session is open in this handle.
     pub(crate) fn enters(&mut self, id: &SessionId, claim: &Claim) -> Option<Terms> {
         let session = self.by_id.get_mut(id).filter(|session| !session.is_closed)?;
         session.used = clock::now();
@@ -46,7 +45,7 @@ impl Sessions {
         Some(session.terms.clone())
     }
 
-    /// Records a renewal. Returns whether the claim was granted.
+    /// Returns whether the claim was granted.
     pub(crate) fn renews(&mut self, id: &SessionId, claim: ClaimId) -> bool {
         let Some(session) = self.by_id.get_mut(id) else { return false };
         session.used = clock::now();

@@ -27,9 +27,9 @@ use crate::throttle::patiently;
 use crate::traffic::AT_ONCE;
 use crate::{follow, worker};
 
-/// The maximum number of watched holds per session. The others detect a revocation on renewal.
+/// A session's other holds detect a revocation when they renew.
 const FOLLOWED: usize = 16;
-/// How often new holds start being watched. Shorter holds avoid the cost of a watch.
+/// Holds that are shorter than this usually avoid the cost of a watch.
 const FOLLOW_EVERY: Duration = Duration::from_secs(1);
 /// A claim outside the queue polls for room, but re-enters after this time at the latest.
 const RECHECK_OUTSIDE: Duration = Duration::from_secs(20);
@@ -143,7 +143,6 @@ impl<R: Register> RegisterStore<R> {
         Ok(keys)
     }
 
-    /// Returns the time until a key's record expires.
     async fn time_left(&self, key: Key) -> Result<Option<(Key, Duration)>> {
         let read = self.service.read(&key, &View::default()).await;
         let view =

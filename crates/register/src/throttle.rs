@@ -7,7 +7,7 @@ use leasehold_core::Moment;
 use leasehold_store::failure::Failure;
 use leasehold_store::random;
 
-/// How many times a throttled request is retried if nothing else changes.
+/// The worker restarts this count when another client changes the register.
 pub(crate) const REPEATS: u32 = 4;
 /// A longer `Retry-After` fails the request.
 pub(crate) const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -17,7 +17,6 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const REMEMBERED: Duration = Duration::from_mins(2);
 /// A holder's retry count and maximum delay for a throttled request.
 pub(crate) const HOLDER_RETRIES: (u32, Duration) = (30, Duration::from_millis(150));
-/// The range of a waiter's delay after a throttled read.
 const READ_DELAYS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
 
 #[derive(Debug)]
@@ -43,7 +42,6 @@ pub(crate) fn retry_after(failure: &Failure) -> Option<Duration> {
     failure.source.as_ref()?.downcast_ref::<Throttled>().map(|it| it.0)
 }
 
-/// Sends a request, and retries it a few times while it is throttled.
 pub(crate) async fn patiently<T, F: Future<Output = Result<T, Failure>>>(
     send: impl Fn() -> F,
 ) -> Result<T, Failure> {
@@ -121,7 +119,6 @@ impl ReadBackoff {
     }
 }
 
-/// A random duration between half of `longest` and `longest`.
 pub(crate) fn jittered(longest: Duration) -> Duration {
     random::backoff((longest, longest)).next_wait()
 }

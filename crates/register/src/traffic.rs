@@ -7,14 +7,13 @@ use leasehold_store::clock;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// The concurrency limit for unbatched requests. Renewals have a separate limit of the same size.
+/// This limits unbatched requests. Renewals have a separate limit of the same size.
 pub(crate) const AT_ONCE: usize = 32;
-/// The concurrency limit for requests that may be batched.
 const IN_BATCHES: usize = 256;
 /// Up to this many requests are faster in parallel than in sequential batches.
 const FEW: usize = 8;
-/// How long a handle stays busy. A batch's callers all resume together, so the first of them would
-/// otherwise see no requests in flight.
+/// A batch's callers all resume together, so without this grace period the first of them would see
+/// no requests in flight.
 const BUSY: Duration = Duration::from_millis(50);
 
 /// How a request is sent to the service.
@@ -53,7 +52,6 @@ impl Traffic {
         (permit, now < *busy_until)
     }
 
-    /// Waits for a permit to send an unbatched request.
     pub(crate) async fn alone(&self, route: Route) -> Option<SemaphorePermit<'_>> {
         let permits = if route == Route::Renewal { &self.renewals } else { &self.single };
         permits.acquire().await.ok()

@@ -25,7 +25,7 @@ const REPEATS: u32 = 2;
 /// If several sessions are queued, a snapshot older than this is probably outdated.
 const SHARED: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
-/// The maximum wait for a cleanup. A rate limiter needs its response within a second.
+/// A rate limiter needs its response within a second.
 const CLEAN_UP: Duration = Duration::from_millis(400);
 /// A service is considered broken after rejecting its current version this often and for this long.
 const STANDSTILL: (u32, Duration) = (4, Duration::from_secs(5));
@@ -59,11 +59,10 @@ pub(crate) fn submit<R: Register>(
     }
 }
 
-/// The outcome of one attempt.
 enum Attempt {
     /// Any remaining requests are attempted immediately.
     Over,
-    /// Another client wrote between our read and our write.
+    /// Another client wrote between our read and our write, or our write's outcome is unknown.
     Outrun,
     /// The service requested this delay.
     Throttled(Duration),
@@ -216,7 +215,7 @@ impl<R: Register> Worker<R> {
         }
     }
 
-    /// Triggers a cleanup if one is due, after a write to an absent or idle key.
+    /// Call this after a write to an absent or idle key. The cleanup runs only if it is due.
     async fn take_up(&self, view: &View) {
         let ttls = self.requests().filter_map(Request::ttl);
         let patience = ttls.map(|ttl| ttl / 8).fold(CLEAN_UP, Duration::min);
@@ -510,7 +509,7 @@ impl<R: Register> Worker<R> {
         snapshot
     }
 
-    /// Yields to a late holder, and completes the requests that need no write.
+    /// Completes the requests that need no write, and delays the rest.
     fn give_way(&mut self, writer: &Writer, base: &Snapshot<R::Version>, until: Moment) -> Attempt {
         self.excuse_renewals(true);
         let (view, bounds, now) = (&base.view, self.service.bounds(), clock::now());

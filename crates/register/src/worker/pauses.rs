@@ -29,7 +29,7 @@ impl<R: Register> Worker<R> {
         self.operations().any(|it| matches!(it, Operation::Enter(..)))
     }
 
-    /// How long the requests must still be delayed, if they are waiters whose reads were throttled.
+    /// The remaining delay, if the requests are from waiters whose reads were throttled.
     pub(super) fn backoff_left(&self) -> Option<Duration> {
         let left = self.lane.state.lock().backoff.resumes(self.enters()).since(clock::now());
         (!left.is_zero() && self.priority() == Priority::Waiter).then_some(left)
