@@ -1,6 +1,5 @@
-//! Lock acquisition for a task. The task first waits in the client's local queue, and then submits
-//! claims to the store until one is granted. Multi-key requests also go through here if the store
-//! can try them atomically.
+//! Lock acquisition for a task, which waits in the client's local queue and then submits claims
+//! until the store grants one. Atomic multi-key attempts also go through here.
 
 pub(crate) mod frozen;
 
@@ -28,8 +27,6 @@ const SILENCE: Duration = Duration::from_secs(5);
 /// Waits longer than this are reported to operators. Shorter waits avoid that cost.
 const LONG_WAIT: Duration = Duration::from_secs(2);
 
-/// Acquires the keys in `request`.
-///
 /// Cancel safe: if the future is dropped, its claims are released in the background.
 pub(crate) fn acquire(
     handle: &Arc<Handle>,
@@ -112,8 +109,7 @@ fn silence(handle: &Handle) -> Error {
     handle.error(ErrorKind::Unavailable, "lock", detail)
 }
 
-/// Performs a read that must precede a wait for `key`. Like the wait, it reports transient errors
-/// and retries.
+/// Runs a request that must precede a wait for `key`, reporting and retrying transient errors.
 pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
     handle: &Handle,
     key: &Key,
@@ -203,8 +199,8 @@ async fn wait_in_queue(
     Box::pin(claim(handle, request, seat, claimed)).await
 }
 
-/// Submits new claims until one is decided or a retry cannot help. `seat` is the position in the
-/// local queue (`None` for a try-lock), and `claimed` is a claim inherited from a cancelled task.
+/// Submits new claims until one is decided or a retry cannot help. `seat` is `None` for a try-lock,
+/// and `claimed` is a claim inherited from a cancelled task.
 async fn claim(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -215,8 +211,8 @@ async fn claim(
     // A try-lock skips the local queue, so it can overtake a release that is waiting to be batched.
     let overtakes = |key: &Key| request.enter == Enter::Try && handle.queues.is_releasing(key);
     let has_given_up = request.wanted.iter().any(|it| given_up.has(it.key) || overtakes(it.key));
-    // If this task is cancelled, its queued claim can only be handed over together with its seat.
-    // Never await while the two are separated.
+    // If this task is cancelled, its queued claim can only be handed over together with its queue
+    // position. Never await while the two are separated.
     if has_given_up && claimed.is_none() {
         handle.begin_releases().await;
     }

@@ -36,7 +36,6 @@ pub(crate) struct Background {
 }
 
 impl Background {
-    /// Returns the process's background thread, starting it on first use.
     pub(crate) fn get() -> io::Result<Self> {
         let mut known = THREAD.lock();
         if let Some(background) = known.as_ref().filter(|known| !known.is_forked()) {
@@ -71,7 +70,6 @@ impl Background {
         let _ = wait.recv_timeout(limit);
     }
 
-    /// Wraps a store so that its connections run on this thread.
     pub(crate) fn host(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
         Arc::new(Hosted { store, background: self.clone() })
     }

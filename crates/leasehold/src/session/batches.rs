@@ -18,16 +18,14 @@ pub(super) struct BatchResult {
     pub(super) sent: Moment,
     pub(super) batch: Vec<Arc<Entry>>,
     pub(super) renewed: Result<Renewed>,
-    /// Whether the request is still in flight after timing out.
     pub(super) goes_on: bool,
 }
 
 /// A batch that is still in flight after its renewal has finished.
 pub(super) type SlowRenewal = BoxFuture<'static, BatchResult>;
 
-/// Renews all batches, initially `at_once` at a time. The concurrency doubles whenever the store
-/// stays silent for a while, because waiting for hung requests to time out could make a large
-/// renewal take several TTLs.
+/// Renews all batches. `at_once` doubles whenever the store stays silent for a while, because
+/// waiting for hung requests to time out could make a large renewal take several TTLs.
 pub(super) async fn renew_all(
     shared: &Arc<Shared>,
     session: &SessionId,

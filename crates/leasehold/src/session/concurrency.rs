@@ -14,11 +14,10 @@ use tokio_util::sync::CancellationToken;
 use super::PROMPT;
 use crate::clock;
 
-/// The maximum number of claims (or releases) in flight. With thousands, a busy store would grant
-/// the last ones after their deadlines, and then have to release them again.
+/// Applies to claims and to releases. With thousands in flight, a busy store would grant the last
+/// claims after their deadlines, and then have to release them again.
 const AT_ONCE: usize = 512;
 
-/// The longest that a round may stall before a new round starts.
 const LONGEST: Duration = Duration::from_secs(2);
 
 /// Charges a whole request as one unit of Tokio's cooperative budget, when it completes.
@@ -54,7 +53,6 @@ impl Admission {
         }
     }
 
-    /// Fails all waiting requests, because an earlier request got no response.
     pub(crate) fn refuse_waiting(&self) {
         self.refused.notify_waiters();
     }
@@ -73,7 +71,7 @@ struct Round {
     /// When the stall timer was last reset: the last permit was taken, requests started waiting, or
     /// a request from an earlier round got a response.
     since: Moment,
-    /// How long after `since` the next round starts.
+    /// The next round starts this long after `since`.
     patience: Duration,
 }
 

@@ -39,7 +39,7 @@ impl Entries {
         Some(entry)
     }
 
-    /// Makes a hold expire at `cap` despite renewals, replacing any previous cap.
+    /// Makes a hold expire at `cap` despite renewals.
     pub(super) fn cap(&mut self, entry: &Entry, cap: Moment) {
         let id = entry.claim.id;
         // A claim that is not in the table is lost, so its deadline must not move.

@@ -116,7 +116,7 @@ impl Entry {
         self.cap.store(cap.as_nanos(), Ordering::Release);
     }
 
-    /// Records the time of the first request. Later calls have no effect.
+    /// Only the first call has an effect.
     pub(super) fn asks(&self, now: Moment) {
         self.asked.fetch_min(now.as_nanos(), Ordering::AcqRel);
     }
@@ -146,7 +146,7 @@ impl Entry {
         self.reach(ClaimStage::Doubtful);
     }
 
-    /// Whether this waiting claim must confirm grant notifications with the store.
+    /// Whether grant notifications must be confirmed with the store.
     pub(super) fn is_doubtful(&self) -> bool {
         self.stage.load(Ordering::SeqCst) == ClaimStage::Doubtful as u8
     }
@@ -171,7 +171,6 @@ impl Entry {
         self.suspect.load(Ordering::Acquire)
     }
 
-    /// Prevents the hold from being handed to another task.
     pub(crate) fn pin(&self) {
         self.reach(ClaimStage::Pinned);
     }
@@ -197,7 +196,6 @@ impl Entry {
         *self.timing
     }
 
-    /// The claim's units after the latest amendment.
     pub(crate) fn units(&self) -> u32 {
         self.units.load(Ordering::Acquire)
     }
@@ -231,17 +229,14 @@ impl Entry {
         self.lost_at() + self.timing.grace() / 2
     }
 
-    /// Like [`Entry::lost_at`], ignoring `max_hold`.
     pub(super) fn lapses_at(&self) -> Moment {
         self.lease().lost_at()
     }
 
-    /// When `max_hold` signals the loss even if every renewal succeeds.
     pub(crate) fn capped_at(&self) -> Moment {
         self.cap_moment() - self.timing.grace()
     }
 
-    /// Whether the holder may still act at `now`.
     pub(crate) fn is_good(&self, now: Moment) -> bool {
         !self.is_lost() && now < self.lost_at()
     }
@@ -284,7 +279,6 @@ impl Entry {
         self.owner.lock().is_lost
     }
 
-    /// Signals the loss to the guard or the waiter.
     pub(super) fn lose(&self) {
         let mut owner = self.owner.lock();
         owner.is_lost = true;
@@ -326,7 +320,7 @@ impl Entry {
         }
     }
 
-    /// Leaves the hold without an owner until [`Entry::belongs_here`] is called.
+    /// Leaves the hold without an owner until a task takes it.
     pub(super) fn set_idle(&self) {
         self.change_owner();
         self.owner.lock().is_idle = true;
@@ -336,7 +330,6 @@ impl Entry {
         self.owner.lock().is_idle
     }
 
-    /// A number that distinguishes the claim's successive owners.
     pub(crate) fn turn(&self) -> u32 {
         self.owner.lock().turn
     }

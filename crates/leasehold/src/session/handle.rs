@@ -31,7 +31,6 @@ use crate::clock;
 /// How long `close` waits for the renewal task to estimate its shutdown time.
 const CLOSING: Duration = Duration::from_secs(5);
 
-/// How long dropping a client blocks while its idle holds are released.
 const RETURNING: Duration = Duration::from_secs(1);
 
 /// The slot count that a key's waiters last read, and when that read started.
@@ -43,13 +42,12 @@ pub(crate) struct Handle {
     guest: Option<Box<(Arc<Self>, Settings)>>,
     pub(super) queues: Arc<Queues>,
     pub(super) orders: UnboundedSender<TaskOrder>,
-    /// The command receiver, until the first use inside a runtime spawns the renewal task.
+    /// Taken by the first use inside a runtime, which spawns the renewal task.
     unspawned: Mutex<Option<UnboundedReceiver<TaskOrder>>>,
     /// Deduplicates concurrent attempts to open a session.
     opening: Flights<(), (), Error>,
     /// Tasks that add keys to the job and election lists.
     pub(crate) listing: TaskTracker,
-    /// Cached slot counts for the keys that tasks are waiting for.
     pub(crate) slot_counts: Mutex<HashMap<Key, Weak<LastSlotCount>>>,
 }
 
@@ -148,7 +146,6 @@ impl Handle {
         self.given_up_are_released(&keys).await;
     }
 
-    /// Waits, with a timeout, until the abandoned claims on `keys` are released.
     pub(crate) async fn given_up_are_released(&self, keys: &[Key]) {
         let given_up = &self.shared.given_up;
         let keys: Vec<_> = keys.iter().filter(|key| given_up.has(key)).collect();
@@ -158,7 +155,6 @@ impl Handle {
         }
     }
 
-    /// Returns and resets the renewal statistics.
     pub(crate) fn take_renewals(&self) -> Experience {
         std::mem::take(&mut *self.shared.renewals.lock())
     }
@@ -168,11 +164,7 @@ impl Handle {
         self.shared.ended.clone()
     }
 
-    /// Runs `future` with a timeout, and returns `None` if it times out.
-    ///
-    /// # Errors
-    ///
-    /// Fails if there is no runtime with a timer, or if the client is closed.
+    /// Returns `None` if `future` times out. Fails if there is no runtime or the client is closed.
     pub(crate) async fn within<F: Future>(
         &self,
         wait: Duration,
@@ -313,7 +305,6 @@ impl Handle {
         losses::lose(&self.shared, known.as_slice(), losses::UNKNOWN);
     }
 
-    /// Triggers a renewal and waits for the attempt to finish.
     pub(super) async fn renew_now(&self) {
         let (done, renewed) = oneshot::channel();
         self.order(TaskOrder::Renew(done));
@@ -375,7 +366,6 @@ impl Handle {
         let _ = self.within(self.settings().timing.patience(), begun).await;
     }
 
-    /// Restarts the `max_hold` timer of these holds at `now`.
     pub(crate) fn count_from<'a>(
         &self,
         now: Moment,
@@ -395,7 +385,6 @@ impl Handle {
         }
     }
 
-    /// Suspends a hold's `max_hold` timer until [`Handle::count_from`] restarts it.
     pub(crate) fn count_later(&self, entry: &Entry) {
         self.shared.state.lock().entries.uncap(entry);
     }

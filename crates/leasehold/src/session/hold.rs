@@ -14,12 +14,11 @@ use super::{ClaimEnd, Entry, Handle, losses};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics, WaitOutcome};
 
-/// The minimum number of fencing tokens to reserve at the first handoff. Each later reservation
-/// doubles, which keeps both requests and unused tokens low.
+/// Each reservation after the first doubles, which keeps both requests and unused tokens low.
 const FENCES: u32 = 16;
 const MOST_FENCES: u32 = 8192;
-/// The minimum with linger. A lone task has to wait for every reservation, and no queue survives to
-/// remember how many tokens the previous hold used.
+/// With linger, a lone task has to wait for every reservation, and no queue survives to remember
+/// how many tokens the previous hold used.
 const LINGER_FENCES: u32 = 1024;
 
 #[derive(Debug)]
@@ -58,9 +57,8 @@ impl Acquired {
 pub(crate) struct Hold {
     handle: Arc<Handle>,
     claim: NumberedClaim,
-    /// The position in the local queue. `None` after a handoff, or if there is nothing to release.
+    /// `None` after a handoff, or if there is nothing to release.
     seat: Option<Seat>,
-    /// How to release the hold on drop.
     end: Mutex<ClaimEnd>,
     /// Whether the hold may be cached after this task releases it.
     lingers: bool,
@@ -135,8 +133,7 @@ impl Hold {
         }
     }
 
-    /// Disarms the release on drop, because the hold is already released or is now managed
-    /// elsewhere.
+    /// Disarms the release on drop, for a hold that is already released or managed elsewhere.
     pub(crate) fn forget(&mut self) {
         self.seat = None;
     }
@@ -190,10 +187,8 @@ impl Hold {
             && self.seat.as_ref().is_some_and(Seat::may_linger)
     }
 
-    /// Assigns the next fencing token to the hold's new owner.
-    ///
-    /// If the hold is lost or no tokens could be reserved, releases it and returns the queue
-    /// position, so that the task can submit its own claim.
+    /// If the hold is lost or no fencing tokens could be reserved, releases it and returns the
+    /// queue position, so that the task can submit its own claim.
     pub(super) async fn renumber(mut self) -> Result<Self, Option<Seat>> {
         self.entry().belongs_here();
         if self.claim.spare.is_none() {
@@ -215,7 +210,7 @@ impl Hold {
         if seat.confirm().await && hold.is_good() { Ok(hold) } else { Err(hold.give_up()) }
     }
 
-    /// Reserves fencing tokens for the next tasks, and returns whether it got any.
+    /// Returns whether the store reserved any fencing tokens for the next tasks.
     pub(crate) async fn reserve(&mut self) -> bool {
         let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);
         let least = if self.handle.queues.lingers() { LINGER_FENCES } else { FENCES };

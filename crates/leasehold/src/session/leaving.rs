@@ -17,10 +17,9 @@ use super::reporter::report;
 use super::{Entry, Shared};
 use crate::{clock, metrics};
 
-/// Caps the first retry delay. Later delays scale with the TTL, but most failures are brief, and a
-/// long TTL should not keep a key blocked.
+/// Later delays scale with the TTL, but most failures are brief, and a long TTL should not keep a
+/// key blocked.
 pub(super) const FIRST_WAIT: Duration = Duration::from_millis(500);
-/// The shutdown timeout. Each claim adds `FINISH_EACH`.
 pub(super) const FINISH: Duration = Duration::from_secs(2);
 pub(super) const FINISH_EACH: Duration = Duration::from_micros(200);
 /// A store can release this many claims in one round of requests.
@@ -46,7 +45,6 @@ impl GivenUpClaims {
         self.by_key.lock().entry(claim.key.clone()).or_default().insert(claim.id, Some(answered));
     }
 
-    /// Records a release attempt, and removes the claim if `is_gone`.
     fn answered(&self, claim: &Claim, is_gone: bool) {
         let mut by_key = self.by_key.lock();
         let Some(claims) = by_key.get_mut(&claim.key) else { return };
@@ -146,7 +144,6 @@ async fn write_last(shared: &Shared, entry: &Entry, record: &Record) {
     }
 }
 
-/// Closes a session, which releases its claims.
 pub(super) async fn close(shared: &Shared, session: &SessionId) -> Result<()> {
     let limit = shared.time_to_close();
     shared.answered_within(limit, "close the session", shared.store.close(session)).await
@@ -216,7 +213,6 @@ pub(crate) async fn close_later(shared: Arc<Shared>, session: SessionId, claim: 
     }
 }
 
-/// Releases a claim, retrying until the store has definitely forgotten it.
 pub(super) async fn leave(shared: Arc<Shared>, entry: Arc<Entry>) {
     let timing = &shared.settings.timing;
     let (ttl, give_up) = (timing.ttl(), clock::now() + timing.ttl() + timing.drift());

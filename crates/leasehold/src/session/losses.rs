@@ -8,7 +8,6 @@ use super::{Entry, Shared};
 use crate::{clock, metrics};
 
 // The causes are label values of `leasehold_losses_total`, so their wording must not change.
-/// The store reported the loss.
 pub(super) const UNKNOWN: &str = "somebody broke the lock, or the store forgot it";
 pub(super) const LAPSED: &str = "not renewed in time";
 pub(super) const USED_UP: &str = "held for as long as a hold may last";
@@ -16,9 +15,8 @@ pub(super) const USED_UP: &str = "held for as long as a hold may last";
 const UNKNOWN_IN_LOG: &str =
     "an operator broke the lock, or the store lost it in a restart, a failover or an eviction";
 
-/// The longest that closing a client waits for work to drop its guards.
 const STOPPING: Duration = Duration::from_secs(1);
-/// How long closing a client waits for a job run, which would otherwise have to be repeated.
+/// Closing a client waits this long for a job run, which would otherwise have to be repeated.
 pub(super) const FINISHING: Duration = Duration::from_secs(3);
 
 /// Signals the losses, and then logs and counts them. Only active holds produce a warning and a

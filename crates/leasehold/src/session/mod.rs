@@ -72,7 +72,6 @@ pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
 pub(crate) use watchdog::Alarm;
 
-/// A healthy store responds within this time.
 pub(crate) const PROMPT: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Clone)]
@@ -88,12 +87,10 @@ pub(crate) struct Settings {
     /// The thread that runs the session. If `None`, it runs on the first caller's runtime.
     pub(crate) background: Option<Background>,
     pub(crate) demand: Properties,
-    /// The key groups that label metrics.
     pub(crate) groups: KeyGroups,
     pub(crate) watch: Arc<WatchSettings>,
 }
 
-/// State that a [`Handle`] shares with the renewal task.
 pub(crate) struct Shared {
     store: Arc<dyn Store>,
     settings: Settings,
@@ -101,7 +98,7 @@ pub(crate) struct Shared {
     ids: ClaimIds,
     /// Cancelled when the renewal task has exited or can never start.
     ended: CancellationToken,
-    /// Waits and renewals track failures separately, because one can fail while the other works.
+    /// Waits and renewals have separate outage logs, because one can fail while the other works.
     waiting: Trouble,
     renewing: Trouble,
     /// Claims and releases have separate limits, so that a release never waits behind claims.
@@ -113,9 +110,9 @@ pub(crate) struct Shared {
     suspects: AtomicU64,
     /// Renewal statistics since the last [`Handle::take_renewals`], used to recommend a TTL.
     renewals: Mutex<Experience>,
-    /// When the store last reported a possible loss, in nanoseconds.
+    /// Statistics that are used to recommend a TTL.
     disturbed: AtomicU64,
-    /// The number of successful store requests.
+    /// Counts successful requests only.
     answers: AtomicU64,
     /// When a task last received a grant, in nanoseconds. Only set if waiters use short leases.
     granted: AtomicU64,
@@ -152,14 +149,12 @@ impl Open {
     }
 }
 
-/// A command from the handle to the renewal task.
 #[derive(Debug)]
 enum TaskOrder {
-    /// Reschedule, because a session was opened or a grant was slow.
+    /// Sent when a session was opened or a grant was slow.
     Look,
-    /// Check for losses at this time, which may be before the next scheduled check.
+    /// This time may be before the next scheduled check.
     Expect(Moment),
-    /// Release this claim, retrying until the store confirms it.
     GiveUp(Arc<Entry>, ClaimEnd),
     /// Reply once all earlier commands have been started.
     Report(oneshot::Sender<()>),
@@ -169,7 +164,6 @@ enum TaskOrder {
     Close,
 }
 
-/// When to release an abandoned claim.
 #[derive(Debug, Default)]
 pub(crate) enum ClaimEnd {
     #[default]
@@ -310,7 +304,6 @@ impl Shared {
         task.is_some() && task == tokio::task::try_id()
     }
 
-    /// Whether `session` is still open and being renewed.
     fn goes_on(&self, session: &SessionId) -> bool {
         self.state.lock().open.as_ref().is_some_and(|open| open.id == *session)
     }

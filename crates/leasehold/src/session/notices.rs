@@ -14,7 +14,7 @@ use crate::clock;
 
 const ATTEMPT: &str = "request the lock on";
 
-/// How many of a client's waits can publish notices at once. The others take turns.
+/// Waits beyond this limit take turns to publish their notices.
 const MOST_IN_SCOPES: usize = 256;
 
 /// The limit for waits whose only outer hold is a `leasehold run`. Each of them reads every queue

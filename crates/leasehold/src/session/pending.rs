@@ -20,8 +20,7 @@ use super::request::{Request, Wait};
 use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
 use crate::clock;
 
-/// Reports progress to the caller and, through its seat, to the tasks queued behind it. Also logs
-/// store errors.
+/// Reports progress to the caller and to the tasks queued behind it, and logs store errors.
 pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>, wait: Wait<'_>) {
     match wait {
         Wait::Behind(ahead) | Wait::BehindItself(ahead) => {
@@ -147,7 +146,7 @@ impl Pending {
         Self { handle, session, entries: vec![entry], seat, asked: true }
     }
 
-    /// Drives the claims until they are granted or rejected. Takes `seat`, and returns it on error.
+    /// Drives the claims until they are granted or rejected. On error, `seat` is put back.
     pub(super) async fn settle(
         mut self,
         request: &Request<'_>,

@@ -14,19 +14,16 @@ use super::request::Wait;
 
 /// The owner of pending claims. Implementations differ in how the lease is renewed while waiting.
 pub(crate) trait Claimant: Send {
-    /// The operation name used in errors.
     const ATTEMPT: &'static str;
 
     fn handle(&self) -> &Handle;
 
-    /// Submits the claims to the store and returns their status.
     fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
 
     fn wait(&mut self, waiting: Waiting) -> impl Future<Output = Result<Event>> + Send;
 
     fn pause(&mut self, pause: Duration) -> impl Future<Output = Result<Event>> + Send;
 
-    /// Called with the reason why the claims have not been granted yet.
     fn tell(&self, _wait: Wait<'_>) {}
 
     /// Called when the store no longer has the claims. Returns the error for the caller.

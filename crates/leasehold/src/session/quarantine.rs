@@ -8,7 +8,7 @@ use leasehold_core::{Key, Line};
 use leasehold_store::error::{Error, ErrorKind, QuarantineLeft, Result};
 use leasehold_store::store::Store;
 
-/// The error for a query that cannot be answered for another `left`.
+/// `left` is the remaining quarantine time.
 pub(super) fn error(store: &dyn Store, attempt: &'static str, left: Duration) -> Error {
     let detail = "the server restarted or failed over, and may have lost track of holders";
     Error::new(ErrorKind::Unavailable, attempt, detail).at(&store).because(QuarantineLeft(left))

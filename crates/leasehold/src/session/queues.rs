@@ -57,9 +57,7 @@ struct KeyTasks {
     news: KeyNews,
     /// Rechecks the queue when a quantum expires.
     timer: Option<AbortOnDropHandle<()>>,
-    /// The in-flight check for waiters from other clients.
     look: Option<AbortOnDropHandle<()>>,
-    /// Handoff counts for the current hold and the previous one.
     passed: u32,
     passed_before: u32,
     lingering: Option<Box<Lingering>>,
@@ -69,25 +67,21 @@ struct KeyTasks {
 struct Waiter {
     note: Note,
     served: oneshot::Sender<Served>,
-    /// Whether the task accepts a hold from another task, instead of needing its own claim.
     takes_over: bool,
 }
 
 /// A key's last known status, for queued tasks, which do not query the store themselves.
 #[derive(Debug)]
 enum KeyNews {
-    /// The store has not responded yet.
     Nothing,
-    /// The store is responding, but the holder is not known yet.
+    /// The holder is not known yet.
     Answer,
     /// Other claims are ahead in the store's queue. Boxed because a client may hold 100,000 keys.
     Behind(Box<Ahead>),
-    /// A local task holds the key.
     Ours(Ticket, Arc<Entry>),
     Trouble(Error),
 }
 
-/// The store's last known status for a key.
 #[derive(Debug)]
 pub(super) enum StoreNews {
     Nothing,
@@ -101,11 +95,9 @@ pub(super) enum StoreNews {
 /// task ends up with it (sender or receiver) must convert it to a `Pending` or a `Hold`.
 #[derive(Debug)]
 pub(super) enum Served {
-    /// It is the task's turn to submit a claim.
     Ask(Seat),
-    /// The task inherits a cancelled task's claim.
+    /// The claim comes from a task that was cancelled.
     Claimed(Seat, Arc<Entry>),
-    /// Another task handed over its hold.
     Held(PassedHold),
     /// Another task got an error that applies to this one too.
     Refused(Error),
@@ -253,7 +245,6 @@ impl Queues {
         })
     }
 
-    /// Checks in the background whether other clients are waiting for the key.
     fn look_for_others(self: &Arc<Self>, key: &Key, now: Moment) -> Option<AbortOnDropHandle<()>> {
         let (queues, store) = (Arc::downgrade(self), Arc::clone(&self.shared.store));
         // A store without a queue does not know all waiting clients. Give them a chance after every
@@ -375,7 +366,6 @@ impl KeyTasks {
 }
 
 impl Seat {
-    /// Records that the store queued the task's claim.
     pub(super) fn stands_behind(&self, ahead: &Ahead) {
         self.change(|tasks, ticket| {
             tasks.queue.stands_in_line(ticket);
@@ -383,7 +373,7 @@ impl Seat {
         });
     }
 
-    /// Records that the task is retrying after an error or a lost queue position.
+    /// Called after an error, or after losing the position in the store's queue.
     pub(super) fn asks_again(&self, trouble: Option<&Error>) {
         self.change(|tasks, ticket| {
             tasks.queue.asks_again(ticket);

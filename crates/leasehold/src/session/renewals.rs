@@ -28,8 +28,8 @@ use super::{ClaimEnd, Entry, Open, Shared, TaskOrder};
 use crate::clock;
 use crate::metrics;
 
-/// How many renewal batches are in flight while the store is responding. A request uses up to a
-/// kilobyte per claim until it completes, and a client may have 100,000 holds.
+/// Applies while the store is responding. A request uses up to a kilobyte per claim until it
+/// completes, and a client may have 100,000 holds.
 const BATCHES_AT_ONCE: usize = 16;
 
 /// Runs until the client is closed or its last handle is dropped.
@@ -204,7 +204,7 @@ impl SessionTask {
         self.again = true;
     }
 
-    /// Reschedules after a session opens, a claim is granted or a renewal finishes.
+    /// Called after a session opens, a claim is granted or a renewal finishes.
     fn look(&mut self) {
         let open = self.shared.state.lock().open.clone();
         let Some(open) = open else {
@@ -435,8 +435,8 @@ impl SessionTask {
         }
     }
 
-    /// Applies a late response to a batch, which is safe because leases count from the send time.
-    /// Also stops retrying if no claim is due any more.
+    /// Extending a lease late is safe, because leases count from the send time. This also stops
+    /// retrying if no claim is due any more.
     fn renewed_slowly(&mut self, outcome: &BatchResult) {
         let Ok(Renewed::Extended { lost }) = &outcome.renewed else { return };
         self.extended(&outcome.batch, outcome.sent, lost);
@@ -458,7 +458,6 @@ impl SessionTask {
         }
     }
 
-    /// Records a session renewal sent at `sent`. `whole` is true if every batch succeeded.
     fn session_extended(&self, session: &SessionId, sent: Moment, whole: bool) {
         let mut state = self.shared.state.lock();
         // Ignore the result if a different session is now open, even one opened before `sent`.

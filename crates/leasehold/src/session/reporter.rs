@@ -17,11 +17,9 @@ use crate::clock;
 /// How long a caller waits for its line to be written, so that a healthy subscriber keeps the
 /// order.
 const PATIENCE: Duration = Duration::from_millis(10);
-/// How long client shutdown waits for pending lines.
 const FLUSH: Duration = Duration::from_secs(1);
-/// The thread exits after being idle this long.
 const IDLE: Duration = Duration::from_secs(1);
-/// The maximum backlog. Reports beyond it are dropped.
+/// Reports beyond this are dropped.
 const MOST: usize = 10_000;
 
 type Report = Box<dyn FnOnce() + Send>;

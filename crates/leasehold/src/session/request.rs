@@ -51,9 +51,7 @@ pub(crate) struct Request<'a> {
     pub(crate) wanted: &'a [Wanted<'a>],
     pub(crate) enter: Enter,
     pub(crate) observer: Option<&'a Observer>,
-    /// Whether the task accepts a hold from another local task.
     pub(crate) takes_over: bool,
-    /// Whether the waiter has received any progress report.
     pub(super) told: AtomicBool,
     /// Whether `Wait::BehindItself` has been reported.
     pub(super) warned: AtomicBool,

@@ -1,5 +1,5 @@
-//! Logs one warning when store requests start failing and one when they recover, however many fail
-//! in between.
+//! The outage log, which warns once when store requests start failing and once when they recover,
+//! however many fail in between.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -11,16 +11,14 @@ use parking_lot::Mutex;
 use super::reporter::report;
 use crate::clock;
 
-/// The minimum interval between warnings about a store that is merely slow.
 const QUIET: Duration = Duration::from_mins(10);
 
-/// Tracks whether one kind of request is currently failing.
+/// Each kind of request has its own log.
 #[derive(Debug)]
 pub(super) struct Trouble {
     begins: &'static str,
     ends: &'static str,
     lasts: AtomicBool,
-    /// Whether a warning has been logged for the current outage.
     told: AtomicBool,
     quiet_until: Mutex<Moment>,
     last: Mutex<Option<Error>>,
@@ -33,7 +31,6 @@ impl Trouble {
         Self { begins, ends, lasts, told, quiet_until, last: Mutex::new(None) }
     }
 
-    /// Records a failure.
     pub(super) fn is(&self, error: &Error) {
         self.note(error, true);
     }

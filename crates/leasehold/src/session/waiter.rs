@@ -19,7 +19,7 @@ use crate::clock;
 const BUSY: Duration = Duration::from_millis(100);
 
 impl Shared {
-    /// Whether waiters use a short lease. This is unnecessary if the store detects crashed clients.
+    /// A short lease is unnecessary if the store detects crashed clients.
     pub(crate) fn shortens(&self, is_detached: bool) -> bool {
         self.settings.timing.ttl() > LONG_TTL && {
             let guarantees = self.store.guarantees();

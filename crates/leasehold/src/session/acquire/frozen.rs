@@ -13,13 +13,11 @@ use leasehold_store::error::{Error, Result};
 use crate::session::handle::Handle;
 use crate::session::request::Wanted;
 
-/// How often a waiter checks whether the freeze is still there.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How many holders and waiters to search for the first leasehold claim.
 const SEARCHED: usize = 8;
 
-/// The maximum number of consecutive retries after a limit mismatch with no visible cause.
+/// Limits consecutive retries after a limit mismatch that has no visible cause.
 pub(crate) const REPEATS: u32 = 8;
 
 /// Returns the freeze that caused the limit mismatch `refusal`, or `None` if the cause is gone and

@@ -12,13 +12,11 @@ use crate::clock;
 use crate::session::ClaimEnd;
 use crate::session::request::Wanted;
 
-/// Per-key state that is only needed with linger.
 #[derive(Debug, Default)]
 pub(super) struct Lingering {
     hold: Option<NumberedClaim>,
     /// The next check of the idle hold. Kept across reuse, so that a release needs no new timer.
     timer: Option<(Moment, AbortOnDropHandle<()>)>,
-    /// The in-flight check for waiters from other clients.
     question: Option<AbortOnDropHandle<()>>,
 }
 
@@ -123,7 +121,7 @@ impl Seat {
         by_key.get(&self.key).is_some_and(|tasks| tasks.queue.may_linger(self.ticket, clock::now()))
     }
 
-    /// Caches this seat's hold for the next task. If this returns `true`, the seat is now empty.
+    /// Caches the hold for the next task. If this returns `true`, `self` has left the queue.
     pub(in crate::session) fn linger(&self, hold: NumberedClaim) -> bool {
         self.queues.change(&self.key, |tasks, now| {
             let lingers = tasks.queue.linger(self.ticket, now, now + self.queues.linger);

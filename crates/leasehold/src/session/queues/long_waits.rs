@@ -24,10 +24,9 @@ use crate::why::{Backlog, Report};
 /// replaced after a third of its TTL.
 const TTLS: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(15));
 
-/// How many boards to try if they are full.
 const TRIES: usize = 3;
 
-/// The delay after a permanent error. The server may log every unauthorized request.
+/// This is long because the server may log every unauthorized request.
 const AFTER_REFUSAL: Duration = Duration::from_mins(10);
 
 #[derive(Default)]
@@ -109,7 +108,6 @@ impl Queues {
     }
 }
 
-/// Periodically replaces the client's report until no long wait is left.
 async fn keep_reporting(queues: Weak<Queues>, shared: Arc<Shared>, terms: Terms) {
     let (client, mut posted) = (random::seed(), None);
     while let Some(backlogs) = queues.upgrade().and_then(|queues| queues.backlogs()) {
