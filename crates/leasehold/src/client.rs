@@ -91,6 +91,15 @@ impl Client {
     ///
     /// [More stores](crate::stores) are available as Cargo features.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.mutex("reports/daily")?.lock().await?;
+    /// guard.release().await?;
+    /// client.close().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
     /// - [`ErrorKind::Invalid`] if the URL is malformed or has an invalid part or option.
@@ -106,6 +115,15 @@ impl Client {
 
     /// Creates an exclusive lock on `key`. Performs no I/O.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let lock = client.mutex("reports/daily")?;
+    /// let guard = lock.lock().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
     /// [`ErrorKind::Invalid`] if `key` is not a valid [`Key`].
@@ -114,6 +132,15 @@ impl Client {
     }
 
     /// Creates a read-write lock on `key`. Performs no I/O.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let catalogue = client.rwlock("catalogue")?;
+    /// let guard = catalogue.read().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Errors
     ///
@@ -125,9 +152,18 @@ impl Client {
 
     /// Creates a leader election called `name`. Performs no I/O.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let leader = client.election("scheduler")?.campaign("10.0.0.7:8080").await?;
+    /// leader.resign().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `name` is not a valid [`Key`].
+    /// [`ErrorKind::Invalid`] if `name` is not a valid [`Key`], or is reserved for leasehold's own
+    /// records.
     pub fn election(&self, name: impl TryInto<Key, Error: fmt::Display>) -> Result<Election> {
         let lock = self.mutex(name)?;
         crate::records::ensure_not_internal(self.store(), "hold an election for", lock.key())?;
@@ -185,6 +221,15 @@ impl Client {
 
     /// Creates a semaphore with `limit` units. All users of `key` must pass the same limit.
     /// Performs no I/O.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let exports = client.semaphore("exports", 3)?;
+    /// let guard = exports.acquire().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Errors
     ///

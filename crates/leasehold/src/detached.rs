@@ -23,15 +23,13 @@ pub use claim::Claimed;
 /// No retry starts later than this, however long the TTL is.
 const LONGEST: Duration = Duration::from_secs(5);
 
-/// The maximum timeout of a non-final attempt. It is below [`LONGEST`], so a retry always fits.
+/// Applies to all but the last attempt. It is below [`LONGEST`], so a retry always fits.
 const HANGS: Duration = Duration::from_secs(4);
 
-/// The timeout of a non-final attempt.
 fn short_limit(ttl: Duration) -> Duration {
     HANGS.min(ttl / 4)
 }
 
-/// The response to a request that may have been retried.
 struct LastAnswer<T> {
     body: T,
     /// When the successful attempt was sent.

@@ -92,11 +92,22 @@ impl Election {
 
     /// Waits until this client is the leader. `note` is public, and limited to 1024 bytes.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let election = client.election("scheduler")?;
+    /// let leader = election.campaign("10.0.0.7:8080").await?;
+    /// println!("leads in term {}", leader.term());
+    /// leader.resign().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for an invalid note, or any error from [`Lock::lock`].
+    /// [`ErrorKind::Invalid`] for an invalid note or if the key's record has another use, or any
+    /// error from [`Lock::lock`]. Also fails on a permanent error while recording the leadership.
     pub async fn campaign(&self, note: &str) -> Result<Leader> {
         let lock = self.lock.clone().note(note)?;
         let mut backoff = random::retries();
@@ -122,11 +133,22 @@ impl Election {
 
     /// Becomes the leader if there is no leader or waiting candidate, and otherwise returns `None`.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let election = client.election("scheduler")?;
+    /// let leader = election.try_campaign("10.0.0.7:8080").await?.expect("there is no leader");
+    /// assert!(election.try_campaign("10.0.0.8:8080").await?.is_none());
+    /// leader.resign().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// Any error from [`Lock::try_lock`] or [`Election::take_office`].
+    /// [`ErrorKind::Invalid`] for an invalid note, or any error from [`Lock::try_lock`] or
+    /// [`Election::take_office`].
     pub async fn try_campaign(&self, note: &str) -> Result<Option<Leader>> {
         match self.lock.clone().note(note)?.try_lock().await? {
             Some(guard) => self.take_office(guard).await.map(Some),
@@ -160,6 +182,15 @@ impl Election {
     /// Returns the current leader, if any. A freeze is not a leader.
     ///
     /// On etcd, there is no leader until the next candidate notices that it is first in the queue.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// if let Some(leader) = client.election("scheduler")?.leader().await? {
+    ///     println!("connect to {}", leader.note.as_str());
+    /// }
+    /// # Ok(()) });
+    /// ```
     ///
     /// Cancel safe.
     ///
@@ -199,8 +230,8 @@ impl Election {
     }
 }
 
-/// Whether a holder is a leader. See [`Store::inspect`](crate::store::Store::inspect) for claims
-/// with neither a fencing token nor an age.
+/// See [`Store::inspect`](crate::store::Store::inspect) for claims with neither a fencing token nor
+/// an age.
 fn leads(holder: &Party) -> bool {
     !holder.is_freeze()
         && (holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some())
@@ -220,6 +251,10 @@ impl Leader {
     }
 
     /// Checks that the leader may still act. See [`Guard::check`].
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Lost`] if the loss signal has fired or is due.
     pub fn check(&self) -> Result<()> {
         self.guard.check()
     }
@@ -254,7 +289,11 @@ impl Leader {
     /// Resigns, so that the next candidate takes over immediately. Reports whether this client was
     /// still the leader.
     ///
-    /// See [`Guard::release`] for cancel safety and errors.
+    /// Cancel safe like [`Guard::release`].
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Guard::release`].
     pub async fn resign(self) -> Result<Released> {
         let written = async {
             let Some(record) = self.history_with(true).await? else { return Ok(()) };
@@ -267,7 +306,7 @@ impl Leader {
         self.guard.release().await
     }
 
-    /// Appends this leader and its note to the history, provided the lock is still held.
+    /// Only succeeds while the lock is still held.
     async fn write_down(&self) -> Result<()> {
         let Some(record) = self.history_with(false).await? else { return Ok(()) };
         self.guard.write(&record).await.map(drop)

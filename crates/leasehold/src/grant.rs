@@ -8,7 +8,7 @@ use leasehold_core::{
 };
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-/// The token prefix that stops another process from mistaking a queue position for a hold.
+/// Stops another process from mistaking a queue position for a hold.
 const PLACE: &str = "place.";
 
 /// How the store detects that a queued waiter has died. Encoded in the token.
@@ -169,8 +169,8 @@ impl Grant {
     }
 }
 
-/// A checksum of the key. It catches a caller that mixes up its tokens, and would otherwise release
-/// a lock it is still using or trust one it is not renewing.
+/// The checksum catches a caller that mixes up its tokens, and would otherwise release a lock it is
+/// still using or trust one it is not renewing.
 fn mark(key: &Key) -> String {
     format!("{:08x}", hash(key.as_str()) >> 32)
 }

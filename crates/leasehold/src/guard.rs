@@ -88,12 +88,10 @@ impl Guard {
         }
     }
 
-    /// Restarts the `max_hold` timer.
     pub(crate) fn count_from_now(&self) {
         self.handle().count_from(clock::now(), [self.entry()]);
     }
 
-    /// Suspends the `max_hold` timer until [`Guard::count_from_now`].
     pub(crate) fn count_later(&self) {
         self.handle().count_later(self.entry());
     }
@@ -133,6 +131,17 @@ impl Guard {
 
     /// Returns the fencing token. As long as the store keeps its data, it is greater than the token
     /// of every earlier conflicting hold on this key.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let lock = client.mutex("reports/daily")?;
+    /// let first = lock.lock().await?;
+    /// let fence = first.fence(); // send it with each write
+    /// first.release().await?;
+    /// assert!(lock.lock().await?.fence() > fence);
+    /// # Ok(()) });
+    /// ```
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.hold.fence()
@@ -155,6 +164,17 @@ impl Guard {
     }
 
     /// Checks that the holder may still act. This only reads a clock, so it is cheap.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.mutex("reports/daily")?.lock().await?;
+    /// for page in 1..=3 {
+    ///     guard.check()?;
+    ///     println!("sending page {page}");
+    /// }
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Errors
     ///
@@ -190,6 +210,19 @@ impl Guard {
 
     /// Resolves when the lock is lost. Unless the process is paused, this happens one grace period
     /// before the deadline.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// # async fn work() {}
+    /// let guard = client.mutex("reports/daily")?.lock().await?;
+    /// tokio::select! {
+    ///     biased;
+    ///     () = guard.lost() => println!("the lock was lost, so the work was cancelled"),
+    ///     () = work() => println!("done"),
+    /// }
+    /// # Ok(()) });
+    /// ```
     ///
     /// Cancel safe.
     pub async fn lost(&self) {
@@ -227,14 +260,24 @@ impl Guard {
     /// Thousands of concurrent releases are queued, and each lock is renewed until its release is
     /// sent.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::Released;
+    ///
+    /// let guard = client.mutex("reports/daily")?.lock().await?;
+    /// assert_eq!(guard.release().await?, Released::Held);
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// If the future is dropped, the release continues in the background.
     ///
     /// # Errors
     ///
-    /// Fails if the store does not respond before the deadline. The release continues in the
-    /// background, and at worst the lock expires after its TTL.
+    /// Fails on a permanent store error, or if no attempt succeeds before the deadline. The release
+    /// continues in the background, and at worst the lock expires after its TTL.
     pub async fn release(mut self) -> Result<Released> {
         self.alarm.take();
         self.record(RecordedHold::end);
@@ -402,8 +445,8 @@ impl Guard {
         written.map_err(|error| error.about(self.key()))
     }
 
-    /// Whether `max_hold` has been reached. That signals a loss, but the store keeps the hold until
-    /// the deadline so that final records can be written.
+    /// Reaching `max_hold` signals a loss, but the store keeps the hold until the deadline so that
+    /// final records can be written.
     fn is_used_up(&self) -> bool {
         self.entry().capped_at() <= clock::now()
     }

@@ -27,18 +27,15 @@ pub(crate) const DIRECTORY: &str = "list-directory/1";
 
 /// Part of the stored format. Enough for 100,000 keys of 100 bytes.
 const PAGES: u64 = 1024;
-/// The bytes available for keys in a page.
 const ROOM: usize = Record::MAX_BYTES - 128;
 /// The rest of the first record is reserved for older releases, which cannot use pages.
 pub(crate) const FIRST_ROOM: usize = 14 * 1024;
 /// If older releases fill the first record beyond this size, its keys are moved to pages.
 const CROWDED: usize = 15 * 1024;
-/// The maximum attempts on the first record before falling back to a page.
 const TRIES: usize = 4;
-/// How many existing keys each insertion checks for pruning. This keeps stale keys to at most a
-/// quarter.
+/// Checking this many keys on each insertion keeps stale keys to at most a quarter.
 const CHECKED: usize = 4;
-/// The minimum time for which a list is marked incomplete after rejecting a key.
+/// Applies after a list has rejected a key.
 pub(crate) const INCOMPLETE: Duration = Duration::from_hours(24 * 8);
 
 /// The entries of a list, with any reasons why it may be incomplete.
@@ -88,7 +85,6 @@ impl fmt::Display for Gap {
     }
 }
 
-/// Decides whether a key can be pruned.
 type HasLeft = for<'a> fn(&'a Handle, Key) -> BoxFuture<'a, bool>;
 
 #[derive(Debug, Clone, Copy)]
@@ -134,7 +130,6 @@ struct ListPart {
 #[derive(PartialEq, Eq)]
 enum Added {
     Yes,
-    /// The compare-and-set failed.
     Again,
     NoRoom,
 }
@@ -171,7 +166,6 @@ impl ListPart {
         records::write(handle, &self.name, Provided::Unchanged(self.version), &record).await
     }
 
-    /// Checks `count` keys and removes the stale ones.
     async fn prune(&mut self, handle: &Handle, has_left: HasLeft, count: usize) {
         let keys = &self.listed.keys;
         let from = random::below(keys.len().max(1));

@@ -54,12 +54,9 @@ pub struct Lock {
     slots: Option<u32>,
     note: Note,
     observer: Option<Observer>,
-    /// Whether another task of this client may hand over its hold.
     takes_over: bool,
     recorder: Option<Arc<Recorder>>,
-    /// Set by [`Lock::fail_on_deadlock`].
     gives_way: bool,
-    /// Set by [`Lock::fail_on_outdated_place`].
     pub(crate) ends_outdated_place: bool,
     purpose: Purpose,
     contest: Option<Contest>,
@@ -143,7 +140,6 @@ impl Lock {
         Some(clock::now())
     }
 
-    /// `asked` comes from [`Lock::asks`].
     pub(crate) fn guard(&self, hold: Hold, asked: Option<Moment>) -> Guard {
         let recorded = self.recorder().zip(asked).map(|(it, asked)| it.granted(&hold, asked));
         Guard::new(hold, recorded.map(Box::new))
@@ -157,8 +153,7 @@ impl Lock {
         Self { slots: Some(slots), ..self.clone() }
     }
 
-    /// Computes the share from the current slot count. Retries transient errors if the caller
-    /// waits.
+    /// Transient errors are retried if the caller waits.
     pub(crate) async fn with_present_share(&self, enter: Enter) -> Result<Self> {
         let Some(slots) = self.slots else { return Ok(self.clone()) };
         let read = || slot_count::share(&self.handle, &self.key, slots);
@@ -188,8 +183,8 @@ impl Lock {
         }
     }
 
-    /// Disables handoff between tasks. Elections and jobs need this, because they compare the
-    /// store's fencing token for a hold with the one they recorded.
+    /// Elections and jobs need this, because they compare the store's fencing token for a hold with
+    /// the one they recorded.
     pub(crate) fn without_passing(self) -> Self {
         Self { takes_over: false, ..self }
     }
@@ -284,6 +279,16 @@ impl Lock {
     /// reported through [`Lock::on_wait`] and a `tracing` warning. Use [`Lock::lock_within`] to get
     /// an error instead.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let lock = client.mutex("reports/daily")?;
+    /// let guard = lock.lock().await?;
+    /// // Do the work here.
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// If the future is dropped, its queue position or newly granted lock passes to this client's
@@ -296,8 +301,13 @@ impl Lock {
     ///
     /// # Errors
     ///
-    /// Fails on permanent errors, such as an unsupported key or TTL, bad credentials or corrupt
-    /// data. Deadlocks are errors only with [`Lock::fail_on_deadlock`].
+    /// - [`ErrorKind::Invalid`] if the client is closed, or if the call would wait for an enclosing
+    ///   [`Lock::run`] on the same key.
+    /// - [`ErrorKind::Disagrees`] if other callers are using the key with a different limit.
+    /// - [`ErrorKind::Deadlock`], only with [`Lock::fail_on_deadlock`].
+    /// - [`ErrorKind::Superseded`], only with [`Lock::newest_wins`].
+    /// - Any other permanent error, such as an unsupported key or TTL, bad credentials or corrupt
+    ///   data.
     pub async fn lock(&self) -> Result<Guard> {
         self.lock_after(&[]).await
     }
@@ -315,6 +325,16 @@ impl Lock {
     /// Acquires the lock if it is free, and otherwise returns `None`. A lock is not free while
     /// another process [hands it between its tasks](crate::ClientBuilder::quantum).
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let lock = client.mutex("reports/daily")?;
+    /// let guard = lock.try_lock().await?.expect("the lock is free");
+    /// assert!(lock.try_lock().await?.is_none());
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
@@ -330,12 +350,39 @@ impl Lock {
         })
     }
 
-    /// Like [`Lock::try_lock`], but also returns the current holder if the lock is busy.
+    /// Acquires the lock like [`Lock::try_lock`], or returns the current holder if it is busy.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::Attempt;
+    ///
+    /// match client.mutex("reports/daily")?.attempt().await? {
+    ///     Attempt::Held(guard) => println!("fence {}", guard.fence()),
+    ///     Attempt::Refused(ahead) => println!("held by {:?}", ahead.holder),
+    /// }
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::try_lock`].
     pub async fn attempt(&self) -> Result<Attempt> {
         self.acquire(Enter::Try, &[]).await
     }
 
     /// Acquires the lock, waiting at most `wait`. A zero `wait` tries once.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use std::time::Duration;
+    ///
+    /// let lock = client.mutex("reports/daily")?;
+    /// let guard = lock.lock_within(Duration::from_secs(5)).await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
     ///
     /// Cancel safe like [`Lock::lock`].
     ///
@@ -370,6 +417,15 @@ impl Lock {
     ///
     /// Waits for other locks inside `work` take part in [deadlock
     /// detection](crate::guide::deadlock).
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let lock = client.mutex("reports/daily")?;
+    /// let fence = lock.run(async |guard| guard.fence()).await?;
+    /// println!("the work ran with fence {fence}");
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Cancel safety
     ///

@@ -67,8 +67,9 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if a key appears twice, or any error from [`Lock::lock`] for the key
-    /// that failed. After an error, nothing is held and the claims are released in the background.
+    /// [`ErrorKind::Invalid`] if a key appears twice or a lock uses [`Lock::newest_wins`], or any
+    /// error from [`Lock::lock`] for the key that failed. After an error, nothing is held and the
+    /// claims are released in the background.
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         self.wait_for_all(&locks, &LastGrant::default()).await
@@ -117,8 +118,25 @@ impl Client {
         Ok(as_named(&order, guards))
     }
 
-    /// Like [`Client::lock_all`], but waits for at most `wait`. It has the same cancel safety, and
-    /// can also return the errors of [`Lock::lock_within`].
+    /// Acquires all of `locks` like [`Client::lock_all`], waiting at most `wait`.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use std::time::Duration;
+    ///
+    /// let locks = [client.mutex("account/1")?, client.mutex("account/2")?];
+    /// let guards = client.lock_all_within(locks, Duration::from_secs(5)).await?;
+    /// assert_eq!(guards.len(), 2);
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// Cancel safe like [`Lock::lock`], for each of the locks.
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Client::lock_all`] or [`Lock::lock_within`]. A zero `wait` tries once, and
+    /// can fail like [`Client::try_lock_all`].
     pub async fn lock_all_within(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -153,7 +171,7 @@ impl Client {
         Err(first.handle().ran_out(wanted, wait, "lock all keys", &missed))
     }
 
-    /// Like [`Client::lock_all`], but does not wait. Returns `None` and holds nothing if another
+    /// Acquires all of `locks` if they are free. Returns `None` and holds nothing if another
     /// client holds, is waiting for or is currently trying any of the keys.
     ///
     /// If the store locks all keys atomically, a failed attempt does not affect other clients.
@@ -161,13 +179,23 @@ impl Client {
     /// Either way, if several clients try the same free keys, one of them gets all the keys. The
     /// exception is Redlock, where two clients that try the same key may both fail.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let locks = [client.mutex("account/1")?, client.mutex("account/2")?];
+    /// let guards = client.try_lock_all(locks).await?.expect("both are free");
+    /// assert_eq!(guards.len(), 2);
+    /// # Ok(()) });
+    /// ```
+    ///
     /// Cancel safe like [`Lock::lock`], for each of the locks.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if a key appears twice, [`ErrorKind::Lost`] if one lock was lost
-    /// before the store responded for the others, or any error from [`Lock::try_lock`] for the key
-    /// that failed. After an error, nothing is held and the claims are released in the background.
+    /// [`ErrorKind::Invalid`] if a key appears twice or a lock uses [`Lock::newest_wins`],
+    /// [`ErrorKind::Lost`] if one lock was lost before the store responded for the others, or any
+    /// error from [`Lock::try_lock`] for the key that failed. After an error, nothing is held and
+    /// the claims are released in the background.
     pub async fn try_lock_all(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -178,7 +206,23 @@ impl Client {
         })
     }
 
-    /// Like [`Client::try_lock_all`], but on failure returns a busy key and its holder.
+    /// Acquires all of `locks` like [`Client::try_lock_all`], or returns a busy key and its holder.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::AttemptAll;
+    ///
+    /// let locks = [client.mutex("account/1")?, client.mutex("account/2")?];
+    /// if let AttemptAll::Refused(key, _) = client.attempt_all(locks).await? {
+    ///     println!("{key:?} is busy");
+    /// }
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Client::try_lock_all`].
     pub async fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let order = in_order(&locks)?;
@@ -217,7 +261,6 @@ fn guards(locks: &[&Lock], holds: Vec<Hold>, asked: Option<Moment>) -> Vec<Guard
     locks.iter().zip(holds).map(|(lock, hold)| lock.guard(hold, asked)).collect()
 }
 
-/// Acquires all of `locks` atomically if they are free, and none of them otherwise.
 async fn try_together(locks: &[&Lock]) -> Result<Together> {
     let Some(handle) = locks.first().map(|lock| lock.handle()) else {
         return Ok(Together::Held(Vec::new()));
@@ -385,8 +428,8 @@ fn take_lost(taken: &mut Taken) -> Vec<Guard> {
     taken.extract_if(.., |_, guard| guard.check().is_err()).map(|(_, guard)| guard).collect()
 }
 
-/// Waits for the releases, so that the locks do not block other clients any longer. Failed releases
-/// are retried in the background.
+/// Waits for the releases, so that the locks stop blocking other clients. Failed releases are
+/// retried in the background.
 async fn give_back(held: Vec<Guard>) {
     join_all(held.into_iter().map(Guard::release)).await;
 }
@@ -416,14 +459,13 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
     Ok(AttemptAll::Held(as_named(order, held)))
 }
 
-/// Reorders the guards from `order` to the order in which the caller passed the locks.
 fn as_named(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
     let mut named: Vec<_> = order.iter().zip(held).collect();
     named.sort_unstable_by_key(|(at, _)| **at);
     named.into_iter().map(|(_, guard)| guard).collect()
 }
 
-/// Returns the lock indexes sorted by key. Keys compare bytewise, so all machines agree.
+/// Keys compare bytewise, so all machines agree on the order.
 fn in_order(locks: &[Lock]) -> Result<Vec<usize>> {
     locks.iter().try_for_each(Lock::ensure_no_contest)?;
     let mut order: Vec<usize> = (0..locks.len()).collect();

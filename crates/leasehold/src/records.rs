@@ -16,10 +16,8 @@ use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";
 
-/// The maximum number of compare-and-set attempts.
 const TRIES: usize = 8;
 
-/// The maximum number of concurrent reads for a list.
 pub(crate) const AT_ONCE: usize = 32;
 
 /// Keys of internal records. They share the prefix of leasehold's other Redis keys, so the

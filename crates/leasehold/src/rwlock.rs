@@ -17,7 +17,7 @@ use crate::lock::Lock;
 /// A [mutex](crate::Client::mutex) on the same key acts as a writer. A writer's fencing token is
 /// greater than that of every earlier reader and writer.
 ///
-/// Each method has the cancel safety and errors of the [`Lock`] method that it links to.
+/// Each method has the cancel safety of the [`Lock`] method that it links to.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -58,22 +58,70 @@ impl RwLock {
     }
 
     /// Acquires a read lock, waiting like [`Lock::lock`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.rwlock("catalogue")?.read().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::lock`].
     pub async fn read(&self) -> Result<Guard> {
         self.reader.lock().await
     }
 
     /// Acquires the write lock, waiting like [`Lock::lock`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.rwlock("catalogue")?.write().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::lock`].
     pub async fn write(&self) -> Result<Guard> {
         self.writer.lock().await
     }
 
     /// Acquires a read lock like [`Lock::try_lock`], or returns `None` if a writer holds it or
     /// waits.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.rwlock("catalogue")?.try_read().await?.expect("there is no writer");
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::try_lock`].
     pub async fn try_read(&self) -> Result<Option<Guard>> {
         self.reader.try_lock().await
     }
 
     /// Acquires the write lock like [`Lock::try_lock`], or returns `None` if it has any holder.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let guard = client.rwlock("catalogue")?.try_write().await?.expect("the lock is free");
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::try_lock`].
     pub async fn try_write(&self) -> Result<Option<Guard>> {
         self.writer.try_lock().await
     }

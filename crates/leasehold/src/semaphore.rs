@@ -17,7 +17,7 @@ use crate::lock::Lock;
 ///
 /// Fencing tokens are unique, but not ordered among concurrent holders.
 ///
-/// Each method has the cancel safety and errors of the [`Lock`] method that it links to.
+/// Each method has the cancel safety of the [`Lock`] method that it links to.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -65,17 +65,59 @@ impl Semaphore {
     }
 
     /// Acquires one unit, waiting like [`Lock::lock`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let exports = client.semaphore("exports", 3)?;
+    /// let guard = exports.acquire().await?;
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Disagrees`] if other callers are using a different limit, or any other error
+    /// from [`Lock::lock`].
     pub async fn acquire(&self) -> Result<Guard> {
         self.one.lock().await
     }
 
     /// Acquires several [`units`](Self::units) at once, waiting like [`Lock::lock`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let exports = client.semaphore("exports", 3)?;
+    /// let guard = exports.acquire_many(2).await?;
+    /// assert_eq!(guard.units(), 2);
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] if `units` is zero or exceeds the limit, or any error from
+    /// [`Semaphore::acquire`].
     pub async fn acquire_many(&self, units: u32) -> Result<Guard> {
         self.units(units)?.lock().await
     }
 
     /// Acquires one unit like [`Lock::try_lock`], or returns `None` if none is free or others are
     /// waiting.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let exports = client.semaphore("exports", 3)?;
+    /// let guard = exports.try_acquire().await?.expect("a unit is free");
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Disagrees`] if other callers are using a different limit, or any other error
+    /// from [`Lock::try_lock`].
     pub async fn try_acquire(&self) -> Result<Option<Guard>> {
         self.one.try_lock().await
     }

@@ -13,7 +13,7 @@ use crate::{clock, records};
 
 pub(crate) const KIND: &str = "slots/1";
 
-/// How often a client's waiters reread the count, and the maximum timeout for that read.
+/// Also caps the timeout of the read in [`SlotShare::outdated`].
 const POLL: Duration = Duration::from_secs(1);
 
 /// A grant within this time of a read does not need another read.

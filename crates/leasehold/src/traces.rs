@@ -7,7 +7,7 @@ use leasehold_store::error::ErrorKind;
 use tracing::field::{Empty, debug};
 use tracing::{Span, debug_span, info_span};
 
-/// How many digits of a claim ID are shown. The full ID would allow releasing the lock.
+/// The full claim ID is not shown, because it would allow releasing the lock.
 const SHOWN: usize = 8;
 
 fn short(claim: &ClaimId) -> String {

@@ -369,7 +369,6 @@ impl fmt::Debug for ClientBuilder {
     }
 }
 
-/// Returns the thread that releases lingering holds, if one is needed.
 fn background(linger: Duration) -> Result<Option<Background>> {
     if linger.is_zero() || clock::is_simulated() {
         return Ok(None);

@@ -10,17 +10,15 @@ use std::time::Duration;
 use leasehold_core::{Key, Moment};
 use parking_lot::Mutex;
 
-/// The upper bound on a brief wait. It also limits how long a caller that acquires hot keys in
-/// order keeps its earlier keys, measured from the start of the call.
+/// Also limits how long a caller that acquires hot keys in order keeps its earlier keys, measured
+/// from the start of the call.
 pub(crate) const BRIEF: Duration = Duration::from_millis(250);
 
-/// How long a key is assumed to be busy after the store rejected an attempt on it.
+/// Both durations start when [`HotKeys::remember`] is called, at the end of a brief wait.
 const ASSUMED_BUSY: Duration = Duration::from_millis(100);
 
-/// How long a key stays hot after that rejection.
 const HOT: Duration = Duration::from_secs(5);
 
-/// How many keys a client remembers.
 const MOST: usize = 32;
 
 /// What a client knows about contention on a call's keys.
@@ -34,7 +32,7 @@ pub(crate) enum Heat {
     Busy,
 }
 
-/// A client's hot keys, each with the time of its last brief wait.
+/// A client's hot keys, each with the time at which its last brief wait ended.
 #[derive(Debug, Default)]
 pub(crate) struct HotKeys(Mutex<VecDeque<(Key, Moment)>>);
 
@@ -47,7 +45,8 @@ impl HotKeys {
         }
     }
 
-    /// Records that a call with `key` had to wait, but still finished within [`BRIEF`].
+    /// Records that a call's atomic attempt was rejected, but that it got all its locks within
+    /// [`BRIEF`].
     pub(crate) fn remember(&self, key: &Key, now: Moment) {
         let mut keys = self.0.lock();
         keys.retain(|(hot, at)| hot != key && now.since(*at) < HOT);

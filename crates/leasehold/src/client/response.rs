@@ -12,17 +12,15 @@ use super::Client;
 use crate::clock;
 use crate::session::Handle;
 
-/// The timeout is measured in this many steps.
 const STEPS: u32 = 10;
 
-/// A step whose timer fires this late is repeated, up to `REPEATS` attempts.
 const LATE: Duration = Duration::from_millis(50);
 const REPEATS: u32 = 5;
 
-/// The responses that one claim or key may need: an attempt, a record read, and a retry of each.
+/// One claim or key may need an attempt, a record read, and a retry of each.
 const ANSWERS_EACH: u64 = 4;
 
-/// The default timeout before the first response, which includes connecting.
+/// This is longer because it includes connecting.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Client {

@@ -74,7 +74,6 @@ impl Client {
         }
     }
 
-    /// Resumes a queued claim.
     async fn go_on(
         &self,
         lock: &Lock,
@@ -247,7 +246,6 @@ fn is_extended(renewed: &Renewed) -> bool {
     matches!(renewed, Renewed::Extended { lost } if lost.is_empty())
 }
 
-/// The backoff for opening or renewing a claim's session.
 struct NextTry(Backoff);
 
 impl NextTry {
@@ -284,7 +282,6 @@ struct DetachedClaim<'a> {
     is_known: bool,
     /// Whether the store may have the claim.
     has_entered: bool,
-    /// Whether the store has responded to a request for the claim.
     is_answered: bool,
     /// The deadlock notices, once the claim has waited.
     notices: Option<Vec<Claim>>,

@@ -13,7 +13,6 @@ use crate::records;
 
 const KIND: &str = "election/1";
 
-/// The maximum number of changes in the record.
 const REMEMBERED: usize = 64;
 
 /// Recent changes, oldest first.
@@ -24,7 +23,6 @@ pub(super) struct History {
     changes: VecDeque<OfficeChange>,
 }
 
-/// An observer's position in the history.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ReadHistory {
     last: u64,
@@ -97,7 +95,6 @@ impl History {
         }
     }
 
-    /// The position at the end of the history.
     pub(super) fn all(&self) -> ReadHistory {
         let terms = self.changes.iter().map(|change| change.term);
         ReadHistory { last: self.last, term: terms.max().unwrap_or_default() }

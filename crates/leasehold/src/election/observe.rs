@@ -9,7 +9,6 @@ use leasehold_store::error::{Error, Result};
 use super::history::{OfficeChange, ReadHistory};
 use super::{Election, Leadership, Observed};
 
-/// How often [`Election::observe`] polls.
 const LOOK: Duration = Duration::from_millis(500);
 
 /// An election observer that polls on demand, for example right after the leader fails to respond.

@@ -144,7 +144,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
     })
 }
 
-/// Atomically replaces `path` by way of the temporary file `aside`.
+/// Atomically replaces `path`.
 fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
     let exists = match fs::metadata(path) {
         Ok(old) if old.is_file() => true,

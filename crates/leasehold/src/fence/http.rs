@@ -70,8 +70,7 @@ use super::Ledger;
 /// The `Leasehold-Fence` header, which carries the writer's fencing token.
 pub const HEADER: HeaderName = HeaderName::from_static("leasehold-fence");
 
-/// The prefix of each problem `type`. It names the manual page with a URN, because the
-/// application's server does not host that page.
+/// The manual page is named with a URN, because the application's server does not host it.
 const TYPES: &str = "urn:leasehold:docs/fences.md";
 
 /// Why a request has no usable fencing token.

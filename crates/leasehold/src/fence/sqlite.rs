@@ -21,14 +21,13 @@ use crate::stores::sqlite::{
 
 const ATTEMPT: &str = "record a fencing token";
 
-/// The busy timeout. Other users of the file each need it for one disk write.
+/// Other users of the file each need it for one disk write.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The ledger's format version. The file may be the user's own database, so `user_version` is not
 /// available. Future formats store their version in `leasehold_fences_format.format`.
 const FORMAT: i64 = 1;
 
-/// The retry interval while another process is creating the file.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// A ledger in a file, using the tables from [`sql::SQLITE`]. An accepted token is on disk before
@@ -140,8 +139,8 @@ impl fmt::Debug for SqliteLedger {
     }
 }
 
-/// Retries while another process is creating the file, because `SQLite`'s busy timeout does not
-/// cover a journal mode change.
+/// `SQLite`'s busy timeout does not cover a journal mode change, so this retries while another
+/// process is creating the file.
 fn connect_patiently(path: &Path) -> rusqlite::Result<Connection> {
     for _ in 0..PATIENCE.as_millis() / PAUSE.as_millis() {
         match connect(path) {

@@ -15,11 +15,10 @@ use crate::session::{self, Handle};
 
 const KIND: &str = "newest/1";
 
-/// How often a waiter polls the record. Slow stores use ten times this interval.
+/// Slow stores use ten times this interval.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The retention of a record without a sequence number. If it expires, waiters announce themselves
-/// again.
+/// If a record without a sequence number expires, waiters announce themselves again.
 const KEEP: Duration = Duration::from_hours(24 * 7);
 
 const START_ANEW: &str = ". If the numbering has restarted, for example after renaming a \
@@ -53,7 +52,6 @@ impl Named {
     }
 }
 
-/// The key of the record for the lock `key`.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     Key::new(&format!("{NEWEST_OF}{key}")).ok()
 }
@@ -92,7 +90,6 @@ impl<'a> Contender<'a> {
         self.judge(true, false).await
     }
 
-    /// Resolves when a newer request appears.
     pub(crate) async fn superseded(&self) -> Error {
         let is_slow = self.lock.handle().store().guarantees().answers_slowly;
         loop {
@@ -122,7 +119,6 @@ impl<'a> Contender<'a> {
         self.verdict(&stored, false).map(drop)
     }
 
-    /// Retries `step` on transient errors.
     pub(super) async fn insist<F: Future<Output = Result<()>>>(
         &self,
         step: impl Fn() -> F,

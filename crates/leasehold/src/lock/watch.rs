@@ -14,25 +14,23 @@ use crate::guard::Guard;
 use crate::session::{Notices, Observer, Wait};
 use crate::why::{NamedHold, Notice, OwnDeadlock, WaitGraph, Why, has_boards};
 
-/// Waits shorter than this cause no deadlock detection requests.
+/// Shorter waits send no deadlock detection requests.
 const QUIET: Duration = Duration::from_millis(100);
 
 /// The delay before the first check and before confirming a deadlock. It lets concurrently posted
 /// or removed notices arrive.
 const SETTLE: Duration = Duration::from_millis(200);
 
-/// The initial interval between checks, and the delay before reposting a notice.
+/// Also the delay before reposting a notice.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The maximum interval after a check that followed notices, and after one that listed all keys.
-/// The latter applies if a process under `leasehold run` is waiting for that run's locks.
+/// A check normally follows notices. It lists all keys instead if a process under `leasehold run`
+/// is waiting for that run's locks, and then backs off to the longer interval.
 const LONGEST: Duration = Duration::from_secs(30);
 const LONGEST_AFTER_LIST: Duration = Duration::from_mins(5);
 
-/// The maximum number of holds that a wait publishes.
 const MOST_HOLDS: usize = 128;
 
-/// The maximum number of holds in an error or warning.
 const MOST_SHOWN: usize = 8;
 
 /// Whether a wait for `lock` could be part of a detectable deadlock.
@@ -42,7 +40,7 @@ pub(crate) fn applies(lock: &Lock, taken: &[Guard]) -> bool {
     is_inside && lock.purpose != Purpose::OneOfSeveral && has_boards(lock.handle.store().as_ref())
 }
 
-/// Monitors a task's wait. Returns only if it is chosen as the deadlock victim.
+/// Monitors a task's wait, and returns only if it is chosen as the deadlock victim.
 pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
     sleep(QUIET).await;
     let settings = &lock.handle.settings().watch;

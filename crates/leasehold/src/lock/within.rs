@@ -106,7 +106,6 @@ impl Polled {
     }
 }
 
-/// A hold that encloses running work.
 #[derive(Debug, Clone)]
 pub(crate) struct Held {
     hold: OuterHold,

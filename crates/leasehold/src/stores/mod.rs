@@ -214,7 +214,6 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
     Err(unsupported(detail))
 }
 
-/// Returns advice for JDBC URLs and Go DSNs.
 fn of_another_client(url: &str) -> Option<&'static str> {
     let is_of_go = !url.contains("://")
         && !url.starts_with("sqlite:")
@@ -238,7 +237,6 @@ pub fn has_password(url: &str) -> bool {
     url::has_password(url)
 }
 
-/// Describes the missing properties and the stores that have them.
 pub(crate) fn without(missing: Properties, detached: bool) -> String {
     let of_holds = |has: Properties| if detached { has.of_detached() } else { has };
     let having = |wanted: Properties| {

@@ -67,7 +67,7 @@ impl Prefixed {
         claims.iter().map(|claim| self.claim(claim)).collect()
     }
 
-    /// Rewrites an error to use the caller's key and store URL.
+    /// Makes an error name the caller's key and store URL.
     fn told<T>(&self, outcome: Result<T>) -> Result<T> {
         outcome.map_err(|error| {
             let key = error.key().and_then(|key| self.without_prefix(key));

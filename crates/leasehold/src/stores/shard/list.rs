@@ -17,10 +17,9 @@ const NAME: &str = super::Shards::LIST;
 const KIND: &str = "shards/1";
 const ATTEMPT: &str = "verify the shard list";
 
-/// How often a client rechecks the list to detect resharding.
+/// Rechecking detects resharding.
 const REVIEW: Duration = Duration::from_mins(1);
 
-/// The maximum number of compare-and-set attempts.
 const TRIES: usize = 8;
 
 #[derive(Serialize, Deserialize)]

@@ -15,8 +15,8 @@ use leasehold_store::store::{Guarantees, Store};
 use self::list::Shard;
 use super::text::is_scheme;
 
-/// The properties that a shard needs. The shard list is a record, and only clock-based fencing
-/// tokens keep increasing when a key moves.
+/// The shard list is a record, and only clock-based fencing tokens keep increasing when a key
+/// moves.
 const NEEDED: Properties =
     Properties::of(&[Property::Machines, Property::Records, Property::FencesSurviveDataLoss]);
 
@@ -30,7 +30,6 @@ pub struct Shards {
 }
 
 impl Shards {
-    /// The key of the shard list record.
     pub(crate) const LIST: &str = "leasehold:shards";
 
     /// Creates a store that shards keys across `stores`.

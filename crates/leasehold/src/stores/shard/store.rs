@@ -20,7 +20,7 @@ use leasehold_system::Lifeline;
 use super::Shards;
 use super::list::Shard;
 
-/// Separates the parts of a session ID. No shardable store uses it in its IDs.
+/// No shardable store uses this character in its session IDs.
 const BETWEEN: char = ',';
 
 fn part(session: &SessionId, at: usize) -> SessionId {
