@@ -13,7 +13,7 @@ use crate::recorder::action_log::{ActionKind, OperatorAction, StoredAction};
 /// A caller that got past the check just before a pause or freeze may start its run this much later.
 const START_DELAY: Duration = Duration::from_secs(2);
 
-/// Completes the `logged` actions on a job.
+/// Adds the end time and the number of skipped periods to each pause and freeze in `logged`.
 pub(super) fn of_job(
     job: &Key,
     mut logged: Vec<OperatorAction>,
@@ -60,7 +60,6 @@ fn add_pause(actions: &mut Vec<OperatorAction>, job: &Key, pause: &Pause) -> usi
     position
 }
 
-/// See [`OperatorAction::skipped_periods`].
 fn skipped_periods(
     action: &OperatorAction,
     schedule: &Schedule,

@@ -24,7 +24,6 @@ pub(super) struct Cron {
     zone: TimeZone,
 }
 
-/// A local time, with or without a zone.
 trait ClockTime: CronDateTime + Ord {
     fn day(&self) -> Date;
     fn at(&self, time: Time) -> Option<Self>;
@@ -67,7 +66,6 @@ impl Cron {
         self.expression.note.as_deref()
     }
 
-    /// The period that contains the Unix time `now`.
     pub(super) fn period(&self, now: Duration) -> Result<Period, String> {
         let millis = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
         let now = Timestamp::from_millisecond(millis)
@@ -115,7 +113,7 @@ impl Cron {
         Some(next)
     }
 
-    /// Whether a day found by `croner` satisfies `L-N` in its month.
+    /// Checks a day found by `croner` against `L-N`.
     fn is_on(&self, day: Date) -> bool {
         let left = i32::from(day.days_in_month() - day.day());
         self.expression.before_last.is_none_or(|days| left == i32::from(days))

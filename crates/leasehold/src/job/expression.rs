@@ -32,7 +32,6 @@ const FIELDS: [(&str, RangeInclusive<u16>, &str); 7] = [
     ("year", 1970..=5000, ""),
 ];
 
-/// A parsed expression, without a time zone.
 #[derive(Debug, Clone)]
 pub(super) struct Expression {
     pub(super) times: croner::Cron,
@@ -118,14 +117,14 @@ fn is_any(field: &str) -> bool {
     matches!(field, "*" | "?")
 }
 
-/// Whether the expression ever matches. There are leap days before the reference date.
+/// The reference date comes after a leap day, so that February 29 is found.
 fn comes(times: &croner::Cron) -> bool {
     let day = jiff::civil::date(2023, 11, 15).at(0, 0, 0, 0);
     times.find_previous_occurrence(&day, true).is_ok()
         || times.find_next_occurrence(&day, false).is_ok()
 }
 
-/// Parses one field, with `*` in all the others.
+/// All other fields are `*`.
 fn alone(place: usize, field: &str) -> Option<croner::Cron> {
     let mut fields = ["*"; 7];
     fields[place] = field;
@@ -186,12 +185,12 @@ fn spelt_out(place: usize, item: &str) -> Result<Option<String>, String> {
             quoted(item)
         ));
     }
-    // `0/5` means `*/5`, even across daylight saving changes. In day fields, `*` means more.
+    // `0/5` means `*/5`, even across daylight saving changes. Day fields keep the explicit range,
+    // because `*` also changes how they combine.
     let is_all = from == first && place < DAY;
     Ok(Some(if is_all { format!("*/{step}") } else { format!("{from}-{last}/{step}") }))
 }
 
-/// Parses a number or name.
 fn value(place: usize, text: &str) -> Option<u16> {
     let names: &[&str] = match place {
         MONTH => &MONTHS,

@@ -1,4 +1,5 @@
-//! Why a run failed. Clients pass any string, and only this module makes it safe to store and show.
+//! Sanitizes the reason why a run failed. Clients may pass any string, and this is the only module
+//! that makes it safe to store and display.
 
 use std::any::Any;
 
@@ -6,37 +7,35 @@ use leasehold_core::text::printable;
 
 use crate::recorder::stored::shortened;
 
-/// The most bytes that a stored reason has.
 const LONGEST: usize = 200;
-/// How many bytes are searched for passwords.
+/// Only this much of a line is scanned for passwords. The rest is dropped.
 const SEARCHED: usize = 8000;
-/// What replaces a password.
 const HIDDEN: &str = "***";
 
-/// The reason for a run that was still working at the `max_hold` signal.
+/// The reason for a run that was still working when `max_hold` expired.
 pub(super) const MAX_HOLD: &str = "reached max_hold";
 
-/// The reason to store. Without history, the message after an error's type is dropped, so that users
-/// can keep messages out of the store. Clients send an error without a type after an empty first
-/// line, which distinguishes it from a reason that the user chose.
+/// Returns the reason to store. If history is off, `TYPE: MESSAGE` is reduced to `TYPE`, so that
+/// users can keep messages out of the store. Clients prefix an untyped error with an empty line to
+/// distinguish it from a reason that the user chose.
 pub(super) fn to_store(text: &str, has_history: bool) -> Option<String> {
     let first_line = text.split(['\n', '\r']).next().unwrap_or_default();
     sanitized(if has_history { text } else { first_line.split(": ").next().unwrap_or_default() })
 }
 
-/// The first line of `text`, without passwords, query values or control characters. `None` if it is
-/// blank.
+/// Returns the first nonblank line, if any, with passwords and query values redacted and control
+/// characters escaped.
 fn sanitized(text: &str) -> Option<String> {
     let mut lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
     let mut line = lines.next()?.to_owned();
-    // After `TYPE:`, the message is empty or starts with a line break.
+    // A bare `TYPE:` means that the message is empty or starts on the next line.
     if line.ends_with(':') && !line.contains(' ') {
         line = match lines.next() {
             Some(message) => format!("{line} {message}"),
             None => line.trim_end_matches(':').to_owned(),
         };
     }
-    // Passwords go first, because a URL that was cut is harder to recognize.
+    // Redact before the final truncation, because a partial URL is harder to recognize.
     let line = without_url_passwords(&shortened(&line, SEARCHED));
     let mut after_query = false;
     let words: Vec<_> =
@@ -45,7 +44,7 @@ fn sanitized(text: &str) -> Option<String> {
     Some(shortened(&printable(&line), LONGEST)).filter(|line| !line.is_empty())
 }
 
-/// The reason to show for a failed run. Without a stored one, it is the exit code or the signal.
+/// Falls back to the exit code or the signal if no reason was stored.
 pub(crate) fn shown(stored: &str, code: Option<i32>, signal: Option<i32>) -> Option<String> {
     (!stored.is_empty())
         .then(|| printable(stored))
@@ -53,15 +52,14 @@ pub(crate) fn shown(stored: &str, code: Option<i32>, signal: Option<i32>) -> Opt
         .or_else(|| signal.map(|signal| format!("killed by signal {signal}")))
 }
 
-/// The reason for work that panicked.
 pub(super) fn of_panic(panic: &(dyn Any + Send)) -> String {
     let owned = panic.downcast_ref::<String>().map(String::as_str);
     let message = owned.or_else(|| panic.downcast_ref::<&str>().copied());
     format!("panic: {}", message.unwrap_or_default())
 }
 
-/// Hides the values in a URL's query. Some errors quote only the path or omit the scheme. A value
-/// may contain a space, so once `after_query` is set, `&name=` continues the query in any word.
+/// Some errors quote a URL without its scheme or host. A query value may contain a space, so once
+/// `after_query` is set, `&name=` in any later word is treated as part of the query.
 fn without_query_values(word: &str, after_query: &mut bool) -> String {
     let url = word.trim_end_matches(['\'', '"', '`', ')', ']', '}', '>', ',', '.', ':', ';']);
     let is_query = |(path, query): &(&str, &str)| {
@@ -81,7 +79,7 @@ fn without_query_values(word: &str, after_query: &mut bool) -> String {
     format!("{}{}{}", &url[..=path.len()], parameters.collect::<String>(), &word[url.len()..])
 }
 
-/// Hides everything after a password option, because nothing says where its value ends.
+/// Redacts the rest of the line, because there is no way to tell where the password ends.
 fn without_password_option(line: &str) -> String {
     let lower = line.to_ascii_lowercase();
     let value_after = |(at, name): (usize, &str)| {
@@ -97,8 +95,8 @@ fn without_password_option(line: &str) -> String {
     }
 }
 
-/// Errors often quote invalid URLs, so a password may contain any character, and the URL may be cut
-/// off. In doubt, this hides too much.
+/// Errors often quote invalid URLs, so a password may contain any character and the URL may be
+/// truncated. When in doubt, this redacts too much.
 fn without_url_passwords(line: &str) -> String {
     let (mut words, mut secrets) = (Vec::new(), Vec::new());
     for word in line.split(' ') {
@@ -109,7 +107,7 @@ fn without_url_passwords(line: &str) -> String {
         words.push(format!("{}{HIDDEN}{}", &word[..start], &word[end..]));
         secrets.extend(word[start..end].split(['/', '?', '#']).next().filter(|it| !it.is_empty()));
         if end == word.len() {
-            // The password may go on after a space.
+            // The password may continue after a space, so drop the rest of the line.
             break;
         }
     }
@@ -120,8 +118,8 @@ fn without_url_passwords(line: &str) -> String {
     })
 }
 
-/// Where the password is in `scheme://user:password@`, `scheme://token@`, `user:password@`,
-/// `user/password@` or `scheme://user:password`.
+/// Returns the password's byte range in `scheme://user:password@`, `scheme://token@`,
+/// `user:password@`, `user/password@` or `scheme://user:password`.
 fn password_in(word: &str) -> Option<(usize, usize)> {
     let at = word.rfind('@');
     let head = &word[..at.unwrap_or(word.len())];

@@ -183,7 +183,6 @@ impl JobStatus {
         reason + "."
     }
 
-    /// The first clause of the health reason.
     fn last_run(&self) -> String {
         let ago = rounded(self.now.saturating_sub(self.last.ended.unwrap_or(self.last.started)));
         match self.last.state {
@@ -199,7 +198,6 @@ impl JobStatus {
         }
     }
 
-    /// The last clause of a failed job's health reason.
     fn consequence(&self) -> String {
         let said = match self.failure {
             Some(Failure::RetryIsLate) => {

@@ -25,26 +25,24 @@ const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", has_left: So
 /// The legacy list from release 2145e984. Nothing is added to it, and its key is not reserved.
 const FORMER: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
 
-/// How long a caller waits for its job to be listed.
 const LISTING: Duration = Duration::from_secs(1);
-/// The wait for an unsuccessful job, which monitors cannot see until it is listed.
+/// Longer, because monitors cannot see the failure until the job is listed.
 const LISTING_OF_TROUBLE: Duration = Duration::from_secs(3);
-/// The wait before a job's first run.
 const LISTING_OF_FIRST_RUN: Duration = Duration::from_millis(500);
-/// The wait at process exit. A bucket may only accept one new job per second.
+/// Used at process exit. An object store may only accept one new job per second.
 const FLUSHING: Duration = Duration::from_secs(10);
 
-/// The task that lists a job. It keeps running if this is dropped.
+/// The task keeps running if this is dropped.
 #[derive(Debug)]
 pub(super) struct Entering(JoinHandle<()>, Key);
 
 impl Entering {
-    /// Waits briefly for a new job to be listed, so that monitors notice an immediate crash.
+    /// Waits briefly, so that monitors notice an immediate crash.
     pub(super) async fn before_first_run(&mut self) {
         let _ = tokio::time::timeout(LISTING_OF_FIRST_RUN, &mut self.0).await;
     }
 
-    /// Waits briefly for the job to be listed, because the process may be about to exit.
+    /// Waits briefly, because the process may be about to exit.
     pub(super) async fn finish(self, is_in_trouble: bool) {
         let Self(task, job) = self;
         let patience = if is_in_trouble { LISTING_OF_TROUBLE } else { LISTING };
@@ -66,7 +64,7 @@ fn arrival(state: &JobState, may_have_left: bool) -> Arrival {
     Arrival { period: period.unwrap_or_default(), may_have_left }
 }
 
-/// Lists a job in the background. `was_one_off` describes its state before this run.
+/// `was_one_off` describes the job's state before this run.
 pub(super) fn enter(
     handle: &Arc<Handle>,
     job: &Key,
@@ -80,7 +78,6 @@ pub(super) async fn add(handle: &Handle, job: &Key, state: &JobState) -> Result<
     JOBS.add(handle, job, arrival(state, state.is_one_off())).await
 }
 
-/// Waits, with a timeout, for the tasks started by [`enter`].
 pub(crate) async fn flush(handle: &Handle) {
     // A closed tracker still accepts tasks.
     handle.listing.close();
@@ -164,7 +161,6 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
     Ok(all)
 }
 
-/// What the store contains for a listed key.
 enum ListedJob {
     Status(Box<JobStatus>),
     Left,

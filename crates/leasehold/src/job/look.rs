@@ -25,12 +25,11 @@ pub(super) struct JobLook {
 }
 
 impl Job {
-    /// Reads the job and decides whether it is due. If the caller `holds` the lock, an unfinished
-    /// run has no runner.
+    /// If the caller `holds` the lock, an unfinished run has no runner.
     pub(super) async fn judge(&self, holds: bool) -> Result<JobLook> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let reading = records::read::<JobState>(handle, key, state::KIND);
-        // Boxed, or every calling future would need room for both requests.
+        // Boxed to keep the calling futures small.
         let both = Box::pin(futures::future::try_join(reading, pause::last(handle, key)));
         let ((state, reading), pause) = both.await?;
         let state = if holds { state.map(JobState::without_runner) } else { state };
@@ -62,7 +61,6 @@ impl Job {
 }
 
 impl JobLook {
-    /// The result if there is definitely nothing to do.
     pub(super) fn settled(&self) -> Option<Begin> {
         let run = || self.state.as_ref().map(JobState::run).unwrap_or_default();
         let pause = self.lasting_pause();
@@ -103,8 +101,8 @@ impl JobLook {
         let paused = self.lasting_pause().map(JobState::only_paused);
         let is_paused = paused.is_some();
         let Some(state) = self.state.clone().or(paused) else { return };
-        // A turn lists its own job, but the last runner may have died before doing so, and so may
-        // the next.
+        // A turn normally lists its own job. After an unfinished run, list it here, because each
+        // runner may be crashing before it gets that far.
         let gets_turn = !is_settled && state.run().ended.is_some();
         if !gets_turn && (is_paused || !state.is_over(self.now)) {
             let is_in_trouble = is_settled && !is_paused && state.run().ok != Some(true);
@@ -144,7 +142,6 @@ impl JobLook {
         missed.reduce(|(first, before), (_, after)| (first, before.saturating_add(after)))
     }
 
-    /// The state for a run that starts with this fencing token.
     pub(super) fn begun(self, job: &Job, fence: Fence) -> JobState {
         let missed = self.missed(job);
         let (Self { now, period, state, .. }, lock) = (self, &job.lock);

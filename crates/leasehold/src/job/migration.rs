@@ -10,7 +10,6 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use super::{Begin, Job, Turn};
 use crate::lock::within::{self, Polled};
 
-/// Gives up the turn if the migration is cancelled.
 struct Unfinished(Option<Turn>);
 
 impl Drop for Unfinished {

@@ -110,7 +110,7 @@ pub enum Begin<T = Turn> {
     /// so an application that needs this version must not continue.
     ///
     /// [`Job::take_turn`] and [`Job::begin_detached`] also return this if the job is about to
-    /// become due, whereas [`Job::look`] waits for it.
+    /// become due, whereas [`Job::look()`] waits for it.
     TooSoon(Run),
     /// It is too late in the period to start ([`Job::no_later_than`]), or a cron expression with a
     /// year has not matched yet. [`Job::times`] shows when the job is due.
@@ -316,9 +316,9 @@ impl Job {
 
     /// Starts the job if it is due, using a guard that you acquired from [`Job::lock`].
     ///
-    /// Use this to control how you wait for the lock, which [`Job::begin`] and
-    /// [`Job::begin_or_wait`] otherwise do for you. After [`Begin::TooSoon`], call [`Job::look`] to
-    /// see whether the job is about to become due. Cancel safety is the same as for [`Job::begin`].
+    /// Use this to control how you wait for the lock. After [`Begin::TooSoon`], call
+    /// [`Job::look()`] to see whether the job is about to become due. Cancel safety is the same as
+    /// for [`Job::begin`].
     ///
     /// # Errors
     ///

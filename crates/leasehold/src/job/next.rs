@@ -14,7 +14,6 @@ const SHIFT: Duration = Duration::from_hours(1);
 pub(super) struct NextPeriod {
     pub(super) begins: Duration,
     pub(super) ends: Duration,
-    /// When the job becomes overdue unless a run has started.
     pub(super) overdue_at: Duration,
 }
 

@@ -76,7 +76,7 @@ impl From<StoredPause> for Pause {
     }
 }
 
-/// The most recent pause. It matters even if it is over, because its periods were not missed.
+/// Even an expired pause matters, because its periods were not missed.
 pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let Some(name) = name(job) else { return Ok(None) };
     match records::read::<StoredPause>(handle, &name, KIND).await {
@@ -92,8 +92,8 @@ pub(crate) fn name(job: &Key) -> Option<Key> {
     name_under(records::PAUSE_OF, job)
 }
 
-/// Calls `change` with the last pause and the store's time, and stores the result unless it is
-/// `None`. Returns both the stored pause and that time.
+/// Updates the pause with a compare-and-set, unless `change` returns `None`. Returns the new pause
+/// and the store's time, which `change` also receives.
 pub(super) async fn change(
     handle: &Handle,
     job: &Key,

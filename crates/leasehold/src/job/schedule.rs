@@ -149,7 +149,6 @@ impl Schedule {
         if let When::Version(name) = &self.0 { Some(name) } else { None }
     }
 
-    /// See [`Times::note`].
     pub(super) fn note(&self) -> Option<&str> {
         match &self.0 {
             When::Every(_) | When::Version(_) => None,
@@ -158,7 +157,7 @@ impl Schedule {
         }
     }
 
-    /// The most cron periods to count, since they have to be enumerated.
+    /// Cron periods have to be enumerated, so counting them is capped.
     const COUNTED: u64 = 2000;
 
     /// Whether a count from [`Schedule::periods`] is exact rather than capped. 0.1.0 capped it at
@@ -180,7 +179,6 @@ impl Schedule {
         (count, end)
     }
 
-    /// The period that contains the Unix time `now`.
     #[cfg_attr(
         not(feature = "cron"),
         expect(clippy::unnecessary_wraps, reason = "only a cron expression can have none")
@@ -195,8 +193,7 @@ impl Schedule {
     }
 }
 
-/// The stored form of a job's schedule and limits, from which readers compute its health and missed
-/// periods.
+/// Readers compute a job's health and missed periods from this.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct StoredPlan {
     #[serde(default, skip_serializing_if = "Option::is_none")]

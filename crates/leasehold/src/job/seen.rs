@@ -78,7 +78,6 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
     }
 }
 
-/// Whether the run with this fencing token still holds the lock.
 async fn is_under_way(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
     let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
     // Some stores do not expose fencing tokens.

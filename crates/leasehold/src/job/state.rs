@@ -16,19 +16,16 @@ use crate::records::{self, millis};
 
 pub(super) const KIND: &str = "job/1";
 
-/// How many successful versions the record keeps.
 const REMEMBERED: usize = 64;
 
-/// How many unsuccessful versions the record keeps.
 const REMEMBERED_FAILURES: usize = 32;
 
-/// How many consecutive crashes are tolerated before a crash is treated as a failure.
+/// Each further crash is treated as a failure.
 const DEATHS: u32 = 3;
 
 /// How much later than usual a run may start, unless the job sets a limit.
 pub(super) const GRACE: Duration = Duration::from_mins(5);
 
-/// How long a one-off job stays listed after it succeeds.
 const LISTED: Duration = Duration::from_hours(24 * 7);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -195,14 +192,12 @@ impl JobState {
         }
     }
 
-    /// Adds the plan and the preceding `missed` periods to a run that has just started.
     pub(super) fn planned(mut self, plan: StoredPlan, missed: Option<(Duration, u64)>) -> Self {
         (self.plan, self.missed) =
             (Some(plan), missed.map(|(first, count)| (millis(first), count)));
         self
     }
 
-    /// Whether the record's periods come from `schedule`.
     pub(super) fn follows(&self, schedule: &Schedule) -> bool {
         if let Some(plan) = &self.plan {
             return plan.is_of(schedule);
@@ -297,7 +292,6 @@ impl JobState {
         is_done && is_alone && self.plan.is_some()
     }
 
-    /// Whether this is a one-off job that can be unlisted.
     pub(super) fn is_over(&self, now: Duration) -> bool {
         let is_old = |ended: Duration| ended.saturating_add(LISTED) < now;
         self.is_one_off() && self.last_success().is_some_and(is_old)
@@ -432,7 +426,8 @@ impl JobState {
 
     pub(super) fn record(&self) -> Record {
         // 96 versions of 128 bytes and a 1024-byte owner always fit, unless they contain control
-        // characters, which JSON expands sixfold. In that case, drop the oldest versions early.
+        // characters, which JSON expands sixfold. Then drop optional fields and the oldest
+        // versions.
         let mut state = self.clone();
         loop {
             if let Some(record) = records::record(KIND, &state, Record::MAX_KEEP) {

@@ -16,7 +16,6 @@ use crate::recorder::action_log::OperatorAction;
 use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
-/// How many successes are needed to estimate a job's duration.
 const ENOUGH_RUNS: usize = 3;
 /// Versions do different work, so one must take this much longer than the others to be too long.
 const SLACK_OF_A_VERSION: Duration = Duration::from_hours(1);
@@ -154,7 +153,6 @@ pub(super) fn of(
     }
 }
 
-/// The default limit on a run's duration.
 fn longest(last: &Run, runs: &[PastRun]) -> Option<Duration> {
     let period =
         last.period_begins.zip(last.next).map(|(begins, next)| next.saturating_sub(begins));
@@ -179,7 +177,7 @@ fn missed(first: Duration, end: Duration, count: u64) -> PastRun {
     }
 }
 
-/// Converts a stored run. Only the `last` run can still be in progress.
+/// Only the `last` run can still be in progress.
 fn past(run: &StoredRun, last: &Run) -> PastRun {
     let (fence, started) =
         ((run.fence > 0).then(|| Fence::new(run.fence)), Duration::from_millis(run.began));

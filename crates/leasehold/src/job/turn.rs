@@ -35,7 +35,6 @@ pub struct Turn {
     began: (Duration, Moment),
     /// Whether the write of `state` may still arrive late.
     certainty: Certainty,
-    /// Whether [`Turn::check`] has reported a loss to the caller.
     has_told_loss: AtomicBool,
     failure_reason: Mutex<Option<String>>,
     recorder: Option<Arc<Recorder>>,
@@ -43,7 +42,7 @@ pub struct Turn {
 }
 
 impl Turn {
-    /// Records the start of a run. `was_one_off` refers to the previous state.
+    /// `was_one_off` refers to the previous state.
     pub(super) async fn begin(
         guard: Guard,
         state: JobState,
@@ -304,7 +303,6 @@ impl Turn {
     }
 }
 
-/// Returns the job's state after a run that started with `state`.
 fn ended(
     guard: &Guard,
     state: &JobState,
@@ -323,9 +321,8 @@ fn ended(
     state.ended(began.saturating_add(at.since(here)), outcome, code)
 }
 
-/// Ensures that the run's result is recorded. The write that started the run was interrupted, and
-/// may have arrived late and overwritten the result. It can no longer be applied, because the lock
-/// has been released.
+/// Rewrites the run's result if necessary. The write that started the run was interrupted, so it
+/// may have arrived late and overwritten the result. That cannot happen again after the release.
 async fn confirm(handle: &Handle, key: &Key, ended: &JobState) -> Result<()> {
     loop {
         let (found, reading) = records::read::<JobState>(handle, key, state::KIND).await?;
