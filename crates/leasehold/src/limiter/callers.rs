@@ -18,7 +18,6 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::clock;
 
-/// The backoff range during a store outage.
 const LEFT_ALONE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
 /// How long to trust another process's reservation, which may be refunded.
@@ -54,33 +53,27 @@ pub(super) struct LimiterState {
     pub(super) queue: VecDeque<PermitCall>,
     /// Whether a task is serving the queue. Only that task takes permits from the store.
     pub(super) served: bool,
-    /// The error from the last exchange, if it failed.
     pub(super) failed: Option<Error>,
     /// During an outage: its cause, and when to retry.
     pub(super) away: Option<(Error, Moment)>,
     backoff: Backoff,
     /// The local rate limit used during an outage.
     pub(super) alone: Meter,
-    /// The backoff under contention with other processes.
     crowd: Crowd,
-    /// The first call's wait and reservation.
     pub(super) turn: Turn,
     /// When to recheck other processes' reservations.
     recheck_at: Option<Moment>,
-    /// These senders are dropped once this process has no reservation.
+    /// Dropped once this process has no reservation.
     closings: Vec<oneshot::Sender<()>>,
     /// Whether the last known state predicted that the current exchange would get permits.
     pub(super) hopeful: bool,
-    /// The conflicting rate and burst that was last logged.
     pub(super) told: Option<(Rate, u32)>,
-    /// Whether the current outage has been logged.
     warned: bool,
 }
 
 pub(super) struct PermitCall {
     pub(super) permits: u32,
     pub(super) waits: bool,
-    /// The caller's deadline.
     pub(super) until: Option<Moment>,
     pub(super) away: Away,
     /// Whether the current exchange includes this call's permits.
@@ -313,13 +306,12 @@ impl Callers {
 }
 
 impl LimiterState {
-    /// The reservation to request in the next exchange.
     pub(super) fn booking(&self, now: Moment) -> Option<Booking> {
         let waiters = self.queue.iter().take_while(|it| it.waits && !it.answer.is_closed());
         self.turn.booking(now, waiters.map(|caller| caller.permits), self.queue.front()?.until)
     }
 
-    /// When to contact the store, given that the first call is waiting for `permits`.
+    /// The first call is waiting for `permits`.
     fn next_question(&mut self, now: Moment, permits: u32) -> Moment {
         self.turn.waits(now);
         let look = self.turn.next_look(now, permits);
@@ -340,13 +332,11 @@ impl LimiterState {
         self.needed_by(|_| true)
     }
 
-    /// The total permits needed by matching calls, ignoring cancelled ones.
     fn needed_by(&self, which: impl Fn(&PermitCall) -> bool) -> u32 {
         let calls = self.queue.iter().filter(|caller| !caller.answer.is_closed() && which(caller));
         calls.fold(0, |sum, caller| sum.saturating_add(caller.permits))
     }
 
-    /// Clears the outage state after a response.
     fn is_there(&mut self) {
         (self.failed, self.away, self.warned) = (None, None, false);
         self.backoff.reset();
@@ -370,7 +360,6 @@ impl LimiterState {
         refusal.map(|refusal| behind(queued, refusal))
     }
 
-    /// Completes as many queued calls as possible without the store.
     fn serve_alone(&mut self, now: Moment, error: &Error) {
         let (mut stays, mut before) = (VecDeque::new(), 0_u32);
         while let Some(caller) = self.queue.pop_front() {
@@ -386,13 +375,12 @@ impl LimiterState {
         self.queue = stays;
     }
 
-    /// The total permits that waiting fail-open calls need.
     pub(super) fn waiting_alone(&self) -> u32 {
         self.needed_by(|caller| caller.waits && caller.away == Away::Open)
     }
 
-    /// Decides a call without the store, or returns `None` if it must keep waiting. Earlier calls
-    /// are waiting for `before` local permits.
+    /// Returns `None` if the call must keep waiting. Earlier calls are waiting for `before` local
+    /// permits.
     pub(super) fn decide_alone(
         &mut self,
         now: Moment,
@@ -423,7 +411,7 @@ impl LimiterState {
     }
 }
 
-/// Subtracts the `queued` permits, which belong to earlier calls, from a denial.
+/// The `queued` permits belong to earlier calls.
 const fn behind(queued: u32, mut refusal: Decision) -> Decision {
     refusal.remaining = refusal.remaining.saturating_sub(queued);
     refusal

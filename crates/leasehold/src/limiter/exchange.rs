@@ -17,13 +17,11 @@ use crate::records;
 
 const ATTEMPT: &str = "limit";
 
-/// The maximum number of failed attempts per exchange.
 const TRIES: u32 = 3;
-/// How long to keep retrying. The rest of [`ANSWER`] is left for the last response.
+/// The rest of [`ANSWER`] is left for the last response.
 const REPEATED: Duration = Duration::from_millis(500);
-/// The backoff after a write conflict, on stores that cannot take permits atomically.
+/// Used on stores that cannot take permits atomically.
 const CONFLICT: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(250));
-/// The backoff after an error.
 const TROUBLE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(40));
 
 /// Takes `permits` from the local cache, or queues for the store.
@@ -113,7 +111,6 @@ pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision>
     Ok(decision)
 }
 
-/// Cancels a queued call on drop.
 struct QueuedCall<'a> {
     callers: &'a Callers,
     outcome: oneshot::Receiver<Result<Decision>>,
@@ -155,8 +152,8 @@ async fn serve(mut turn: ServiceTurn) {
     }
 }
 
-/// A drop guard created before the task is spawned, so that callers never wait for a task that did
-/// not start or was dropped with its runtime.
+/// Created before the task is spawned, so that callers never wait for a task that did not start or
+/// was dropped with its runtime.
 struct ServiceTurn {
     callers: Arc<Callers>,
     over: bool,
@@ -236,8 +233,8 @@ async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
     }
 }
 
-/// Waits up to `patience`, but lets the request keep running. Otherwise a store that takes longer
-/// than that to connect would never become available.
+/// The request keeps running after the timeout. Otherwise a store that takes longer than that to
+/// connect would never become available.
 async fn within<T: Send + 'static>(
     patience: Duration,
     request: impl Future<Output = Result<T>> + Send + 'static,
@@ -287,7 +284,7 @@ async fn refund(callers: Arc<Callers>, reservation: Reservation) -> Result<bool>
     write(&callers, version, written.and_then(|meter| reservation.refund(meter))).await
 }
 
-/// Writes the record, if any. Returns `false` on a conflict.
+/// Returns `false` on a conflict.
 async fn write(
     callers: &Callers,
     version: Option<Version>,
