@@ -27,7 +27,7 @@ const KIND: &str = "actions/1";
 /// Part of the stored format. Each page fits about 100 actions.
 const PAGES: usize = 8;
 const MAX_PER_KEY: usize = 20;
-/// The most bytes kept of an operator's name or reason.
+/// Applies to an operator's name and reason.
 const MAX_TEXT: usize = 200;
 /// The action has already taken effect, so its caller only waits this long for the log.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -193,7 +193,6 @@ impl Page {
         self.actions.push(new);
     }
 
-    /// Serializes as much as fits.
     fn into_record(mut self) -> Option<Record> {
         loop {
             if let Some(record) = records::record(KIND, &self, Duration::from_millis(RUN_AGE)) {
@@ -263,7 +262,7 @@ async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
     }
 }
 
-/// Reads the actions on many keys of one shard, with at most one request for each page.
+/// Caches one shard's pages, so that each is read at most once.
 #[derive(Default)]
 pub(crate) struct ActionReader([OnceCell<Vec<OperatorAction>>; PAGES]);
 

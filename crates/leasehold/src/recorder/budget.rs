@@ -22,11 +22,8 @@ use crate::session::Handle;
 pub(crate) const NAME: &str = "leasehold:budget";
 const KIND: &str = "budget/1";
 
-/// The default budget in bytes.
 const DEFAULT: u64 = 32 << 20;
-/// The number of samples in a full budget.
 const SAMPLES: u64 = 128;
-/// The store's overhead per record, in bytes.
 const OVERHEAD: usize = 256;
 
 const HOUR: u64 = 60 * 60 * 1000;
@@ -104,7 +101,6 @@ impl Ledger {
         self.samples.extend(is_sampled.then_some(new));
     }
 
-    /// Records that a hold was omitted for lack of room.
     pub(super) const fn note_shortage(&mut self, room: Room, now: u64) {
         let until = match room {
             Room::Free => return,
@@ -131,7 +127,6 @@ pub(crate) async fn set_limit(handle: &Handle, bytes: u64) -> Result<bool> {
     Budget::default().write(handle, |ledger| ledger.limit = Some(bytes)).await
 }
 
-/// Removes deleted records from the ledger.
 pub(crate) async fn refund(handle: &Handle, names: &[Key]) -> Result<()> {
     let refund = |ledger: &mut Ledger| {
         for name in names {
@@ -145,7 +140,6 @@ pub(crate) async fn refund(handle: &Handle, names: &[Key]) -> Result<()> {
 #[derive(Debug, Default)]
 pub(super) struct Budget {
     state: Mutex<BudgetState>,
-    /// Serializes reads and writes.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -156,12 +150,10 @@ struct BudgetState {
     /// Whether the version in `found` is known to be stale.
     is_outdated: bool,
     fresh_until: Moment,
-    /// Until this time, treat the store as full regardless of the ledger.
     refused_until: Moment,
 }
 
 impl Budget {
-    /// Reads the ledger unless the cache is fresh.
     pub(super) async fn refresh(&self, handle: &Handle) {
         let is_fresh = || {
             let state = self.state.lock();
@@ -199,7 +191,6 @@ impl Budget {
         )
     }
 
-    /// Records that the store rejected a write because it is full.
     pub(super) fn note_refusal(&self) {
         self.state.lock().refused_until = clock::now() + FRESH;
     }
@@ -242,7 +233,7 @@ impl Budget {
     }
 }
 
-/// Returns the changed ledger, or `None` if `change` had no effect.
+/// Returns `None` if `change` had no effect.
 fn changed(found: &Found<Ledger>, change: impl Fn(&mut Ledger)) -> Option<Ledger> {
     let old = found.body.clone().unwrap_or_default();
     let mut new = old.clone();

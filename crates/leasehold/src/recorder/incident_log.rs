@@ -21,10 +21,8 @@ use crate::session::Handle;
 const NAME: &str = "leasehold:incidents";
 const KIND: &str = "incidents/1";
 
-/// The most bytes kept of an owner, reason or version, and the most holds kept of a cycle.
 const LONGEST_TEXT: usize = 160;
 const LONGEST_CIRCLE: usize = 8;
-/// At most this many incidents fit in a record.
 const MOST: usize = 400;
 /// If a release is written this late, its holder may already have been reported dead.
 const LATE: u64 = 10_000;
@@ -173,7 +171,6 @@ pub(crate) enum LogChange {
     Add(Box<StoredIncident>),
     /// The hold with this ID turned out to have been released.
     Retract(u64),
-    /// Deletes this key's incidents.
     Forget(Key),
     /// A client had to drop incidents.
     Gap,
@@ -189,7 +186,6 @@ pub(crate) fn all_of(key: &Key, history: &StoredHistory) -> Vec<LogChange> {
     between(key, &StoredHistory::default(), history, 0)
 }
 
-/// The log changes that result when history `old` becomes `new`.
 pub(super) fn between(
     key: &Key,
     old: &StoredHistory,
@@ -276,7 +272,6 @@ impl IncidentLog {
         }
     }
 
-    /// Serializes as much as fits.
     fn record(&mut self, now: u64) -> Option<Record> {
         self.incidents.retain(|known| now.saturating_sub(known.at) <= HOLD_AGE);
         loop {
@@ -311,7 +306,7 @@ pub(crate) async fn read(handle: &Handle) -> Result<Found<IncidentLog>> {
     store_wide::read(handle, NAME, KIND).await
 }
 
-/// Applies `changes`. Returns `false` if every attempt hit a write conflict.
+/// Returns `false` if every attempt hit a write conflict.
 pub(crate) async fn write(handle: &Handle, changes: &[LogChange]) -> Result<bool> {
     if changes.is_empty() {
         return Ok(true);

@@ -29,16 +29,15 @@ use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
 
-/// Delay before writing a hold's start, so that a short hold needs only one write.
+/// Lets a short hold's start and end share one write.
 const BEGUN: Duration = Duration::from_millis(50);
-/// The minimum hold length for TTL statistics. Shorter holds have too few renewals.
+/// Shorter holds have too few renewals for TTL advice.
 const LONG: Duration = Duration::from_secs(10);
 /// A client prefetches the history of its first few keys while claiming them, so a process that
 /// takes one lock and exits only needs a write, concurrent with its release.
 const READ_AHEAD: usize = 8;
-/// The timeout when waiting for a write.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The timeout after a job run. It is shorter because runs are recorded by default.
+/// Shorter, because runs are recorded by default.
 const RUN_PATIENCE: Duration = Duration::from_secs(1);
 /// If a hold ends soon after it starts, its end is written within this time of its start.
 pub(crate) const LAG: Duration = Duration::from_millis(1250);
@@ -69,7 +68,6 @@ impl Recorder {
         self.1 == Scope::Everything
     }
 
-    /// Called when a claim starts.
     pub(crate) fn expect(&self, key: &Key) {
         if !self.needs_a_session() {
             self.read_ahead(key);
@@ -91,7 +89,6 @@ impl Recorder {
         }
     }
 
-    /// Records a grant that was requested at `asked`.
     pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, asked: Moment) -> RecordedHold {
         let (handle, entry) = (Arc::clone(hold.handle()), Arc::clone(hold.entry()));
         if self.needs_a_session() {
@@ -115,7 +112,7 @@ impl Recorder {
     /// Records a detached hold's renewal. A minute's renewals share one write.
     pub(crate) fn renewed(&self, claim: &Claim, ttl: Duration) {
         let state = self.0.state.lock();
-        // Reserve the other half for new holds.
+        // Leave half of the backlog for new holds.
         let has_room = state.keys.len() < MOST_KEYS / 2 || state.keys.contains_key(&claim.key);
         drop(state);
         let (id, now) = (id_of(&claim.id), clock::now());
@@ -145,7 +142,6 @@ impl Recorder {
         self.report(key, StoredHold { state, by, reason, ..hold }, None);
     }
 
-    /// Records a run's start or end.
     pub(crate) fn ran(&self, key: &Key, run: StoredRun) {
         // Delay slightly, so that the release that follows shares the write.
         let due = clock::now() + BEGUN;
@@ -205,7 +201,6 @@ impl Recorder {
         self.until(clock::now() + PATIENCE, is_done).await;
     }
 
-    /// Writes all pending updates now.
     pub(crate) async fn flush(&self) {
         hurry(&mut self.0.state.lock());
         let reporters = || self.0.shards.iter().map(|shard| &shard.reporter);
@@ -276,7 +271,6 @@ fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) 
     }
 }
 
-/// Converts a holder that the store reports at `now`.
 pub(crate) fn of_party(holder: &Party, now: u64) -> StoredHold {
     StoredHold {
         id: holder.claim.as_ref().map(id_of).unwrap_or_default(),
@@ -332,7 +326,6 @@ impl RecordedHold {
         }
     }
 
-    /// Records that the hold continues without its guard.
     pub(crate) fn detach(&self) {
         let mut hold = self.hold.lock();
         self.recorder

@@ -14,8 +14,8 @@ use crate::session::Entry;
 /// The limit on reports with a start time, and separately on those without.
 const MOST: usize = KEPT + 14;
 
-/// The interval between writes for a key. An idle key may write twice in a row, so that a hold's
-/// end is not delayed by its start.
+/// Applies per key. An idle key may write twice in a row, so that a hold's end is not delayed by
+/// its start.
 pub(super) const PACE: Duration = Duration::from_secs(1);
 /// Updates are dropped after this many consecutive failures (about ten minutes).
 pub(super) const FAILURES: u32 = 25;
@@ -24,7 +24,7 @@ pub(super) fn pause_after(failures: u32) -> Duration {
     (PACE * (1 << failures.min(6)) / 2).min(Duration::from_secs(30))
 }
 
-/// An offset for local times, because a hold may predate this machine's monotonic clock.
+/// Needed because a hold may predate this machine's monotonic clock.
 const ORIGIN: u64 = 1 << 44;
 
 /// Converts a moment to a local time, which is translated to the store's time when written.
@@ -38,7 +38,6 @@ pub(super) struct HoldReport {
     /// The claim, if the report comes from its guard.
     pub(super) entry: Option<Arc<Entry>>,
     pub(super) due: Moment,
-    /// Whether the hold has been written before.
     pub(super) is_written: bool,
 }
 
@@ -67,7 +66,6 @@ impl HoldReport {
     }
 }
 
-/// A key's pending updates.
 #[derive(Debug, Default)]
 pub(super) struct News {
     holds: Vec<HoldReport>,
@@ -75,7 +73,6 @@ pub(super) struct News {
     pub(super) left_out: u64,
     runs: Vec<StoredRun>,
     runs_due: Option<Moment>,
-    /// Statistics for TTL advice.
     pub(super) experience: Option<Box<Experience>>,
 }
 
@@ -141,7 +138,6 @@ impl News {
         self.due().is_some_and(|due| due <= now)
     }
 
-    /// Whether a run or the end of a hold is unwritten.
     pub(super) fn has_an_end(&self) -> bool {
         self.holds.iter().any(|report| !report.hold.goes_on()) || !self.runs.is_empty()
     }
@@ -197,8 +193,7 @@ impl News {
         !self.runs.is_empty()
     }
 
-    /// Whether to bypass the shared write rate, because the updates are rare or the record would be
-    /// misleading without them.
+    /// True for updates that are rare, or without which the record would be misleading.
     pub(super) fn cannot_wait(&self, history: &StoredHistory) -> bool {
         let counts = |report: &HoldReport| {
             // Without its refresh, a hold would appear to have expired.
@@ -209,7 +204,7 @@ impl News {
         self.has_runs() || self.holds.iter().any(counts)
     }
 
-    /// Applies the updates to a history. `time` converts local times to the store's.
+    /// `time` converts local times to the store's.
     pub(super) fn tell(&self, history: &mut StoredHistory, time: impl Fn(u64) -> u64) {
         for report in &self.holds {
             let (began, until) = (report.hold.began.map(&time), time(report.hold.until));

@@ -9,13 +9,12 @@ const INTERVAL: u64 = 1000;
 /// How many writes an idle record allows at once.
 pub(super) const BURST: u64 = 120;
 
-/// The time at which past writes are paid off.
+/// A leaky bucket, stored as the time at which it will be empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct Pace(u64);
 
 impl Pace {
-    /// How long the next write must wait.
     pub(super) fn pause(self, now: u64) -> Duration {
         Duration::from_millis(self.debt(now).saturating_sub(BURST * INTERVAL))
     }
@@ -26,7 +25,7 @@ impl Pace {
         if debt > 2 * BURST * INTERVAL { 0 } else { debt }
     }
 
-    /// Counts a write. The debt is capped because some writes do not wait.
+    /// The debt is capped because some writes do not wait.
     pub(super) fn pay(&mut self, now: u64) {
         self.0 = now.saturating_add((self.debt(now) + INTERVAL).min((BURST + 5) * INTERVAL));
     }

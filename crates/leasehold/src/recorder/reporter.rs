@@ -17,7 +17,7 @@ use crate::session::Handle;
 
 /// A key is watched once its hold has lasted this long, so most holds cost nothing.
 const WATCHED_AFTER: Duration = Duration::from_secs(1);
-/// The limit on pending changes, which matches the log's capacity.
+/// Matches the incident log's capacity.
 const MOST_CHANGES: usize = 400;
 
 #[derive(Debug)]
@@ -33,7 +33,6 @@ pub(super) struct Reporter {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Outbox {
     changes: Vec<LogChange>,
-    /// Whether changes were dropped since the last write.
     has_a_gap: bool,
     /// When to list each key, and whether its hold outlives this process.
     keys: BTreeMap<Key, (Moment, bool)>,
@@ -47,7 +46,6 @@ struct Outbox {
 }
 
 impl Outbox {
-    /// Whether exiting now would lose something.
     fn owes(&self) -> bool {
         !self.changes.is_empty() || self.keys.values().any(|(_, is_detached)| *is_detached)
     }
@@ -83,7 +81,6 @@ impl Reporter {
         }
     }
 
-    /// Called when the history of `key` has an unfinished hold.
     pub(super) fn watch(self: &Arc<Self>, key: &Key, is_detached: bool) {
         let due = clock::now() + WATCHED_AFTER;
         self.change(|outbox| {
@@ -91,12 +88,10 @@ impl Reporter {
         });
     }
 
-    /// Called when all holds in the history of `key` have ended.
     pub(super) fn unwatch(&self, key: &Key) {
         self.outbox.lock().keys.remove(key);
     }
 
-    /// Disables write delays until `until`.
     pub(super) fn hurry(&self, until: Moment) {
         self.outbox.lock().urgent_until = until;
         self.wake.notify_one();

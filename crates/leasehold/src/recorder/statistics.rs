@@ -17,7 +17,6 @@ pub(crate) const LIST_KIND: &str = "experiences/1";
 /// The retention after the last hold.
 pub(super) const KEEP: Duration = Duration::from_hours(24 * 90);
 
-/// A record's typical size, for the budget.
 pub(super) const BYTES: usize = 300;
 
 /// An index of the keys that have statistics, which avoids listing the store's records.
@@ -40,7 +39,7 @@ pub(crate) struct StoredExperience {
     ttl_ms: Option<u64>,
 }
 
-/// The record's key, or `None` if it would be too long.
+/// Returns `None` if the name would be too long.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     Key::new(&format!("{}{key}", records::EXPERIENCE_OF)).ok()
 }

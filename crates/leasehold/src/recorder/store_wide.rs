@@ -14,7 +14,7 @@ use crate::session::Handle;
 
 const ATTEMPT: &str = "read the record of";
 
-/// The attempts and backoff range for write conflicts. Many shared holds may end simultaneously.
+/// Many shared holds may end simultaneously, so conflicts are common.
 pub(super) const RACES: usize = 64;
 pub(super) const RACE_PAUSES: (Duration, Duration) =
     (Duration::from_millis(2), Duration::from_millis(100));

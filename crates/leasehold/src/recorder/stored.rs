@@ -17,14 +17,13 @@ pub(crate) const KIND: &str = "history/1";
 
 /// A record keeps this many holds and this many runs.
 pub(crate) const KEPT: usize = 50;
-/// How many holds are kept when a job's runs need the space.
 const KEPT_BESIDE_RUNS: usize = 10;
 
 const DAY: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const HOLD_AGE: u64 = 30 * DAY;
-/// The retention for a record with a single hold. Many keys, such as order IDs, are held only once.
+/// Many keys, such as order IDs, are held only once.
 const SINGLE_AGE: u64 = 8 * DAY;
-/// The retention for runs. A job may run only once a year.
+/// A job may run only once a year.
 pub(super) const RUN_AGE: u64 = 400 * DAY;
 /// How long a hold's end is kept while waiting for another process to write its start.
 const END_AGE: u64 = 60_000;
@@ -32,21 +31,19 @@ const END_AGE: u64 = 60_000;
 /// The range of intervals at which an active hold is rewritten. This determines how precisely a
 /// holder's death is dated.
 pub(super) const REFRESH: (Duration, Duration) = (Duration::from_mins(1), Duration::from_mins(5));
-/// How late a refresh may be.
 const REFRESH_DELAY: u64 = 10_000;
 
 pub(super) fn refresh_after(age: u64) -> Duration {
     Duration::from_millis(age / 4).clamp(REFRESH.0, REFRESH.1)
 }
 
-/// Keys are truncated to this length in record names, to leave room for the store's prefix.
+/// Leaves room for the store's prefix.
 pub(crate) const LONGEST_NAME: usize = 200;
 
 pub(crate) fn name(key: &Key) -> Option<Key> {
     name_under(records::HISTORY_OF, key)
 }
 
-/// The key of a record associated with `key`.
 pub(crate) fn name_under(prefix: &str, key: &Key) -> Option<Key> {
     let whole = key.as_str();
     let name = if whole.len() <= LONGEST_NAME {
@@ -73,7 +70,7 @@ fn cut(text: &str, most: usize) -> &str {
     &text[..end.unwrap_or_default()]
 }
 
-/// Truncates to at most `most` bytes, ending with `…` if anything was removed.
+/// Ends the string with `…` if anything was removed, within the limit.
 pub(crate) fn shortened(text: &str, most: usize) -> String {
     if text.len() <= most {
         text.to_owned()
@@ -201,7 +198,8 @@ impl StoredHold {
         if is_own || (new.began.is_some() && knows_more) {
             self.note = new.note;
         }
-        // Such a report comes from a client that found the hold already gone.
+        // A report without a start or a release comes from a client that found the hold already
+        // gone.
         let is_noticed = new.began.is_none() && new.state < HoldState::Released;
         self.until = match (self.goes_on(), new.state == HoldState::Held) {
             (true, true) => self.until.max(new.until),
@@ -335,7 +333,7 @@ impl StoredHistory {
         gaps.map(|(_, run)| run.began).max().max(self.unrecorded)
     }
 
-    /// Adds a report about a hold. `is_counted` means that the hold was written before.
+    /// `is_counted` means that the hold was written before.
     pub(super) fn add(&mut self, mut new: StoredHold, is_own: bool, is_counted: bool) {
         if let Some(at) = new.find(is_own, self.holds.iter()) {
             return self.holds[at].merge(new, is_own);
@@ -414,7 +412,6 @@ impl StoredHistory {
         }
     }
 
-    /// Applies the age and count limits.
     pub(super) fn expire(&mut self, now: u64) {
         let is_young = |time: u64, age: u64| now.saturating_sub(time) <= age;
         self.runs.retain(|run| is_young(run.ended.unwrap_or(run.began), RUN_AGE));
@@ -428,7 +425,7 @@ impl StoredHistory {
         }
     }
 
-    /// Drops the oldest hold, preferring one that is finished and expects no further report.
+    /// Prefers a hold that is finished and expects no further report.
     fn drop_a_hold(&mut self, now: u64) {
         let is_over = |at: &usize| {
             let has_lapsed = self.holds[*at].lapsed_by().is_none_or(|lapsed| lapsed < now);
@@ -446,8 +443,8 @@ impl StoredHistory {
         self.left_out = self.left_out.saturating_add(1);
     }
 
-    /// Serializes as much as fits in `most` bytes. Long strings are truncated first, so that one
-    /// long note does not displace any holds.
+    /// Serializes as much as fits. Long strings are truncated first, so that one long note does not
+    /// displace any holds.
     pub(super) fn record(&mut self, most: usize, now: u64) -> Option<Record> {
         let mut longest = 1024;
         loop {

@@ -26,9 +26,7 @@ const KIND: &str = "watched/1";
 
 /// The list is split across this many records, by key hash.
 const PAGES: u64 = 4;
-/// A page with this few keys is not worth checking.
 const FEW: usize = 8;
-/// The most keys that one write checks.
 const MOST_CHECKS: usize = 64;
 const HOUR: u64 = 60 * 60 * 1000;
 

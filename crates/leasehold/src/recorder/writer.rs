@@ -24,12 +24,12 @@ use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
-/// The limit on keys with pending updates. Updates for other keys are dropped.
+/// Updates for further keys are dropped.
 pub(super) const MOST_KEYS: usize = 20_000;
-/// How many records a client may create per day if it cannot read the budget ledger.
+/// Only applies if the client cannot read the budget ledger.
 const NEW_KEYS: u32 = 20_000;
 const DAY: Duration = Duration::from_hours(24);
-/// The limit on concurrent writes, which leaves the store's capacity for locks.
+/// Leaves the store's capacity for locks.
 const AT_ONCE: usize = 16;
 /// When the budget is full, a record may still grow by this many bytes to complete a hold. The
 /// Redis script `write.lua` allows the same amount.
@@ -38,9 +38,8 @@ const FOR_AN_END: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     pub(super) news: News,
-    /// When past writes are paid off.
+    /// When this client's write throttle for the key has fully recovered.
     pub(super) paid: Moment,
-    /// The number of finished writes.
     pub(super) writes: u64,
     pub(super) is_writing: bool,
     write_began: Moment,
@@ -49,7 +48,6 @@ pub(super) struct Backlog {
     /// Whether to prefetch the record, so that the first write takes one request.
     pub(super) reads_ahead: bool,
     pub(super) wake: Arc<Notify>,
-    /// The task's next scheduled wake-up.
     wakes_at: Moment,
     failures: u32,
 }
@@ -88,9 +86,7 @@ pub(super) struct WriterState {
     pub(super) keys: BTreeMap<Key, Backlog>,
     /// Whether all clients are gone, so that tasks stop waiting for updates.
     pub(super) has_ended: bool,
-    /// How many keys have been prefetched.
     pub(super) read_ahead: usize,
-    /// When a run was last reported.
     pub(super) last_run: Moment,
     /// The count of new records, and when it resets.
     created: (u32, Moment),
@@ -169,8 +165,8 @@ impl Writer {
         self.shards.get(self.store.shard_of(key)).unwrap_or(&self.shards[0])
     }
 
-    /// Updates a key's backlog and starts its task, without I/O. `is_end` raises the key limit,
-    /// because a hold whose end is dropped looks like a dead holder.
+    /// Starts the key's task if necessary, without I/O. `is_end` raises the key limit, because a
+    /// hold whose end is dropped looks like a dead holder.
     pub(super) fn note(
         self: &Arc<Self>,
         key: &Key,
@@ -319,7 +315,7 @@ impl Writer {
         self.shard_of(key).reporter.report(incident_log::all_of(key, &history));
     }
 
-    /// Updates a key's statistics, which share the history budget.
+    /// Statistics share the history budget.
     async fn count(&self, key: &Key, seen: &Experience) {
         let (WrittenShard { handle, budget, .. }, now) =
             (self.shard_of(key), millis(clock::wall()));
@@ -391,7 +387,7 @@ impl KeyTask {
         let (mut state, now) = (self.writer.state.lock(), clock::now());
         let has_ended = state.has_ended;
         let Some(backlog) = state.keys.get_mut(&self.key) else { return WriterStep::End };
-        // An idle task stays until its last write is paid off.
+        // An idle task stays until its write throttle has recovered.
         let rests = Some(backlog.paid.max(stays)).filter(|until| now < *until);
         match backlog.next_write() {
             Some(next) if next <= now => {
@@ -411,7 +407,7 @@ impl KeyTask {
         }
     }
 
-    /// Writes `news`, and restores it if a later write could succeed.
+    /// Puts the updates back in the backlog if a later write could succeed.
     async fn write(&self, name: &Key, mut news: News, known: Option<Snapshot>) {
         let (writer, key, experience) = (&*self.writer, &self.key, news.experience.take());
         let permit = writer.permits.acquire().await;
