@@ -116,8 +116,7 @@ impl From<Error> for ProbeFailure {
     }
 }
 
-/// Turns a failed test lock into a finding. A rejection during a quarantine is expected, but other
-/// failures are still dangers.
+/// A rejection during a quarantine is expected, but other failures are still dangers.
 fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
     let in_quarantine = found.about("quarantine").next().is_some();
     if in_quarantine && failure.is_refusal {
@@ -232,7 +231,6 @@ fn broken(what: &str) -> Finding {
     Finding::danger("probe", says)
 }
 
-/// Checks whether renewals complete in time.
 fn judge_time(timing: Timing, found: &mut Examination) {
     let round_trips = found.servers.iter().filter_map(|server| server.round_trip);
     // Only renewals have a deadline, and the first acquisition may be unusually slow.
@@ -279,7 +277,7 @@ fn judge_time(timing: Timing, found: &mut Examination) {
     });
 }
 
-/// Formats a duration for a command line, rounded up to seconds.
+/// Rounds up, for use on a command line.
 fn whole(span: Duration) -> String {
     format!("{}s", span.as_secs() + u64::from(span.subsec_nanos() > 0))
 }
@@ -323,7 +321,6 @@ fn judge_clocks(timing: Timing, found: &mut Examination) {
     found.findings.extend(judged);
 }
 
-/// Reports locks whose TTL is too short for their observed renewal delays.
 fn judge_ttls(locks: &[(Key, Experience)], least: Duration, found: &mut Examination) {
     const NAMED: usize = 5;
     let short = locks.iter().filter_map(|(key, seen)| {

@@ -82,7 +82,7 @@ impl Client {
         statistics::add(|key| &**self.handle_of(key), &key, &new, true).await
     }
 
-    /// The index's handle and key, or `None` if the store keeps no records.
+    /// Returns `None` if the store keeps no records.
     fn experienced(&self) -> Option<(&Handle, Key)> {
         let list = Key::new(records::EXPERIENCES).ok()?;
         let handle: &Handle = self.handle_of(&list);
@@ -90,7 +90,7 @@ impl Client {
     }
 }
 
-/// The record's key, or `None` if it cannot be stored.
+/// Returns `None` if the record cannot be stored.
 fn name(handle: &Handle, key: &Key) -> Option<Key> {
     let keeps = handle.store().guarantees().has(Property::Records);
     statistics::name(key).filter(|_| keeps)

@@ -294,7 +294,6 @@ impl Client {
 pub(crate) struct HistoryLook {
     stored: StoredHistory,
     holders: Vec<Party>,
-    /// The holders' claim IDs.
     living: HashSet<u64>,
     /// Whether the store may have forgotten holders that are still working.
     is_in_quarantine: bool,
@@ -387,7 +386,7 @@ impl HistoryLook {
         holds
     }
 
-    /// The hold at index `at`. `others` are the current holds missing from the record.
+    /// `others` are the current holds that are missing from the record.
     fn hold(&self, at: usize, others: &[StoredHold]) -> PastHold {
         let hold = &self.stored.holds[at];
         if self.goes_on(at) {

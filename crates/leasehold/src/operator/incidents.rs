@@ -18,10 +18,9 @@ use crate::recorder::stored::{self, HOLD_AGE, StoredHold};
 use crate::recorder::{budget, watch_list};
 use crate::session::Handle;
 
-/// The gap before recording started. The CLI matches this wording in gateway responses.
+/// The CLI matches this wording in gateway responses.
 pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
 const NOTHING_RECORDED: &str = "no client has recorded anything in this store";
-/// How many watched keys are read concurrently.
 const AT_ONCE: usize = 16;
 /// The CLI also matches this wording in gateway responses.
 const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \

@@ -108,8 +108,8 @@ fn surplus(diff: &Diff) -> Vec<&Entry> {
     let notes = diff.source.departures().into_values();
     let first = notes.filter_map(|it| it.body()["since"].as_u64()).min().map(Duration::from_millis);
     let age = first.map_or(Duration::ZERO, |first| clock::wall().saturating_sub(first));
-    // After a few hours the stretch covers every ID, so it must not excuse wiping an unrelated
-    // store.
+    // After a few hours, the extended retention would make every idempotency key look like an
+    // outlived copy, so it must not excuse wiping an unrelated store.
     let wipes = diff.steps.iter().any(|it| it.action == Action::Delete) && !are_related(diff);
     let has_outlived = |it: &Entry| {
         let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);

@@ -99,7 +99,6 @@ impl Diff {
         entry.role != Role::Local && !self.untouched.iter().any(|prefix| entry.is_under(prefix))
     }
 
-    /// One side's records that are part of the transfer.
     pub(super) fn moving<'a>(&'a self, side: &'a Inventory) -> impl Iterator<Item = &'a Entry> {
         side.entries.iter().filter(|it| self.moves(it))
     }

@@ -22,7 +22,6 @@ use crate::stores::Shards;
 /// A store lists this key under every prefix that has a fencing token offset.
 const OFFSET: &str = "leasehold:fences";
 
-/// Primitives whose records are stored under a user's key.
 const OF_USERS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
 
 /// The formats that `summaries` can merge.
@@ -56,7 +55,6 @@ pub(super) struct Entry {
     pub(super) key: Key,
     pub(super) value: Arc<[u8]>,
     pub(super) version: Option<Version>,
-    /// When the record expires.
     pub(super) until: Moment,
     pub(super) has_clock: bool,
     /// The primitive that wrote the record, such as `job`.
@@ -114,7 +112,6 @@ impl Entry {
 #[derive(Default)]
 pub(super) struct Inventory {
     pub(super) entries: Vec<Entry>,
-    /// Prefixes that have a fencing token offset.
     pub(super) offsets: BTreeSet<String>,
 }
 

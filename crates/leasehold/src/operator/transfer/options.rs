@@ -4,7 +4,6 @@ use leasehold_store::error::{Error, ErrorKind};
 
 use crate::client::Client;
 
-/// The most keys to name in an error.
 const SHOWN: usize = 5;
 
 /// Options for a [transfer](Client::transfer_to).
@@ -30,7 +29,7 @@ pub(super) fn refusal(at: &Client, kind: ErrorKind, detail: impl Into<String>) -
     Error::new(kind, "move to another store", detail).at(at.store())
 }
 
-/// Formats the first few names for an error, or returns `None` if there are none.
+/// Returns `None` if there are no names.
 pub(super) fn listed<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let mut names = names.into_iter().fuse();
     let shown: Vec<_> = names.by_ref().take(SHOWN).map(|name| format!("{name:?}")).collect();

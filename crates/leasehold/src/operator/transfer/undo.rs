@@ -29,7 +29,6 @@ struct Saved {
     value: Bytes,
     /// When the record expires, in Unix milliseconds.
     until_ms: u64,
-    /// The digest of the value that replaced it.
     replaced_by: String,
 }
 
