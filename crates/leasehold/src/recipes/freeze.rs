@@ -25,8 +25,7 @@ const MAX_REASON: usize = 1000;
 
 /// How long to wait for one waiter to requeue, and for all of them.
 const REJOINING: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
-/// The queue polling interval. A waiter may requeue twice, so the order must be stable for
-/// `CALM_LOOKS` polls.
+/// A waiter may requeue twice, so the order must be stable for `CALM_LOOKS` polls.
 const LOOK: Duration = Duration::from_millis(20);
 const CALM_LOOKS: u32 = 10;
 

@@ -28,10 +28,9 @@ const ATTEMPT: &str = "process";
 const NOTE: &str = "payload ";
 const NOTE_OF_KEEP: &str = "keep_ms ";
 
-/// The prefix of a typed result's first line, followed by the format version.
+/// Starts a typed result's first line, and is followed by the format version.
 const TYPED_RESULT: &str = "leasehold-result/";
 
-/// The initial and maximum backoff while waiting for another caller.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
 /// If a claim takes longer than this to fail, skip the fallback read to avoid a second timeout.
@@ -47,7 +46,6 @@ struct Done {
     result: Option<String>,
 }
 
-/// Parses `keep` and the fingerprint from a holder's note.
 fn read_note(note: &Note) -> (Option<Duration>, &str) {
     let (keep, rest) = match note.as_str().strip_prefix(NOTE_OF_KEEP) {
         Some(rest) => rest.split_once(' ').unwrap_or((rest, "")),

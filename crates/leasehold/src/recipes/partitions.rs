@@ -24,10 +24,10 @@ use crate::records::AT_ONCE;
 
 const ATTEMPT: &str = "distribute the partitions of";
 
-/// How often a worker polls the group. Slow stores use ten times this interval.
+/// Slow stores use ten times this interval.
 const PAUSE: Duration = Duration::from_millis(500);
-/// The timeout for one response, and the time after which a step starts no more reads. Together
-/// they keep a step within a gateway's timeout.
+/// Together with `SEARCH`, after which a step starts no more reads, this keeps a step
+/// within a gateway's timeout.
 const ANSWER: Duration = Duration::from_secs(3);
 const SEARCH: Duration = Duration::from_secs(2);
 
