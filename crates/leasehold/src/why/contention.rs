@@ -27,7 +27,6 @@ const FORMAT: &str = "callers/1";
 /// This many keys always fit in a note.
 const MOST_KEYS: usize = 20;
 
-/// The report limit and timeout for reading one board.
 const MOST_REPORTS: usize = 256;
 const PATIENCE: Duration = Duration::from_secs(5);
 

@@ -12,7 +12,6 @@ use super::notice::{BOARDS, Notice, board, has_boards};
 use super::waits::{InnerWait, Waits};
 use super::{Why, outer_names};
 
-/// The maximum number of concurrent queue reads.
 const AT_ONCE: usize = 32;
 
 /// A waiter stops following notices after this many queues.
@@ -31,7 +30,6 @@ pub struct WaitGraph {
     boards: BTreeMap<Key, Vec<Party>>,
 }
 
-/// A deadlock, as seen by one of its waiters.
 #[derive(Debug)]
 pub(crate) struct OwnDeadlock {
     pub(crate) why: Why,

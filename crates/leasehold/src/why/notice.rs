@@ -21,7 +21,7 @@ pub(super) const BOARDS: &str = "leasehold:waits:";
 
 const FORMAT: &str = "wait/1";
 
-/// The maximum number of claims across which a large notice is split.
+/// A large notice is split across several claims.
 const MOST_PARTS: u8 = 16;
 
 /// Whether the store exposes its waiters and supports shared locks.

@@ -116,7 +116,6 @@ impl<'a> Waits<'a> {
         together.len() > 1 && line::holders(together.iter().copied()) < together.len()
     }
 
-    /// The waits inside `hold` that `by` blocks.
     fn blocked(&self, hold: usize, by: &Holds) -> impl Iterator<Item = usize> {
         self.inside[hold].iter().copied().filter(move |wait| self.is_blocked(*wait, by))
     }
@@ -201,7 +200,6 @@ impl<'a> Waits<'a> {
         Why { quarantine: self.quarantines.get(key).copied(), freeze, ..why }
     }
 
-    /// One cycle in a deadlock.
     pub(super) fn circle(&self, deadlock: &Holds) -> Why {
         let first = deadlock.first().map(|hold| self.follow(self.holds[*hold].0, deadlock));
         Why {
