@@ -21,7 +21,6 @@ pub(super) enum Checked {
     Done(Option<String>),
 }
 
-/// A connection and the parameter values for one transaction.
 pub(super) struct Statements<'a, C: Connection> {
     pub(super) connection: C,
     pub(super) id: Option<&'a Guard>,
