@@ -31,8 +31,7 @@ const PAUSE: Duration = Duration::from_millis(2);
 /// outlasts one interval, but a long wait must not keep waking the thread.
 const MOST_PAUSES: u32 = 10;
 
-/// How many consecutive uncontended waits it takes for a caller to start driving. Changing drivers
-/// also costs thread switches, so it must be rare when threads share the client.
+/// Changing drivers also costs thread switches, so it must be rare when threads share the client.
 const ALONE: u32 = 4;
 
 /// How long dropping the last handle waits for the store.
@@ -48,15 +47,12 @@ pub(super) struct Runtime {
     ended: Vec<CancellationToken>,
 }
 
-/// The state shared by callers and the background thread.
 #[derive(Debug)]
 struct Driver {
     /// Has no workers. One of the threads in `block_on` drives it.
     tokio: tokio::runtime::Runtime,
     duty: Mutex<Duty>,
-    /// Wakes the thread to drive or exit.
     called: Condvar,
-    /// Tells the thread to stop driving or exit.
     relieved: Notify,
 }
 
@@ -65,11 +61,9 @@ struct Duty {
     /// Whether the thread is leaving the runtime to callers.
     thread_rests: bool,
     waiting: usize,
-    /// The number of consecutive uncontended waits.
     alone: u32,
     /// Whether a caller has run tasks since the thread's last check.
     was_driven: bool,
-    /// How many more intervals the thread yields to the caller that is driving.
     pauses_left: u32,
     ends: bool,
 }
@@ -162,7 +156,8 @@ impl Runtime {
         Ok(driver.tokio.spawn(task))
     }
 
-    /// Runs the tasks that this caller woke, if they would otherwise wait for the next [`PAUSE`].
+    /// Runs the tasks that this caller woke, if they would otherwise wait for the thread's next
+    /// check.
     fn flush(&self) {
         let driver = self.driver();
         if driver.tokio.metrics().global_queue_depth() == 0 || self.refuse_fork().is_err() {
@@ -170,8 +165,8 @@ impl Runtime {
         }
         let mut duty = driver.duty.lock();
         if !duty.thread_rests {
-            // The thread is driving. Keep `alone`, since this caller may wait for the same work
-            // next.
+            // The thread is driving. Keep `alone`, since this caller may wait for the
+            // same work next.
             return;
         }
         if may_drive() {
@@ -189,7 +184,6 @@ fn may_drive() -> bool {
 }
 
 impl Driver {
-    /// The background thread's main loop.
     fn serve(&self) {
         let mut duty = self.duty.lock();
         while !duty.ends {
@@ -282,8 +276,7 @@ impl Drop for Runtime {
     }
 }
 
-/// A runtime handle that flushes on drop. Declare it after a guard, so that dropping the guard
-/// sends its release immediately.
+/// Declare this after a guard, so that dropping the guard sends its release immediately.
 #[derive(Debug)]
 pub(super) struct Releasing(Arc<Runtime>);
 
