@@ -70,7 +70,7 @@ fn cut(text: &str, most: usize) -> &str {
     &text[..end.unwrap_or_default()]
 }
 
-/// Ends the string with `…` if anything was removed, within the limit.
+/// Appends `…` if anything was removed, without exceeding the limit.
 pub(crate) fn shortened(text: &str, most: usize) -> String {
     if text.len() <= most {
         text.to_owned()

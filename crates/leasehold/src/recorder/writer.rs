@@ -24,7 +24,7 @@ use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
-/// Updates for further keys are dropped.
+/// Updates for additional keys are dropped.
 pub(super) const MOST_KEYS: usize = 20_000;
 /// Only applies if the client cannot read the budget ledger.
 const NEW_KEYS: u32 = 20_000;
