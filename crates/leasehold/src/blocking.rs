@@ -87,6 +87,14 @@ pub type Attempt = crate::Attempt<Guard>;
 impl Client {
     /// Creates a client for the store at `url`.
     ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// let client = leasehold::blocking::Client::open("memory:")?; // or your store's URL
+    /// client.mutex("reports/daily")?.run(|guard| println!("fencing token {}", guard.fence()))?;
+    /// client.close()
+    /// # }
+    /// ```
+    ///
     /// # Errors
     ///
     /// Fails like [`crate::Client::open`], or if a thread cannot be started.
@@ -198,6 +206,24 @@ impl Client {
     }
 
     /// Runs a migration unless it is done. See [`crate::Client::migrate`].
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// let alter = |turn: &leasehold::blocking::Turn| {
+    ///     turn.check()?;
+    ///     println!("ALTER TABLE …, under the fencing token {}", turn.fence());
+    ///     Ok::<_, leasehold::Error>(())
+    /// };
+    /// assert!(client.migrate("schema", "v42", alter)?);
+    /// assert!(!client.migrate("schema", "v42", alter)?, "it is already done");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Schedule::version`], [`crate::Client::job`] or [`crate::Job::migrate`].
     pub fn migrate<E: From<crate::Error>>(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -370,6 +396,21 @@ impl Lock {
     }
 
     /// Acquires the lock, waiting indefinitely. See [`crate::Lock::lock`].
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// let guard = client.mutex("reports/daily")?.lock()?;
+    /// println!("working under the fencing token {}", guard.fence());
+    /// guard.release()?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`crate::Lock::lock`], or [`ErrorKind::Unsupported`] if the call has to wait
+    /// and the client was created before a fork.
     pub fn lock(&self) -> Result<Guard> {
         self.runtime.wait(self.lock.lock()).map(|guard| self.guard(guard))
     }
@@ -396,6 +437,15 @@ impl Lock {
     /// Acquires the lock, runs `work`, and releases the lock.
     ///
     /// Unlike the async version, this cannot interrupt `work`, which should call [`Guard::check`].
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// let rows = client.mutex("reports/daily")?.run(|guard| guard.check().map(|()| 42))??;
+    /// assert_eq!(rows, 42);
+    /// # Ok(())
+    /// # }
+    /// ```
     ///
     /// # Errors
     ///

@@ -41,6 +41,25 @@ impl Job {
     }
 
     /// Starts a run if one is due. See [`crate::Job::begin`].
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// use leasehold::{Schedule, blocking::Begin};
+    ///
+    /// let job = client.job("backfill", Schedule::version("v42")?)?;
+    /// if let Begin::Turn(turn) = job.begin()? {
+    ///     // Do the work here, and then record its result.
+    ///     turn.succeed()?;
+    /// }
+    /// assert!(matches!(job.begin()?, Begin::Ran(_)));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Same as [`crate::Job::begin`].
     pub fn begin(&self) -> Result<Begin> {
         self.runtime.wait(self.job.begin()).map(|begin| self.begun(begin))
     }
@@ -52,6 +71,10 @@ impl Job {
 
     /// Runs a migration like [`crate::Job::migrate`]. It cannot interrupt `work`, which should call
     /// [`Turn::check`].
+    ///
+    /// # Errors
+    ///
+    /// Same as [`crate::Job::migrate`].
     pub fn migrate<E: From<Error>>(
         &self,
         work: impl FnOnce(&Turn) -> Result<(), E>,

@@ -14,8 +14,23 @@ use crate::recipes::idempotency::{Delivery, IdempotencyKey};
 use crate::recipes::pool::Pool;
 
 impl Client {
-    /// Runs `work` like [`IdempotencyKey::run`], with a key from [`Client::as_async`]. A loss
-    /// cannot interrupt `work`, so it should call [`crate::Guard::check`] before each step.
+    /// Runs `work` unless it is already done, like [`IdempotencyKey::run`]. Create `key` with
+    /// [`Client::as_async`]. A loss cannot interrupt `work`, so it should call
+    /// [`crate::Guard::check`] before each step.
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// let event = client.as_async().idempotency_key("webhooks/evt_1")?;
+    /// let charge = |_: &leasehold::Guard| Ok::<_, leasehold::Error>("ch_1".to_owned());
+    /// assert_eq!(client.idempotent(&event, charge)?, "ch_1");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Same as [`IdempotencyKey::run`].
     pub fn idempotent<E: From<Error>>(
         &self,
         key: &IdempotencyKey,
@@ -37,6 +52,20 @@ impl Client {
 
     /// Acquires any one of `members`, like [`Pool::lock_within`], or [`Pool::lock`] if `wait` is
     /// `None`.
+    ///
+    /// ```
+    /// # fn main() -> leasehold::Result<()> {
+    /// # let client = leasehold::blocking::Client::open("memory:")?;
+    /// let guard = client.lock_any([client.mutex("gpu/0")?, client.mutex("gpu/1")?], None)?;
+    /// assert_eq!(guard.key().as_str(), "gpu/0");
+    /// guard.release()?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Pool::new`] or [`Pool::lock_within`].
     pub fn lock_any(
         &self,
         members: impl IntoIterator<Item = Lock>,

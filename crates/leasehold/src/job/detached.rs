@@ -47,7 +47,7 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`], plus [`ErrorKind::Lost`] if the hold has been lost.
+    /// [`ErrorKind::Lost`] if the hold has been lost, or any error from [`Job::last`].
     pub async fn begin_detached(&self, grant: &Grant) -> Result<Option<Begin>> {
         let looked = self.judge(true).await?;
         if let Some(settled) = looked.settled() {
@@ -79,7 +79,7 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`].
+    /// Same as [`Job::last`].
     pub async fn end_detached(
         lock: &Lock,
         grant: &Grant,

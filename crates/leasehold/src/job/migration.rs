@@ -21,13 +21,26 @@ impl Drop for Unfinished {
 }
 
 impl Job {
-    /// Ensures that this job's version is done, by running `work` or waiting for another client to
-    /// finish. Returns whether `work` ran.
+    /// Runs `work` as a migration unless this job's version is already done, waiting for any client
+    /// that is running it. Returns whether `work` ran.
     ///
     /// If `work` fails or panics, a failure is recorded with the error's type or the panic message.
     /// Call [`Turn::set_failure_reason`] to record an error's message instead. If the lock is lost,
     /// the `work` future is dropped, as in [`Lock::run`](crate::Lock::run). To
     /// [retry](Job::retry_failed), call this again.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let job = client.job("schema", leasehold::Schedule::version("v42")?)?;
+    /// let alter = async |turn: &leasehold::Turn| {
+    ///     println!("ALTER TABLE …, under the fencing token {}", turn.fence());
+    ///     Ok::<_, leasehold::Error>(())
+    /// };
+    /// assert!(job.migrate(alter).await?);
+    /// assert!(!job.migrate(alter).await?, "it is already done");
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Cancel safety
     ///
@@ -37,10 +50,11 @@ impl Job {
     /// # Errors
     ///
     /// - The error from `work`.
-    /// - [`ErrorKind::JobFailed`] if this version has already failed.
+    /// - [`ErrorKind::JobFailed`] if this version has already failed and has no retries left.
     /// - [`ErrorKind::JobMissed`] if the job is paused or [ran too recently](Job::at_least).
+    /// - [`ErrorKind::Lost`] if the lock was lost while `work` ran.
     /// - [`ErrorKind::Invalid`] if the job has no version.
-    /// - The errors of [`Job::begin`] and [`Turn::succeed`].
+    /// - The errors of [`Job::begin_or_wait`] and [`Turn::succeed`].
     #[expect(clippy::missing_panics_doc, reason = "only a panic of `work` comes out")]
     pub async fn migrate<E: From<Error>>(
         &self,

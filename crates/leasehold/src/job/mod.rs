@@ -220,16 +220,31 @@ impl Job {
     /// Starts the job if it is due and no other client is running it. If it is about to become due,
     /// waits until then.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::{Begin, Schedule};
+    ///
+    /// let job = client.job("backfill", Schedule::version("v42")?)?;
+    /// if let Begin::Turn(turn) = job.begin().await? {
+    ///     // Do the work here, and then record its result.
+    ///     turn.succeed().await?;
+    /// }
+    /// assert!(matches!(job.begin().await?, Begin::Ran(_)));
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// If the future is dropped, the turn is released in the background.
     ///
     /// # Errors
     ///
-    /// - The store's error if it is unreachable or rejects the request.
-    /// - [`ErrorKind::Invalid`] if the key's record is not a job.
+    /// - [`ErrorKind::Lost`] if the lock was lost before the run started.
     /// - [`ErrorKind::Nested`] if the caller already holds the key through [`Lock::run`],
     ///   [`inside`](crate::inside), [`Job::migrate`] or an enclosing `leasehold` command.
+    /// - Any error from [`Job::last`] or [`Lock::try_lock`], such as an unreachable store or a
+    ///   record that is not a job.
     pub async fn begin(&self) -> Result<Begin> {
         loop {
             // Skip the lock if the job is not due.
@@ -250,8 +265,13 @@ impl Job {
 
     /// Waits until no other client is running the job, and then starts it if it is still due.
     ///
-    /// Never returns [`Begin::Running`]. For a migration, use [`Job::migrate`]. Cancel safety and
-    /// errors are the same as for [`Job::begin`].
+    /// Never returns [`Begin::Running`]. For a migration, use [`Job::migrate`]. Cancel safety is
+    /// the same as for [`Job::begin`].
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Job::begin`], except that this queues again if the lock is lost before the run
+    /// starts, and waits for the lock like [`Lock::lock`].
     pub async fn begin_or_wait(&self) -> Result<Begin> {
         let asked = clock::now();
         loop {
@@ -289,7 +309,7 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`].
+    /// [`ErrorKind::Nested`] as for [`Job::begin`], or any error from [`Job::last`].
     pub async fn look(&self) -> Result<Option<Begin>> {
         self.refuse_nesting().await?;
         loop {
@@ -322,8 +342,8 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`], plus [`ErrorKind::Lost`] if the lock has been lost and
-    /// [`ErrorKind::Invalid`] if the guard is for a different key.
+    /// [`ErrorKind::Lost`] if the lock has been lost, [`ErrorKind::Invalid`] if the guard is for a
+    /// different key, or any error from [`Job::last`].
     pub async fn take_turn(&self, guard: Guard) -> Result<Begin> {
         self.lock.check_key_of(&guard, "start the job")?;
         let looked = self.judge(true).await?;
@@ -343,7 +363,9 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`].
+    /// - The store's error if it is unreachable or rejects the request.
+    /// - [`ErrorKind::Invalid`] if the key's record is not a job.
+    /// - [`ErrorKind::Corrupt`] if the record is corrupt or has a newer format.
     pub async fn last(&self) -> Result<Option<Run>> {
         seen::last_of(self.lock.handle(), self.lock.key()).await
     }
@@ -353,7 +375,7 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// Same as [`Job::begin`].
+    /// Same as [`Job::last`].
     pub async fn times(&self) -> Result<Option<Times>> {
         if self.schedule.version_name().is_some() {
             return Ok(None);

@@ -92,6 +92,18 @@ impl Limiter {
     /// Concurrent calls share a store request, and a call that would certainly be denied returns
     /// immediately. This never overtakes the same client's [`acquire`](Self::acquire).
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let limiter = client.limiter("mails", "5/min", leasehold::Away::Closed)?;
+    /// assert!(limiter.try_acquire(5).await?.allowed);
+    ///
+    /// let denied = limiter.try_acquire(5).await?;
+    /// assert!(!denied.allowed);
+    /// println!("retry in {:?}", denied.retry_after);
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// If the future is dropped after the permits are granted, other callers in this process can
@@ -99,9 +111,12 @@ impl Limiter {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst. Returns store
-    /// errors, except during an outage if the limiter [fails open](Away::Open). If the outcome is
-    /// unknown, the permits are treated as taken.
+    /// A denial is not an error, so check `allowed` in the [`Decision`].
+    ///
+    /// - [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst, or if the key's record
+    ///   is not a rate limiter.
+    /// - The store's error, except during an outage if the limiter [fails open](Away::Open). If the
+    ///   outcome is unknown, the permits are treated as taken.
     pub async fn try_acquire(&self, permits: u32) -> Result<Decision> {
         self.ask(permits, false, None).await
     }
@@ -112,6 +127,17 @@ impl Limiter {
     /// its permits so that smaller requests cannot starve it. It first waits as long as those
     /// permits take to accrue, so it can take twice that time.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let limiter = client.limiter("api", "100/s", leasehold::Away::Closed)?;
+    /// for call in 1..=3 {
+    ///     limiter.acquire(1).await?;
+    ///     println!("call {call}");
+    /// }
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// Same as [`Limiter::try_acquire`]. A cancelled call leaves the queue, and its reservation is
@@ -120,15 +146,29 @@ impl Limiter {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst, and any permanent
-    /// store error. During an outage, the call keeps waiting or decides locally (see [`Away`]).
+    /// [`ErrorKind::Invalid`] as for [`Limiter::try_acquire`], or any permanent store error. During
+    /// an outage, the call keeps waiting or decides locally (see [`Away`]).
     pub async fn acquire(&self, permits: u32) -> Result<Decision> {
         self.ask(permits, true, None).await
     }
 
-    /// Waits up to `wait` for `permits`, but always long enough for one response from the store.
+    /// Takes `permits`, waiting up to `wait` for them but always long enough for one response from
+    /// the store.
     ///
     /// Cancel safety is the same as for [`Limiter::acquire`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::{Away, ErrorKind};
+    /// use std::time::Duration;
+    ///
+    /// let limiter = client.limiter("exports", "1/h", Away::Closed)?;
+    /// let wait = Duration::from_millis(10);
+    /// limiter.acquire_within(1, wait).await?;
+    /// assert_eq!(limiter.acquire_within(1, wait).await.unwrap_err().kind(), ErrorKind::TimedOut);
+    /// # Ok(()) });
+    /// ```
     ///
     /// # Errors
     ///

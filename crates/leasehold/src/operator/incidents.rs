@@ -348,7 +348,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// The same as [`Client::incidents`].
+    /// The same as [`Client::incidents`], plus [`ErrorKind::Unavailable`] if concurrent writes keep
+    /// conflicting with this one.
     pub async fn set_history_budget(&self, bytes: u64) -> Result<()> {
         const ATTEMPT: &str = "set the history size limit";
         for handle in self.handles() {

@@ -107,7 +107,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Fails if the key is invalid or the store does not support records.
+    /// [`ErrorKind::Invalid`] for an invalid or reserved key, or [`ErrorKind::Unsupported`] as for
+    /// [`Client::job`].
     pub fn idempotency_key(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -219,10 +220,24 @@ impl IdempotencyKey {
     /// This waits while another caller is working. If `work` fails, the ID is freed. If the lock is
     /// lost, the `work` future is dropped, as in [`Lock::run`].
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let event = client.idempotency_key("webhooks/evt_1")?;
+    /// let charge = async |guard: &leasehold::Guard| {
+    ///     Ok::<_, leasehold::Error>(format!("charged under the fencing token {}", guard.fence()))
+    /// };
+    /// let receipt = event.run(charge).await?;
+    /// assert_eq!(event.run(charge).await?, receipt, "a duplicate gets the stored result");
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
-    /// Any error from `work`, [`IdempotencyKey::begin`] or [`Processing::finish`]. If
-    /// [`Error::is_no_result`] is true, the work for [that error's key](Error::key) is done.
+    /// - [`ErrorKind::Lost`] if the lock was lost while `work` ran.
+    /// - Any error from `work`, [`IdempotencyKey::begin`] or [`Processing::finish`].
+    ///
+    /// If [`Error::is_no_result`] is true, the work for [that error's key](Error::key) is done.
     pub async fn run<E: From<Error>>(
         &self,
         work: impl AsyncFnOnce(&Guard) -> Result<String, E>,
@@ -250,11 +265,26 @@ impl IdempotencyKey {
     /// Determines whether this caller should run the work. It waits for another caller and retries
     /// transient errors for up to `wait`, or indefinitely for `None`.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// use leasehold::Delivery;
+    ///
+    /// let event = client.idempotency_key("webhooks/evt_1")?;
+    /// match event.begin(None).await? {
+    ///     // Do the work, and then record its result.
+    ///     Delivery::First(processing) => processing.finish(Some("ch_1")).await?,
+    ///     Delivery::Done(result) => println!("already done: {result:?}"),
+    /// }
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
     /// - [`ErrorKind::InProgress`] if another caller is still working after `wait`.
     /// - [`ErrorKind::PayloadMismatch`] if the ID was used with a different payload.
     /// - [`ErrorKind::Nested`] if it would wait inside a hold on the same key.
+    /// - [`ErrorKind::Invalid`] if the key's record is not an idempotency key.
     /// - Any error from [`Lock::try_lock`].
     pub async fn begin(&self, wait: Option<Duration>) -> Result<Delivery> {
         self.begin_by(wait, || self.attempt()).await

@@ -152,7 +152,9 @@ impl Partitions {
     ///
     /// # Errors
     ///
-    /// Fails on a permanent error, after which the worker has left the group.
+    /// Returns the permanent error, such as bad credentials or a closed client, that made the
+    /// worker leave the group. Later calls return [`ErrorKind::Invalid`]. Transient store errors
+    /// are retried.
     pub async fn next(&mut self) -> Result<Partition> {
         let ended = || {
             Error::new(ErrorKind::Invalid, "wait for a partition", "the worker has left the group")
@@ -166,8 +168,9 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Fails if a name is empty or duplicated, if there are no names or too many, or if the store
-    /// does not support read locks.
+    /// - [`ErrorKind::Invalid`] if a key is invalid, a name is empty or duplicated, or there are no
+    ///   names or [too many](PartitionGroup::MAX_PARTITIONS).
+    /// - [`ErrorKind::Unsupported`] if the store does not support read locks.
     pub fn partition_group(
         &self,
         group: impl TryInto<Key, Error: fmt::Display>,
@@ -205,9 +208,20 @@ impl PartitionGroup {
 
     /// Joins the group as one worker. A Tokio task maintains its share until the result is dropped.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let group = client.partition_group("orders", ["eu"])?;
+    /// let mut partitions = group.join()?;
+    /// assert_eq!(partitions.next().await?.name(), "eu");
+    /// drop(partitions); // leaves the group
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
-    /// Fails outside a Tokio runtime, or if the client is closed.
+    /// Fails outside a Tokio runtime, or if the client is closed. Store errors are reported by
+    /// [`Partitions::next`].
     pub fn join(&self) -> Result<Partitions> {
         self.membership.handle().ensure_task()?;
         let (group, (sender, gains)) = (self.clone(), mpsc::unbounded_channel());

@@ -82,6 +82,17 @@ impl Pool {
 
     /// Acquires the first free member, or returns `None` if all are busy.
     ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let pool = leasehold::Pool::new([client.mutex("gpu/0")?, client.mutex("gpu/1")?])?;
+    /// match pool.try_lock().await? {
+    ///     Some(guard) => println!("training on {}", guard.key()),
+    ///     None => println!("all GPUs are busy"),
+    /// }
+    /// # Ok(()) });
+    /// ```
+    ///
     /// # Errors
     ///
     /// Any error from [`Lock::try_lock`]. An unreachable member is skipped, and its error is only
@@ -148,8 +159,23 @@ impl Pool {
         trouble.map_or_else(|| refusal.ok_or_else(silent), Err)
     }
 
-    /// Acquires any member, waiting as long as necessary. See [`Lock::lock`] for errors and cancel
-    /// safety.
+    /// Acquires any member, waiting as long as necessary.
+    ///
+    /// Cancel safe like [`Lock::lock`].
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let pool = leasehold::Pool::new([client.mutex("gpu/0")?, client.mutex("gpu/1")?])?;
+    /// let guard = pool.lock().await?;
+    /// println!("training on {}", guard.key());
+    /// guard.release().await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Any error from [`Lock::lock`] for any member. Transient store errors are retried.
     pub async fn lock(&self) -> Result<Guard> {
         let guard = self.first_grant().await;
         self.leave_others(guard).await
@@ -179,7 +205,12 @@ impl Pool {
         guard
     }
 
-    /// Acquires any member, waiting at most `wait`. See [`Lock::lock_within`] for errors.
+    /// Acquires any member, waiting at most `wait`. A zero `wait` tries once.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::TimedOut`] if no member was granted in time, or another error from
+    /// [`Lock::lock_within`].
     pub async fn lock_within(&self, wait: Duration) -> Result<Guard> {
         let handle = self.members[0].handle();
         if wait.is_zero() {

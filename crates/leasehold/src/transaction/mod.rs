@@ -59,6 +59,10 @@ pub struct IdempotentTransaction {
 
 impl Client {
     /// Creates a fenced transaction that locks `keys`, ignoring duplicates. Performs no I/O.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] for an invalid key.
     pub fn transaction<K: TryInto<Key, Error: fmt::Display>>(
         &self,
         keys: impl IntoIterator<Item = K>,
@@ -79,6 +83,10 @@ impl Transaction {
 
     /// Adds an idempotency key, which makes other keys optional. An ID that is also one of the keys
     /// is locked once.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] if `id` is not a valid key.
     pub fn idempotent(
         self,
         id: impl TryInto<Key, Error: fmt::Display>,
@@ -97,6 +105,18 @@ impl Transaction {
     /// `work` must not commit, or errors cannot roll it back. It must not run another transaction
     /// either, because that would commit independently.
     ///
+    /// ```
+    /// # use leasehold::transaction::Connection;
+    /// # async fn example<C: Connection>(
+    /// #     client: leasehold::Client,
+    /// #     connect: impl AsyncFn() -> leasehold::Result<C>,
+    /// #     transfer: impl AsyncFn(&mut C) -> leasehold::Result<()>,
+    /// # ) -> leasehold::Result<()> {
+    /// let accounts = client.transaction(["accounts/1", "accounts/2"])?;
+    /// accounts.run(connect(), async |connection, _guards| transfer(connection).await).await?;
+    /// # Ok(()) }
+    /// ```
+    ///
     /// # Cancel safety
     ///
     /// If the future is dropped during the commit, the work may have taken effect.
@@ -106,12 +126,14 @@ impl Transaction {
     /// After [`ErrorKind::CommitUnknown`], the work may have taken effect. After any other error,
     /// this call has not committed:
     ///
-    /// - Any error from `work` or [`Client::lock_all_within`].
+    /// - Any error from `connect`, `work` or [`Client::lock_all_within`].
     /// - [`ErrorKind::Stale`] if a lock was lost.
     /// - [`ErrorKind::Conflict`] if it conflicted with another database transaction.
     /// - [`ErrorKind::Nested`] if an enclosing scope holds one of the keys.
-    /// - [`ErrorKind::Invalid`] if a table is missing, the connection is already in a transaction,
-    ///   or `work` committed or rolled back by itself.
+    /// - [`ErrorKind::Invalid`] if there are no keys, a table or a permission is missing, the
+    ///   connection is already in a transaction, `work` committed or rolled back by itself, or the
+    ///   database rejected the commit.
+    /// - [`ErrorKind::Unavailable`] if one of leasehold's statements failed for another reason.
     pub async fn run<C: Connection, T, E: From<Error>>(
         &self,
         connect: impl Future<Output = Result<C, E>>,
@@ -250,15 +272,36 @@ impl IdempotentTransaction {
         Self { fingerprint: to_hex(&Sha256::digest(payload)), ..self }
     }
 
-    /// Like [`Transaction::run`], but skips the work if the ID is already done.
+    /// Runs `work` in a fenced transaction unless the ID is already done. See [`Transaction::run`].
     ///
     /// If the result is [too large](IdempotencyKey::MAX_RESULT), or contains NUL on PostgreSQL, the
     /// work is committed without storing it.
     ///
+    /// ```
+    /// # use leasehold::transaction::Connection;
+    /// # async fn example<C: Connection>(
+    /// #     client: leasehold::Client,
+    /// #     connect: impl AsyncFn() -> leasehold::Result<C>,
+    /// #     transfer: impl AsyncFn(&mut C) -> leasehold::Result<String>,
+    /// # ) -> leasehold::Result<()> {
+    /// use leasehold::Delivery;
+    ///
+    /// let once = client.transaction(["accounts/1", "accounts/2"])?.idempotent("transfers/7")?;
+    /// match once.run(connect(), async |connection, _guards| transfer(connection).await).await? {
+    ///     Delivery::First(receipt) => println!("committed: {receipt}"),
+    ///     Delivery::Done(receipt) => println!("already done: {receipt:?}"),
+    /// }
+    /// # Ok(()) }
+    /// ```
+    ///
     /// # Errors
     ///
-    /// Also returns [`ErrorKind::InProgress`] and [`ErrorKind::PayloadMismatch`]. It is safe to
-    /// retry after any error.
+    /// - [`ErrorKind::InProgress`] if another caller still holds the ID after the
+    ///   [wait](Transaction::wait).
+    /// - [`ErrorKind::PayloadMismatch`] if the ID was used with a different payload.
+    /// - The errors of [`Transaction::run`], except that keys are optional.
+    ///
+    /// It is safe to retry after any error.
     pub async fn run<C: Connection, E: From<Error>>(
         &self,
         connect: impl Future<Output = Result<C, E>>,

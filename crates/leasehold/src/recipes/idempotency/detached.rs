@@ -32,6 +32,11 @@ impl IdempotencyKey {
     ///
     /// [The hold's](IdempotencyKey::detached_lock) fingerprint takes precedence over this key's. If
     /// both set `keep`, the longer one applies.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Lost`] if the hold was lost before the work was recorded, so another caller may
+    /// repeat it. Also fails if a store request fails.
     pub async fn finish_detached(
         &self,
         grant: &Grant,
