@@ -1,5 +1,5 @@
-//! Batches requests when the store handle is busy. Three scripts each handle many uncontended
-//! mutexes at once: one acquires them, one releases them, and one also writes their records.
+//! Batches requests when the store handle is busy. Separate scripts acquire, release and seal many
+//! uncontended mutexes at once.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,7 @@ use super::texts::Texts;
 use super::wire::answers::BatchEntry;
 use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 
-/// The maximum batch size. Larger batches save the server little time and delay the first response.
+/// Larger batches save the server little time and delay the first response.
 const MOST: usize = 16;
 
 /// A claim with its session, its request number, and whether an existing record rejects it.
@@ -45,7 +45,7 @@ impl RedisBatches {
         })
     }
 
-    /// Tries to acquire a free mutex. Returns `None` if the claim must be sent individually.
+    /// Returns `None` if the claim must be sent individually.
     pub(super) async fn enter(
         self: &Arc<Self>,
         terms: &SessionTerms,
@@ -63,7 +63,7 @@ impl RedisBatches {
             .await
     }
 
-    /// Releases an uncontended mutex. Returns `false` if the release must be sent individually.
+    /// Returns `false` if the release must be sent individually.
     pub(super) async fn leave(self: &Arc<Self>, claim: &Claim) -> Result<bool, Failure> {
         if !self.suits(claim) {
             return Ok(false);
@@ -180,8 +180,8 @@ impl RedisBatches {
         answer.await.or_else(|failure| self.refused(failure))
     }
 
-    /// Falls back to individual requests if the server rejects a batch. A single request can cause
-    /// that, if its key is forbidden, is in another slot or needs memory.
+    /// Falls back to individual requests if the server rejects a batch. One request can cause that,
+    /// if its key is forbidden, is in another slot or needs memory.
     fn refused<A>(&self, failure: Failure) -> BatchAnswers<A, Sign> {
         self.has_slots.fetch_or(failure.is_across_slots(), Ordering::Relaxed);
         // Key permissions are checked before a script starts. Only the seal script can hit a

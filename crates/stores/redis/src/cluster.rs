@@ -29,28 +29,23 @@ use super::wire::{
     named_at,
 };
 
-/// The backoff range while a slot is migrating or the nodes disagree.
+/// Applies while a slot is migrating or the nodes disagree.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
-/// The backoff range for resubscribing. Its minimum also limits how often the topology is refreshed
-/// in the background.
+/// The minimum also limits how often the topology is refreshed in the background.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// One store handle's view of a cluster. The *topology* maps slots to nodes.
+/// One store handle's view of a cluster.
 #[derive(Debug)]
 pub(super) struct Cluster {
     config: Config,
-    /// The nodes in the URL.
     seeds: Vec<Member>,
     inbox: Arc<Inbox>,
     state: Mutex<ClusterState>,
-    /// The topology query in flight, shared by all callers that need it.
+    /// The topology query in flight, shared by all callers.
     looks: Flights<(), (), Failure>,
-    /// Set while a background task refreshes the topology.
     refreshing: Arc<AtomicBool>,
-    /// Whether the warning about missing wake-up notifications was logged.
     pub(super) told_deaf: AtomicBool,
-    /// Set while a background task is about to resubscribe to the sessions' channels.
     listening: Arc<AtomicBool>,
 }
 
@@ -84,8 +79,7 @@ impl Cluster {
         &self.config
     }
 
-    /// Sends `request` to the node that serves `slot`, within the timeout. It is retried, on any
-    /// node, only if it is known not to have been executed.
+    /// Retries, on any node, only if the request is known not to have been executed.
     pub(super) async fn request<T, F>(
         self: &Arc<Self>,
         purpose: Purpose,
@@ -132,7 +126,7 @@ impl Cluster {
             }
             turns += 1;
             // Follow the first redirect immediately. A second one means that a migration is in
-            // progress, which takes time.
+            // progress.
             if turns > 1 && there.is_none() {
                 let pause = backoff.next_wait();
                 // With too little time left, a healthy node would appear unresponsive.
@@ -144,7 +138,7 @@ impl Cluster {
         }
     }
 
-    /// Refreshes the topology and returns whether another node has taken over `slot` from `node`.
+    /// Refreshes the topology to see whether another node has taken over `slot`.
     async fn replaced(self: &Arc<Self>, node: &Member, slot: u16, until: Moment) -> bool {
         let left = until.since(clock::now());
         let refreshed = tokio::time::timeout(left, self.refresh()).await;
@@ -154,7 +148,7 @@ impl Cluster {
         matches!(refreshed, Ok(Ok(()))) && serving(&self.state.lock()).unwrap_or(false)
     }
 
-    /// Returns the node that serves `slot`, refreshing the topology if it is unknown.
+    /// Refreshes the topology if the slot's node is unknown.
     async fn serving(self: &Arc<Self>, slot: u16, until: Moment) -> Result<Member, Failure> {
         let known = || self.state.lock().topology.as_ref()?.serving(slot).cloned();
         if let Some(node) = known() {
@@ -198,8 +192,8 @@ impl Cluster {
     }
 }
 
-/// Ensures that only one background task of a kind runs. It is released on drop, because the task's
-/// runtime may shut down before the task finishes.
+/// Allows only one background task of a kind. It is released on drop, because the task's runtime
+/// may shut down first.
 struct BackgroundTurn(Arc<AtomicBool>);
 
 impl BackgroundTurn {
@@ -215,8 +209,7 @@ impl Drop for BackgroundTurn {
     }
 }
 
-/// Refreshes the topology if a caller gives up on an unresponsive node before the cause is known.
-/// Nothing else would trigger a refresh in that case.
+/// Refreshes the topology if a caller gives up on an unresponsive node, since nothing else would.
 struct GivenUp<'a> {
     cluster: &'a Arc<Cluster>,
     began: Moment,
@@ -226,7 +219,7 @@ impl Drop for GivenUp<'_> {
     fn drop(&mut self) {
         let Cluster { config, inbox, .. } = &**self.cluster;
         let waited = clock::now().since(self.began);
-        // Computing the patience scans all sessions, so skip it after a fast response.
+        // Computing the response timeout scans all sessions, so skip it after a fast response.
         if waited >= LEAST.min(config.timeout)
             && waited >= inbox.stake().patience(config.timeout)
             && Handle::try_current().is_ok()

@@ -104,7 +104,7 @@ pub struct Config {
     pub(super) replicas: u32,
     /// How long a server that may have lost locks grants no new ones. No TTL may be longer.
     pub quarantine: Option<Duration>,
-    /// Whether the eviction warning was logged. All servers of a store share it.
+    /// Shared by all servers of a store, so that the warning is logged once.
     pub(super) warned: Arc<AtomicBool>,
 }
 
@@ -160,7 +160,6 @@ impl Config {
         }
     }
 
-    /// Parses `HOST:PORT/DATABASE`.
     fn of_server(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let mut servers =
             Self::each(url, PORT, &url.path, &mut read_options(url, SERVER, FORMER)?, provider)?;
@@ -245,7 +244,7 @@ impl Config {
         Ok(places.map(|place| Self { place, ..common.clone() }).collect())
     }
 
-    /// The settings that all servers in the URL share, without an address.
+    /// The settings that all servers in the URL share.
     fn common(
         url: &StoreUrl<'_>,
         database: &str,
@@ -323,7 +322,6 @@ impl Config {
         }
     }
 
-    /// Whether the server is part of a Redlock quorum.
     pub(super) fn votes(&self) -> bool {
         self.scheme.starts_with("redlock")
     }
@@ -332,7 +330,7 @@ impl Config {
         Self { place: Location::Node(Address::Tcp(node)), ..self.clone() }
     }
 
-    /// Returns `None` if the address must be discovered through sentinels or cluster nodes.
+    /// Returns `None` if the address must be discovered first.
     pub(super) fn address(&self) -> Option<&Address> {
         match &self.place {
             Location::At(address)
@@ -344,7 +342,7 @@ impl Config {
     }
 }
 
-/// Parses the options, including those that an application's URL may contain for redis-py.
+/// Also accepts the redis-py options that an application's URL may contain.
 fn read_options(
     url: &StoreUrl<'_>,
     known: &[&'static str],
@@ -375,7 +373,7 @@ fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
     options.duration(name, QUARANTINES)
 }
 
-/// Reads a user and a password from the options. A `nopass` user has an empty password.
+/// A `nopass` user has an empty password.
 fn login(
     options: &mut Options,
     user: &str,

@@ -26,16 +26,15 @@ const POLL: Duration = Duration::from_millis(50);
 /// How often a waiter checks its position anyway, in case a notification was lost.
 pub const RECHECK: Duration = Duration::from_secs(2);
 
-/// Extra delay between checks for each turn ahead of a waiter, up to [`SELDOM`], so that 100,000
-/// waiters do not overload the server. Turns are rarely shorter than this, so a waiter that misses
-/// its notification still checks within [`RECHECK`] of its turn.
+/// Keeps 100,000 waiters from overloading the server. Turns are rarely shorter than this, so a
+/// waiter that misses its notification still checks within [`RECHECK`] of its turn.
 const TURN: Duration = Duration::from_millis(1);
 const SELDOM: Duration = Duration::from_secs(10);
 
 /// After a lease expires, each waiter checks this much later than the one ahead of it.
 pub const STAGGER: Duration = Duration::from_millis(20);
 
-/// The most keys that one script may lock. A running script blocks all other clients.
+/// A running script blocks all other clients.
 const TOGETHER: usize = RENEW_BATCH;
 
 impl Redis {
@@ -164,7 +163,7 @@ impl Redis {
         }
     }
 
-    /// Validates the key and returns the session's terms. Fails if the session is closed.
+    /// Fails if the key is reserved or the session is closed.
     fn entering(&self, session: &SessionId, claim: &Claim) -> Result<SessionTerms> {
         keys::admit(&claim.key, ENTER, self)?;
         let terms = self.inbox.terms(session);
@@ -187,7 +186,8 @@ impl Redis {
                 Some(BatchEntry::Recorded(record)) => return Ok(Entered::Recorded(record)),
                 None => {}
             }
-            // Closing the session released its claims, and would miss a later request.
+            // Closing the session has already released its claims, and would not release one that
+            // is requested now.
             if self.inbox.terms(session).is_none() {
                 return Ok(Entered::Closed);
             }
@@ -264,10 +264,9 @@ impl Redis {
         answer.await
     }
 
-    /// Subscribes to the channel that notifies a waiter of its grant.
     async fn hear(&self, terms: &SessionTerms, claim: &Claim) -> Result<Subscription, Failure> {
-        // Register first, because an earlier claim's subscription may be cancelled right after this
-        // claim finds it. This claim is then woken, and subscribes again.
+        // Register the channel first, because an earlier claim may unsubscribe right after this one
+        // finds the subscription. This claim is then woken and subscribes again.
         let channel = channel_name(&self.servers.told_by(terms, &claim.key));
         self.inbox.woken_by(claim.id, &channel);
         self.servers.hear(terms, &claim.key).await
@@ -276,7 +275,7 @@ impl Redis {
 
 /// Returns how long a waiter waits for a notification before checking again.
 ///
-/// Leases ahead of it may have expired after `lapse`, and `is_told` says whether their release is
+/// Leases ahead of it may expire after `lapse`. `is_told` says whether their release is
 /// announced. Up to `limit` claims are granted per turn.
 pub fn recheck(lapse: Option<Duration>, rank: u32, limit: u32, is_told: bool) -> Duration {
     let most = if is_told || rank > 0 {

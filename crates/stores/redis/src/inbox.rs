@@ -17,10 +17,9 @@ use super::keys;
 use super::session::SessionTerms;
 use super::wire::{ForgottenHold, Listener, Stake};
 
-/// How many closed sessions are remembered, so that a late `enter` cannot use one.
+/// Closed sessions are remembered so that a late `enter` cannot use one.
 const CLOSED: usize = 256;
 
-/// The handle does not sweep for stale claims while it has fewer than this.
 const MANY: usize = 1024;
 
 /// A claim is stale if this handle sent no request for it for its TTL plus this long. The last
@@ -34,25 +33,23 @@ const CHANNEL: &str = "leasehold:wake:";
 pub struct Inbox {
     pub mailbox: Mailbox,
     pub pace: Pace,
-    /// Whether the handle restores its holds after a server crash.
     puts_back: bool,
     state: Mutex<InboxState>,
 }
 
 #[derive(Debug, Default)]
 struct InboxState {
-    /// The sessions that receive messages, by channel.
+    /// The key is the session's channel.
     heard: HashMap<String, (SessionId, SessionTerms)>,
     closed: VecDeque<SessionId>,
     claims: HashMap<ClaimId, KnownClaim>,
-    /// The number of claims per session, which is usually zero by the time it closes. The gateway
-    /// has one session per claim, and must not scan all claims on every release.
+    /// The number of claims per session, usually zero when it closes. The gateway has one session
+    /// per claim, and must not scan all claims on every release.
     counts: HashMap<SessionId, usize>,
-    /// The number of claims that triggers the next sweep.
+    /// The number of claims that triggers the next sweep for stale ones.
     look_from: usize,
     /// The notification channel of each claim that has waited. Claims in one slot may share it.
     channels: HashMap<ClaimId, String>,
-    /// How many claims use each of those channels.
     wakes: HashMap<String, usize>,
     /// How often all claims were scanned to find one session's.
     #[cfg(test)]
@@ -92,13 +89,13 @@ impl KnownClaim {
         SessionTerms::of(&self.session).map_or(Duration::ZERO, |terms| terms.ttl())
     }
 
-    /// Whether the deadline is still ahead. After it, another client may have held the lock.
+    /// After the deadline, another client may have held the lock.
     fn is_in_time(&self) -> bool {
         clock::now() < self.sent + Timing::trusted(self.ttl())
     }
 
-    /// Whether the claim is stale. Either the server was unreachable for longer than the TTL, so no
-    /// release was acknowledged, or another process took over the claim and will release it.
+    /// A claim becomes stale if the server was unreachable for longer than the TTL, so that no
+    /// release was acknowledged, or if another process took it over and will release it.
     fn has_ended(&self) -> bool {
         clock::now() > self.sent + self.ttl() * 2 + IDLE
     }
@@ -218,7 +215,7 @@ impl Inbox {
         ended
     }
 
-    /// Records that a claim needs `channel` in addition to its session's channel.
+    /// The claim needs `channel` in addition to its session's channel.
     pub(super) fn woken_by(&self, claim: ClaimId, channel: &str) {
         let mut state = self.state.lock();
         let InboxState { claims, channels, wakes, .. } = &mut *state;
@@ -230,7 +227,7 @@ impl Inbox {
         }
     }
 
-    /// Records that a claim is held and that its owner knows.
+    /// The claim's owner must already know of the grant.
     pub(super) fn holds(&self, claim: ClaimId, fence: Fence) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.held = Some(fence);
@@ -265,7 +262,7 @@ impl Inbox {
         }
     }
 
-    /// Whether the claim's deadline is still ahead, as far as this handle knows.
+    /// Returns `true` for a claim that this handle does not know.
     pub(super) fn is_in_time(&self, claim: ClaimId) -> bool {
         self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_in_time)
     }
@@ -313,8 +310,8 @@ impl Listener for Inbox {
                 let mut fence = words.next().and_then(keys::number).map(Fence::new);
                 if let Some(known) = self.state.lock().claims.get_mut(&claim) {
                     // A grant with a shortened lease may expire, and must not be restored
-                    // afterwards. Withhold the token so that the waiter asks again, which resets
-                    // its TTL.
+                    // afterwards. Withhold the token so that the waiter sends another request,
+                    // which resets its TTL.
                     fence.take_if(|_| self.puts_back && known.ttl() > LONG_TTL);
                     known.held = fence.or(known.held);
                 }

@@ -7,7 +7,6 @@ use leasehold_core::slot::tag;
 use leasehold_core::{ClaimId, Fence, Key, Note, Party};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-/// The prefix of every auxiliary key.
 const OWN: &str = "leasehold:{";
 
 /// The kinds of auxiliary keys in [`names`], in order.
@@ -33,7 +32,7 @@ pub fn name_beside(key: &Key, kind: &str) -> String {
     name
 }
 
-/// Appends [`name_beside`]. `tag` is the hash tag of the key's slot.
+/// Appends [`name_beside`]. `tag` is the key's hash tag.
 pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) {
     text.push_str(OWN);
     text.push_str(tag);
@@ -43,7 +42,7 @@ pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) 
     text.push_str(key);
 }
 
-/// The name of a request's tombstone, in the same slot as `key`.
+/// The tombstone is in the same slot as `key`.
 pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
     let mut name = String::with_capacity(48);
     write_tombstone(&mut name, key, request);
@@ -86,7 +85,6 @@ pub fn beside_as(kind: &str, name: &[u8]) -> Option<Key> {
     (found == tag(key)).then(|| Key::new(key).ok())?
 }
 
-/// Prefixes `what` with the hash tag of the key's slot.
 pub(super) fn in_slot_of(key: &Key, what: &str) -> String {
     format!("{{{}}}:{what}", tag(key.as_str()))
 }
@@ -104,14 +102,13 @@ pub(super) fn write_tail(text: &mut String, channel: &str, owner: &str, note: &N
     text.extend([owner, note.as_str()]);
 }
 
-/// Parses the holder from a key's metadata. `left` is its remaining TTL.
+/// Parses the holder from a key's metadata. `left` is the key's remaining TTL.
 pub(super) fn holder(memory: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
     // The second character says whether there may be a queue. The last fencing token follows.
     let is_ours = memory.starts_with(b"1- ") || memory.starts_with(b"1+ ");
     grant(memory.get(BEFORE_GRANT..).filter(|_| is_ours)?, now, left)
 }
 
-/// The offset of the grant in a key's metadata.
 const BEFORE_GRANT: usize = 20;
 
 /// Parses a grant in the format shared with Redlock. `left` is its remaining TTL.

@@ -41,7 +41,7 @@ impl Tombstones {
         OpenRequest { tombstones: self, key, number, claims }
     }
 
-    /// Returns a tombstone that must be written before the claim's next request.
+    /// Returns a tombstone to write before the claim's next request.
     pub(super) fn due(&self, claim: ClaimId) -> Option<String> {
         self.due.lock().get(&claim)?.last().cloned()
     }
@@ -60,7 +60,7 @@ impl Tombstones {
     }
 }
 
-/// A request in flight. Dropping it without a response makes its tombstone due.
+/// Dropping this without a response makes the request's tombstone due.
 #[derive(Debug)]
 pub(super) struct OpenRequest<'a> {
     tombstones: &'a Tombstones,
@@ -74,7 +74,7 @@ impl OpenRequest<'_> {
         keys::name_of_tombstone(self.key, self.number)
     }
 
-    /// Finishes the request. No tombstone is needed if it succeeded or had no effect.
+    /// No tombstone is needed if the request succeeded or had no effect.
     pub(super) fn end<T>(mut self, result: Result<T, Failure>) -> Result<T, Failure> {
         if result.as_ref().err().is_none_or(Failure::had_no_effect) {
             self.claims = &[];

@@ -60,8 +60,8 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The properties that the `quarantine` option adds. Clients restore their own holds and the server
-/// needs no disk, so a power loss is no worse than a crash.
+/// Clients restore their own holds and the server needs no disk, so a power loss is no worse than a
+/// crash.
 const PUT_BACK: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 
@@ -122,7 +122,7 @@ const SCHEMES: &[&str] = &[
     "rediss+cluster",
 ];
 
-/// Treats Valkey schemes as aliases, so that `valkeys+cluster:` means `rediss+cluster:`.
+/// Valkey schemes are aliases, so `valkeys+cluster:` means `rediss+cluster:`.
 fn open(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
     let renamed = url.strip_prefix("valkey").map(|rest| format!("redis{rest}"));
     Ok(Arc::new(Redis::of(Config::parse_with(renamed.as_deref().unwrap_or(url), provider)?)))

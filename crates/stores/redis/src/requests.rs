@@ -19,7 +19,6 @@ use super::wire::scripts::{self, Script};
 use super::wire::{Failure, FailureExt as _, answers};
 use super::{Redis, keys};
 
-/// The most concurrent requests per call.
 pub(super) const AT_ONCE: usize = 256;
 
 impl Redis {
@@ -44,7 +43,6 @@ impl Redis {
         }
     }
 
-    /// Writes the tombstones for a claim's unacknowledged requests.
     pub(super) async fn bury_requests(&self, claim: ClaimId) -> Result<(), Failure> {
         while let Some(tombstone) = self.tombstones.due(claim) {
             let names = [tombstone];
@@ -169,7 +167,7 @@ impl Redis {
         Ok(sealed)
     }
 
-    /// Lists the keys that have a record, with each record's remaining TTL.
+    /// Returns each key with its record's remaining TTL.
     pub(super) async fn ask_for_records(
         &self,
         prefix: &str,
@@ -282,7 +280,6 @@ impl Redis {
         Ok(try_join_all(each).await?.concat())
     }
 
-    /// Like [`Self::beat`], but always in a single request.
     async fn beat_at_once(
         &self,
         terms: &SessionTerms,
@@ -295,8 +292,8 @@ impl Redis {
             (terms.millis(), roll.iter().map(|claim| claim.id.to_hex()).collect::<Vec<_>>());
         let mut arguments = vec![ttl.as_str()];
         // If another process opened the session, this handle cannot tell whether its claims are
-        // still waiting. In any other session, an unknown claim must be held: it may have been
-        // reported lost, and its owner may be retrying without having seen that.
+        // still waiting. In any other session, an unknown claim must be renewed as a hold: it may
+        // have been reported lost, and its owner may be retrying without having seen that.
         let is_foreign = !self.inbox.hears(terms);
         for (claim, token) in roll.iter().zip(&tokens) {
             let may_wait = !must_hold && (is_foreign || self.inbox.is_waiting(claim.id));
@@ -359,7 +356,7 @@ impl Redis {
     }
 }
 
-/// The record's retention, rounded up to whole milliseconds for the server.
+/// Rounds up to whole milliseconds.
 fn keep_of(record: &Record) -> String {
     record.keep().as_nanos().div_ceil(1_000_000).to_string()
 }

@@ -13,7 +13,7 @@ use super::keys;
 use super::session::SessionTerms;
 use super::wire::{Connection, Failure, FailureExt as _, Visit};
 
-/// Takes about a millisecond on the server.
+/// Renewing this many claims takes the server about a millisecond.
 pub(super) const RENEW_BATCH: usize = 256;
 
 #[derive(Debug)]
@@ -22,14 +22,11 @@ pub(super) enum Servers {
     Many(Arc<Cluster>),
 }
 
-/// Whether a waiter will be notified of its grant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Subscription {
     /// Just subscribed, so earlier messages may have been missed.
     New,
-    /// Already subscribed.
     Open,
-    /// Notifications are unavailable.
     Deaf,
 }
 
@@ -51,7 +48,7 @@ impl Servers {
         }
     }
 
-    /// Sends `request` to the server that has the key `name`, within the timeout.
+    /// Sends `request` to the server that has the key `name`.
     pub(super) async fn request<T, F>(
         &self,
         name: &str,
@@ -79,7 +76,7 @@ impl Servers {
         }
     }
 
-    /// Connects, and subscribes to the session's channel if `listens` is set.
+    /// Also subscribes to the session's channel if `listens` is set.
     pub(super) async fn begin(&self, terms: &SessionTerms, listens: bool) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
@@ -126,7 +123,7 @@ impl Servers {
         }
     }
 
-    /// Whether one script can access all of these keys. In a cluster, they must share a slot.
+    /// In a cluster, one script can only access keys that share a slot.
     pub(super) fn are_together(&self, claims: &[Claim]) -> bool {
         let slot = |claim: &Claim| slot(claim.key.as_str());
         match self {
@@ -135,8 +132,8 @@ impl Servers {
         }
     }
 
-    /// The most claims per renewal. In a cluster, nearly every claim is in a different slot, so
-    /// each is renewed separately and an unreachable node only affects its own claims.
+    /// In a cluster, nearly every claim is in a different slot. Renewing each one separately also
+    /// means that an unreachable node only affects its own claims.
     pub(super) fn renew_batch(&self) -> usize {
         match self {
             Self::One(_) => RENEW_BATCH,
@@ -144,7 +141,6 @@ impl Servers {
         }
     }
 
-    /// Subscribes to the channel that notifies a waiter of its grant.
     pub(super) async fn hear(
         &self,
         terms: &SessionTerms,
@@ -169,8 +165,7 @@ impl Servers {
         Ok(if heard? { Subscription::New } else { Subscription::Open })
     }
 
-    /// Unsubscribes from a slot's channel in the background. A failure only leaves an unused
-    /// subscription.
+    /// Runs in the background. A failure only leaves an unused subscription.
     pub(super) fn unhear(&self, channel: String) {
         if let Self::Many(cluster) = self {
             let cluster = Arc::clone(cluster);

@@ -21,13 +21,12 @@ use super::session::SessionTerms;
 use super::wire::{Failure, FailureExt as _, retry_read};
 use super::{GUARANTEES, PROPERTIES, PUT_BACK, Redis, keys};
 
-/// The most fencing tokens per reservation, which is the last 100 ms of the server's clock. A
-/// server with stale data does not know the previous reservation, so a new one must not reach far
-/// back.
+/// Covers the last 100 ms of the server's clock, at one token per microsecond. A server with stale
+/// data does not know the previous reservation, so a new one must not reach far back.
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
-    /// Opens a session, and subscribes to its channel right away if `listens` is set.
+    /// Subscribes to the session's channel right away if `listens` is set.
     async fn begin(&self, terms: &Terms, listens: bool) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
@@ -38,8 +37,8 @@ impl Redis {
         Ok(opening.done())
     }
 
-    /// Sends a request for `key`, and adds `attempt` to any error. `request` is a closure because
-    /// its 3 KB future would be copied twice as an argument.
+    /// Adds `attempt` to any error. `request` is a closure because its 3 KB future would be copied
+    /// twice as an argument.
     async fn about<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         key: &Key,
@@ -238,8 +237,8 @@ impl Store for Redis {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    /// For 10,000 claims, the driver takes longer to parse the response than the server to build
-    /// it.
+    /// `most` saves client time: for 10,000 claims, the driver takes longer to parse the response
+    /// than the server takes to build it.
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         self.about(key, "inspect", || retry_read(|| self.ask_for_head(key, most))).await
     }

@@ -41,7 +41,6 @@ impl Texts {
         }
     }
 
-    /// Adds the five [names](keys::names) of a key.
     pub(super) fn add_names(&mut self, key: &Key) {
         let (key, tag) = (key.as_str(), tag(key.as_str()));
         self.add(|text| text.push_str(key));

@@ -13,7 +13,7 @@ use super::super::wire::{Failure, FailureExt as _, Listener, Stake, Visit};
 use super::{BackgroundTurn, Cluster, Purpose, RETRY};
 
 impl Cluster {
-    /// Resubscribes to the sessions' channels in the background, retrying while sessions exist.
+    /// Runs in the background, and retries while sessions exist.
     pub(super) fn listen_again(self: &Arc<Self>) {
         let Some(mut turn) = BackgroundTurn::take(&self.listening) else { return };
         let cluster = Arc::downgrade(self);
@@ -59,7 +59,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Subscribes to a channel on its slot's node. Returns whether the subscription is new.
+    /// Returns whether the subscription is new.
     pub(in super::super) async fn hear(self: &Arc<Self>, channel: &str) -> Result<bool, Failure> {
         let slot = slot(channel);
         let hear = self.request(Purpose::Messages, slot, async |visit: Visit| {

@@ -1,4 +1,4 @@
-//! Topology discovery: asks the nodes which of them serves which slots.
+//! Discovers which cluster node serves which slots.
 
 use std::sync::Arc;
 
@@ -86,7 +86,7 @@ impl Cluster {
         known
     }
 
-    /// Stores a topology, and disconnects from nodes that are neither primaries nor seeds.
+    /// Also disconnects from nodes that are neither primaries nor seeds.
     fn adopt(self: &Arc<Self>, topology: Topology) {
         let primaries = topology.primaries();
         let mut state = self.state.lock();
@@ -103,7 +103,7 @@ impl Cluster {
         }
     }
 
-    /// Refreshes the topology in the background, after a node failure or a redirect.
+    /// Refreshes the topology in the background.
     pub(super) fn refresh_soon(self: &Arc<Self>) {
         let Some(turn) = BackgroundTurn::take(&self.refreshing) else { return };
         let cluster = Arc::clone(self);
@@ -111,7 +111,7 @@ impl Cluster {
             if let Err(failure) = cluster.refresh().await {
                 tracing::debug!(?failure, store = %cluster.config, "the slot map is unknown");
             }
-            // Many requests can fail at once, as when a node is down. One refresh serves them all.
+            // One refresh serves all the requests that fail together, as when a node is down.
             tokio::time::sleep(RETRY.0).await;
             drop(turn);
         });

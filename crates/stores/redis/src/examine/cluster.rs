@@ -8,7 +8,6 @@ use leasehold_store::url::Member;
 use super::super::config::Config;
 use super::super::wire::{Failure, Wire, fact, within};
 
-/// The permissions that these checks need.
 const ALLOW: &str = "ACL SETUSER <user> +cluster|info +cluster|nodes +config|get";
 
 /// One node's view of the cluster. A field is `None` if the node rejected the command.
@@ -72,7 +71,6 @@ impl ClusterFacts {
         Finding::fine("cluster", "The cluster is up, and every slot is served.")
     }
 
-    /// Checks whether a failover is possible, and for which nodes.
     fn members(&self, name: impl Fn(&NodeLine<'_>) -> String) -> Vec<Finding> {
         let Some(nodes) = &self.nodes else {
             let says = "The node rejects CLUSTER NODES, so the cluster's nodes and whether each \
@@ -113,7 +111,6 @@ impl ClusterFacts {
         found
     }
 
-    /// Checks whether one node's failure stops all locking.
     fn coverage(&self) -> Option<Finding> {
         let Some(full) = &self.full_coverage else {
             let says = "The node rejects CONFIG GET, so it is unknown whether all locking stops \
@@ -130,7 +127,6 @@ impl ClusterFacts {
     }
 }
 
-/// Checks whether waiters are notified of their grants.
 fn wake_ups(version: Option<&str>) -> Finding {
     match version.and_then(|version| version.split('.').next()?.parse().ok()) {
         Some(7..=u32::MAX) => {
@@ -156,7 +152,6 @@ fn wake_ups(version: Option<&str>) -> Finding {
 #[derive(Debug)]
 struct NodeLine<'a> {
     id: &'a str,
-    /// Whether this is the node that responded.
     is_asked: bool,
     ip: &'a str,
     port: u16,

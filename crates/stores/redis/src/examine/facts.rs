@@ -7,15 +7,11 @@ use leasehold_store::findings::Finding;
 
 use super::super::wire::{Failure, Role, Wire, fact, within};
 
-/// The permissions that these checks need.
 const ALLOW: &str = "ACL SETUSER <user> +info +config|get";
-/// Warn once this percentage of a limit is used.
 const NEAR: u64 = 80;
-/// The consequence of a lost grant.
 const TWO: &str = "Two clients may then hold the same lock for up to a TTL, and only their \
                    fencing tokens distinguish them.";
 
-/// The settings to read with `CONFIG GET`.
 const DIRECTIVES: [&str; 8] = [
     "appendonly",
     "appendfsync",
@@ -53,8 +49,8 @@ impl Facts {
         fact(self.info.as_ref()?, name)
     }
 
-    /// Compatible servers report the Redis version that they emulate as `redis_version`, and their
-    /// real version under their own name.
+    /// Compatible servers report their real version under their own name, and an emulated one as
+    /// `redis_version`.
     pub(super) fn version(&self) -> Option<String> {
         let own = |name: &str| {
             let version = self.fact(&format!("{}_version", name.to_lowercase()))?;
@@ -114,7 +110,6 @@ impl Facts {
         Some(Finding::danger("role", says).change(primary))
     }
 
-    /// Checks whether a restart loses grants.
     fn durability(&self) -> Vec<Finding> {
         let appends = match (self.fact("aof_enabled"), self.directive("appendonly")) {
             (Some(enabled), _) => enabled == "1",
@@ -205,7 +200,6 @@ impl Facts {
         .change("CONFIG SET appendonly yes\nCONFIG SET appendfsync always\nCONFIG REWRITE")
     }
 
-    /// Checks whether the server may evict locks, and whether its memory is nearly full.
     fn eviction(&self) -> Vec<Finding> {
         let number = |name: &str| self.directive(name).and_then(|value| value.parse().ok());
         let limit = self.number("maxmemory").or_else(|| number("maxmemory"));
@@ -263,7 +257,6 @@ impl Facts {
         found
     }
 
-    /// Checks which grants a failover may lose.
     fn replication(&self) -> Option<Finding> {
         if self.fact("role")? != "master" {
             return None;
@@ -334,8 +327,8 @@ impl Facts {
     }
 }
 
-/// Turns `ip=10.0.0.2,port=6379,state=online,offset=14,lag=1` into
-/// `10.0.0.2:6379 last responded 1 s ago`.
+/// Describes a replica from its `INFO` line, such as
+/// `ip=10.0.0.2,port=6379,state=online,offset=14,lag=1`.
 fn lag(replica: &str) -> Option<String> {
     let fields: HashMap<&str, &str> =
         replica.split(',').filter_map(|field| field.split_once('=')).collect();

@@ -23,7 +23,7 @@ pub(in super::super) enum Entered {
     Behind(Behind),
     /// The script hit its limit on removing expired claims, and must be called again.
     Again,
-    /// The key's other claims have this different limit.
+    /// The limit of the key's other claims.
     Disagrees(u32),
     /// The claim no longer exists, although the request expected it to.
     Gone,
@@ -31,14 +31,13 @@ pub(in super::super) enum Entered {
     Closed,
 }
 
-/// The result of requesting several claims atomically.
 #[derive(Debug)]
 pub(in super::super) enum EnteredAll {
     Held(Vec<Fence>),
     /// The claim at this index was rejected, so none was granted.
     Behind(usize, Behind),
     Again,
-    /// The claim at this index conflicts with this limit on its key.
+    /// The index of the claim, and the conflicting limit on its key.
     Disagrees(usize, u32),
 }
 
@@ -137,7 +136,6 @@ pub(super) fn settled(value: Value) -> Result<(Vec<u8>, bool), Failure> {
     }
 }
 
-/// Collects the responses of a script that may need several calls.
 #[derive(Debug, Default)]
 pub(in super::super) struct Steps {
     /// The first call's result.
@@ -145,7 +143,7 @@ pub(in super::super) struct Steps {
 }
 
 impl Steps {
-    /// Handles one response. After the last call, returns the first call's result.
+    /// After the last call, returns the first call's result.
     ///
     /// The first call already had an effect, so any later failure makes the outcome unknown.
     pub(in super::super) fn answered(
@@ -179,7 +177,6 @@ pub(in super::super) enum BatchEntry {
     Recorded(Written),
 }
 
-/// Returns the result for each claim in a batch, in order.
 pub(in super::super) fn entered_each(
     value: Value,
     claims: usize,
@@ -197,7 +194,7 @@ pub(in super::super) fn entered_each(
     outcomes.into_iter().map(answer).collect()
 }
 
-/// Returns whether the script succeeded for each claim in a renewal or batch, in order.
+/// Returns whether the script succeeded for each claim, in order.
 pub(in super::super) fn flags(value: Value, claims: usize) -> Result<Vec<bool>, Failure> {
     match value {
         Value::BulkString(outcome) if outcome.len() == claims => {
@@ -250,7 +247,6 @@ pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, boo
     Ok((Taken::Drawn(drawn), number(5) == Some(1)))
 }
 
-/// Whether the key may have a waiter.
 pub(in super::super) fn awaited(value: Value) -> Result<bool, Failure> {
     decode(value)
 }

@@ -124,7 +124,7 @@ impl Connection {
         }
     }
 
-    /// Returns the current connection, connecting first if necessary.
+    /// Connects first if necessary.
     async fn live(self: &Arc<Self>) -> Result<Arc<Live>, Failure> {
         loop {
             let search = {
@@ -143,7 +143,7 @@ impl Connection {
         }
     }
 
-    /// Returns the running search, and starts one if there is none or its runtime has shut down.
+    /// Starts a search if there is none or its runtime has shut down.
     fn searching<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a Found {
         let has_ended = |search: &Found| matches!(search.clone().now_or_never(), Some(None));
         if current.search.as_ref().is_some_and(has_ended) {

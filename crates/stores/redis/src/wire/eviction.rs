@@ -6,7 +6,7 @@
 /// Reads `INFO memory` if the user is allowed to.
 pub(super) const SCRIPT: &str = include_str!("../scripts/memory.lua");
 
-/// Returns the policy from `INFO memory` if it can evict a lock.
+/// Returns the policy in `INFO memory` if it can evict a lock.
 pub(super) fn unsafe_policy(info: &str) -> Option<&str> {
     let fact = |name| info.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
     // A managed service may hide its limit, so only an explicit zero means that there is none.

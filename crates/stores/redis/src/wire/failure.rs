@@ -164,7 +164,7 @@ where
     }
 }
 
-/// Sends a read-only request, and retries it once on a new connection if the server closed the old one.
+/// Sends a read-only request, and retries it once if the server closed the connection.
 pub async fn retry_read<T, F>(read: impl Fn() -> F) -> Result<T, Failure>
 where
     F: Future<Output = Result<T, Failure>>,

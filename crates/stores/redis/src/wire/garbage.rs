@@ -9,7 +9,6 @@ use proptest::sample::select;
 
 use super::answers;
 
-/// Generates responses that resemble the scripts' own.
 fn answer() -> impl Strategy<Value = Value> {
     let texts = vec![
         "",

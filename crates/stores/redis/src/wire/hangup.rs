@@ -11,15 +11,13 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use super::dial::dial;
 use crate::config::{Address, Config};
 
-/// The minimum time between probes of an address. Without it, a proxy whose server is down would
-/// get twice as many connections.
+/// Without this limit, a proxy whose server is down would get twice as many connections.
 const REMEMBERED: Duration = Duration::from_secs(10);
 
-/// The addresses that were probed recently and did not show this behavior.
+/// The addresses that did not disconnect on `HELLO` in a recent probe.
 static CLEARED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
 
-/// Whether the server is up but disconnects on `HELLO`. This must happen twice, because a server
-/// can also exit between two commands.
+/// Probes twice, because a server can also exit between two commands.
 pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
     {
         let (mut cleared, now) = (CLEARED.lock(), clock::now());

@@ -13,7 +13,6 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
 
-/// The most requests that can wait concurrently, each on its own connection.
 const LANES: usize = 8;
 
 /// A firewall may have dropped a connection that was idle for this long.
@@ -27,7 +26,7 @@ pub(super) struct Lanes {
     pace: Pace,
 }
 
-/// A connection borrowed for one request. Dropping it closes the connection and aborts the request.
+/// Dropping this closes the connection and aborts its request.
 #[derive(Debug)]
 pub(super) struct Lane<'a> {
     pub(super) wire: Wire,
@@ -40,8 +39,7 @@ impl Lanes {
         Self { idle: Mutex::default(), free: Semaphore::new(LANES), pace }
     }
 
-    /// Takes an idle connection or opens one. If connecting has been failing, backs off for at most
-    /// `patience`.
+    /// Takes an idle connection or opens one, backing off first if connecting has been failing.
     pub(super) async fn take(
         &self,
         patience: Duration,
@@ -72,7 +70,7 @@ impl Lane<'_> {
         self.lanes.pace.reset();
     }
 
-    /// Returns the connection to the pool. It must have no request in flight.
+    /// The connection must have no request in flight.
     pub(super) fn give_back(self) {
         self.lanes.idle.lock().push((clock::now(), self.wire));
     }

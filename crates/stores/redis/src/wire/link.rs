@@ -31,7 +31,6 @@ use super::scripts::Form;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
 
-/// The primary that one sentinel reported, with its configuration epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Named {
     pub(crate) epoch: u64,
@@ -129,7 +128,6 @@ impl Wire {
         Ok(wire)
     }
 
-    /// Sends the setup requests that follow the handshake.
     async fn greet(
         &mut self,
         config: &Config,
@@ -161,7 +159,7 @@ impl Wire {
         Ok(())
     }
 
-    /// Logs one warning per store if the server may evict locks. A failure only skips the warning.
+    /// Logs one warning per store. A failure only skips the warning.
     async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
         if matches!(config.place, Location::Sentinel(_)) || config.warned.load(Ordering::Relaxed) {
             return None;
@@ -190,12 +188,12 @@ impl Wire {
         self.driver.is_finished()
     }
 
-    /// How long the server has left a request without a response. Zero if none is pending.
+    /// Zero if no request is pending.
     pub(crate) fn unanswered(&self) -> Duration {
         self.pulse.unanswered()
     }
 
-    /// Resolves when the server stops responding. `stake` determines how quickly that is detected.
+    /// `stake` determines how quickly an unresponsive server is detected.
     pub(crate) fn silent(
         &self,
         timeout: Duration,
@@ -237,7 +235,7 @@ impl Wire {
         Ok((decode(state?)?, slots?))
     }
 
-    /// Sends a `CLUSTER` subcommand that returns text. Returns `None` if the server rejects it.
+    /// Returns `None` if the server rejects the subcommand.
     pub(crate) async fn cluster_says(&self, what: &str) -> Result<Option<String>, Failure> {
         self.ask(cmd("CLUSTER").arg(what).take()).await?.map(decode).transpose()
     }
@@ -248,7 +246,7 @@ impl Wire {
         decode(self.send_to_primary(scan).await?.map_err(|error| self.failed(&error))?)
     }
 
-    /// Returns whether each key exists, assuming `true` if the server rejects the command.
+    /// Assumes that a key exists if the server rejects the command.
     pub(crate) async fn exist(&self, keys: &[Key]) -> Result<Vec<bool>, Failure> {
         if keys.is_empty() {
             return Ok(Vec::new());
@@ -262,7 +260,6 @@ impl Wire {
         Ok(answers.iter().map(|answer| *answer != Value::Int(0)).collect())
     }
 
-    /// Asks this sentinel for a group's primary.
     pub(crate) async fn named(&self, group: &str) -> Result<Named, Failure> {
         let ask = cmd("SENTINEL").arg("MASTER").arg(group).take();
         let group = group.escape_debug();
@@ -298,8 +295,8 @@ impl Wire {
         self.ask(cmd("INFO")).await?.map(decode).transpose()
     }
 
-    /// Reads a configuration setting. Returns `None` if the server rejects the command, and an
-    /// empty string if there is no such setting.
+    /// Returns `None` if the server rejects the command, and an empty string for an unknown
+    /// setting.
     pub(crate) async fn directive(&self, name: &str) -> Result<Option<String>, Failure> {
         let get = cmd("CONFIG").arg("GET").arg(name).take();
         let Some(answer) = self.ask(get).await? else { return Ok(None) };
@@ -314,8 +311,8 @@ impl Wire {
         Ok(Some(seconds.saturating_mul(1_000_000).saturating_add(micros)))
     }
 
-    /// Sends a command that an ACL or a provider may have disabled. Returns `None` if it is
-    /// rejected.
+    /// Returns `None` if the command is rejected, because an ACL or a provider may have disabled
+    /// it.
     async fn ask(&self, command: Cmd) -> Result<Option<Value>, Failure> {
         match self.driver_send(command).await {
             Ok(answer) => Ok(Some(answer)),
@@ -357,7 +354,6 @@ impl Wire {
     }
 
     pub(super) async fn driver_send(&self, command: Cmd) -> Result<Value, RedisError> {
-        // Clones share the connection.
         match self.connection.clone().send_packed_command(&command).await? {
             Value::ServerError(error) => Err(error.into()),
             value => Ok(value),
@@ -371,7 +367,6 @@ impl Drop for Wire {
     }
 }
 
-/// An authenticated connection.
 struct Handshake {
     connection: MultiplexedConnection,
     driver: BoxFuture<'static, ()>,
@@ -447,7 +442,6 @@ fn told(push: &PushInfo) -> Option<PushMessage<'_>> {
     })
 }
 
-/// Rejects a server that cannot provide the store's guarantees.
 fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
     let version = field(hello, "version").ok_or_else(|| {
         let detail = "the response to HELLO has no version, so this is not Redis or Valkey. If it \

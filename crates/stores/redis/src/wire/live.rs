@@ -1,4 +1,4 @@
-//! A working connection, the listener for its pub/sub messages, and running requests on it.
+//! A working connection, with its pub/sub listener and the requests that are routed to it.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -88,7 +88,7 @@ impl Live {
         if may_be { self.wire.unsubscribe(channel).await } else { Ok(()) }
     }
 
-    /// Borrows another connection to this server, for a request that waits for replicas.
+    /// Only requests that wait for replicas use the pool.
     async fn lane(&self) -> Result<Lane<'_>, Failure> {
         let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
         self.lanes.take(self.config.timeout / 4, connect).await
@@ -131,8 +131,8 @@ impl Visit {
         }
     }
 
-    /// Runs a script and parses its response with `read`. If `wrote` says that the script made a
-    /// write that must be durable, waits for the configured number of replicas to acknowledge it.
+    /// Runs a script and parses its response with `read`. If `wrote` reports a write that must be
+    /// durable, waits for the configured number of replicas to acknowledge it.
     pub(in super::super) async fn run_for_certain<T>(
         &self,
         (script, keys, arguments): (&Script, &[impl ToRedisArgs], &[impl ToRedisArgs]),

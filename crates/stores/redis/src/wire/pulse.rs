@@ -18,10 +18,9 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::Notify;
 
-/// A response may take the TTL divided by this.
 const ANSWER: u32 = 6;
-/// An idle connection is probed after the TTL divided by this. The idle time and the wait for the
-/// response add up to less than a third of the TTL.
+/// The idle time before a probe and the wait for its response add up to less than a third of the
+/// TTL.
 const SILENCE: u32 = 8;
 /// Shorter silences are ignored, because a busy machine can cause them.
 pub(in super::super) const LEAST: Duration = Duration::from_millis(200);
@@ -43,7 +42,7 @@ impl Stake {
         self.ttl.map_or(timeout, |ttl| (ttl / ANSWER).max(LEAST).min(timeout))
     }
 
-    /// How often to poll the sentinels, even if they announce nothing.
+    /// The sentinels are polled even if they announce nothing.
     pub(super) fn look_again(&self) -> Duration {
         const MOST: Duration = Duration::from_secs(5);
         self.ttl.map_or(MOST, |ttl| MOST.min(ttl / 3))
@@ -74,14 +73,13 @@ impl Pulse {
         Arc::new(Self { last: Mutex::new(last), asked: Notify::new() })
     }
 
-    /// How long the server has left a request without a response. Zero if none is pending.
+    /// Zero if no request is pending.
     pub(super) fn unanswered(&self) -> Duration {
         let asked = self.last.lock().asked;
         asked.map_or(Duration::ZERO, |asked| clock::now().since(asked))
     }
 
-    /// Resolves when the server stops responding. `knock` sends a probe and returns whether the
-    /// connection is still open.
+    /// `knock` returns whether the connection is still open.
     pub(super) async fn stops<F: Future<Output = bool>>(
         &self,
         timeout: Duration,
@@ -132,7 +130,7 @@ impl Pulse {
     }
 }
 
-/// A stream wrapper that records when bytes are sent and received.
+/// Records when bytes are sent and received.
 pub(super) struct Felt {
     stream: Box<dyn Stream>,
     pulse: Arc<Pulse>,

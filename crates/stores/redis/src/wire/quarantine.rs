@@ -43,7 +43,6 @@ impl Life {
     }
 }
 
-/// What a connection with the `quarantine` option knows about the server's life.
 #[derive(Debug)]
 pub(super) struct KnownLife {
     pub(super) grace: Duration,
@@ -68,7 +67,7 @@ pub(super) fn is_local(client: &str, (own, other): (SocketAddr, SocketAddr)) -> 
 pub struct Quarantine {
     /// The end on this machine's clock.
     ends: Moment,
-    /// The end as the server's Unix time in milliseconds.
+    /// The end as the server's Unix time.
     pub(in super::super) ends_there: u64,
 }
 

@@ -13,8 +13,8 @@ use super::link::Wire;
 use super::quarantine::Quarantine;
 use super::scripts;
 
-/// The most holds to restore concurrently. All clients do this at once after a crash, and the
-/// server must still respond within the timeout.
+/// All clients restore their holds at once after a crash, and the server must still respond within
+/// the timeout.
 const AT_ONCE: usize = 256;
 
 /// The data needed to restore a hold.
@@ -25,8 +25,8 @@ pub struct ForgottenHold {
     pub(in super::super) fence: Fence,
 }
 
-/// Restores the holds, allowing `limit` for each step. Earlier responses for them may still be in
-/// flight, but holders only act until their deadlines, which precede the end of the quarantine.
+/// Each step may take `limit`. Earlier responses for the holds may still be in flight, but holders
+/// only act until their deadlines, which precede the end of the quarantine.
 pub(super) async fn put_back(
     wire: &Wire,
     quarantine: Quarantine,

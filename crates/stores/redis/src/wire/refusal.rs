@@ -8,11 +8,10 @@ use leasehold_store::url::Member;
 use super::super::config::{Config, Location};
 use super::failure::{Failure, FailureExt as _, Redirect};
 
-/// The oldest version that supports the scripts' commands (`SET … PXAT`).
+/// The scripts need `SET … PXAT`.
 pub(super) const OLDEST: (u32, u32) = (6, 2);
 
-/// Classifies a handshake error. The server's message may echo the password, so it is not passed
-/// on.
+/// The server's message may echo the password, so it is not passed on.
 pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
     match (error.code(), error.kind()) {
         (Some("NOPERM"), _) => Failure::forbidden("the server's ACL forbids part of the login"),
@@ -74,9 +73,8 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
     }
 }
 
-/// Whether the server rejected the credentials. Managed services and proxies often use the generic
-/// code, as in Azure's `ERR WRONGPASS …`. Only the start of the message is compared, because the rest
-/// may quote a key.
+/// Managed services and proxies often use the generic code, as in Azure's `ERR WRONGPASS …`. Only
+/// the start of the message is compared, because the rest may quote a key.
 pub(super) fn is_failed_login(error: &RedisError) -> bool {
     const SIGNS: [&str; 9] = [
         "wrongpass",
@@ -109,14 +107,14 @@ pub(super) fn lacks_hello() -> Failure {
     Failure::new(ErrorKind::Unsupported, detail)
 }
 
-/// Classifies the error for a request that was sent.
 pub(super) fn failed(error: &RedisError) -> Failure {
     let detail = error.detail().unwrap_or_default();
     let code = match error.code() {
         Some("ERR") => wrapped(detail),
         code => code.unwrap_or_default(),
     };
-    // For errors raised before any write. A script that has started writing is allowed to finish.
+    // These errors are raised before any write, because a script that has started writing is
+    // allowed to finish.
     let none = |kind, detail: &str| Failure::new(kind, detail);
     match code {
         "" => Failure::end_of_connection().because(error.clone()),
@@ -199,10 +197,9 @@ fn unrecognized(code: &str, error: &RedisError) -> Failure {
     Failure::new(ErrorKind::Unsupported, detail).outcome_unknown()
 }
 
-/// Whether the server is up, but a script failed for a permanent reason.
 fn is_fault_of_script(detail: &str) -> bool {
     const SCRIPT: [&str; 3] = ["user_script", "error running script", "error compiling script"];
-    // Transient causes: SCRIPT KILL, a migrating or unserved slot, and exhausted resources.
+    // The causes are SCRIPT KILL, a migrating or unserved slot, and exhausted resources.
     const PASSING: &str = "killed,cluster,non local key,memory,busy,loading,limit,time out,\
         timeout,timed out,try again";
     let detail = detail.to_ascii_lowercase();
@@ -210,7 +207,7 @@ fn is_fault_of_script(detail: &str) -> bool {
     SCRIPT.into_iter().any(says) && !PASSING.split(',').any(says)
 }
 
-/// Whether a proxy or another kind of server does not support the command or its syntax. The driver
+/// Detects a proxy or another kind of server that lacks the command or its syntax. The driver
 /// treats the message's first word as the code, so both are searched.
 fn is_missing(error: &RedisError) -> bool {
     const SIGNS: [&str; 5] = [
@@ -225,8 +222,8 @@ fn is_missing(error: &RedisError) -> bool {
     names_missing_feature(&text) || SIGNS.into_iter().any(|sign| text.contains(sign))
 }
 
-/// Sanitizes an unknown error, which may echo arguments that contain secret tokens. The message is
-/// cut at the first quote, and words with long hexadecimal numbers are removed.
+/// An unknown error may echo arguments that contain secret tokens. The message is therefore cut at
+/// the first quote, and words with long hexadecimal numbers are removed.
 fn harmless(code: &str, detail: &str) -> String {
     let words = std::iter::once(code).chain(detail.split_whitespace());
     let words = words.take_while(|word| !word.starts_with(['\'', '"', '`'])).filter(|word| {
@@ -255,8 +252,8 @@ fn wrapped(detail: &str) -> &'static str {
     known.into_iter().find(|(sign, _)| detail.contains(sign)).map_or("ERR", |(_, code)| code)
 }
 
-/// Whether the server lacks a command. It reports "unknown command 'HELLO', with args …" for a
-/// direct command, and "Unknown Redis command called from script …" in a script.
+/// The server reports "unknown command 'HELLO', with args …" for a direct command, and "Unknown
+/// Redis command called from script …" in a script.
 fn is_unknown_command(error: &RedisError) -> bool {
     let detail = error.detail().unwrap_or_default();
     detail.starts_with("unknown command")

@@ -21,7 +21,6 @@ use super::value::field;
 /// A failover loses such recent grants anyway.
 const SHARED_FOR: Duration = Duration::from_millis(10);
 
-/// A server's role, as reported by `HELLO` or `INFO`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Role {
     Primary,
@@ -75,11 +74,12 @@ impl RoleCheck {
         Self(Mutex::new((clock::now(), answer)))
     }
 
-    /// Returns the server's role. Poll this together with a request, so that they share a round
-    /// trip. If the connection fails, the request reports why.
+    /// Poll this together with a request, so that they share a round trip. If the connection fails,
+    /// the request reports why.
     pub(super) fn ask(&self, connection: &MultiplexedConnection) -> RoleAnswer {
         let (mut last, now) = (self.0.lock(), clock::now());
-        // Never recheck such a server, which would execute the request sent along with the check.
+        // Never recheck a server with another role, because it would execute the request that
+        // accompanies the check.
         let is_refused = matches!(last.1.peek(), Some(Some(Role::Other(_))));
         if !is_refused && now.since(last.0) >= SHARED_FOR {
             let mut connection = connection.clone();

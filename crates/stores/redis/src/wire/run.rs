@@ -26,7 +26,7 @@ impl Wire {
         (!quarantine.left().is_zero()).then_some(quarantine)
     }
 
-    /// Whether this connection sees the same server life as `earlier`.
+    /// Whether both connections see the same server life.
     pub(super) fn continues(&self, earlier: &Self) -> bool {
         self.life().zip(earlier.life()).is_none_or(|(life, earlier)| life.continues(&earlier))
     }
@@ -116,8 +116,8 @@ impl Wire {
         }
     }
 
-    /// Rechecks the life after a script found that it differs from `sent`. Succeeds if the life is
-    /// in fact unchanged, since the history also changes when a server gets its first replica.
+    /// Called after a script found that the life differs from `sent`. Succeeds on a false alarm,
+    /// since the history also changes when a server gets its first replica.
     async fn look_again(&self, known: &KnownLife, sent: &Life) -> Result<(), Failure> {
         // The caller's request had no effect, whatever happens to this one.
         let met = self.meet_life(known.grace, false).await.map_err(|_| Failure::new_life())?;
@@ -159,14 +159,13 @@ impl Wire {
     }
 }
 
-/// Builds a script call. `which` is the script's hash or source.
+/// `which` is the script's hash or source.
 fn call(
     command: &str,
     which: &str,
     keys: &[impl ToRedisArgs],
     arguments: &[impl ToRedisArgs],
 ) -> Cmd {
-    // Preallocate enough for most requests.
     let count = 5 + keys.len() + arguments.len();
     let mut call = Cmd::with_capacity(count, 48 * count);
     call.arg(command).arg(which).arg(keys.len()).arg(keys).arg(arguments);

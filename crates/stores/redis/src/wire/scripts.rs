@@ -19,7 +19,6 @@ pub(super) enum Form {
     Careful,
 }
 
-/// A script's source and its `EVALSHA` hash.
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) text: String,

@@ -24,12 +24,10 @@ use super::sentinel::SentinelWatch;
 
 pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;
 
-/// The owner of a search and of the resulting connection.
 pub(super) trait Seeker: Send + Sync {
-    /// Called when the search finishes.
     fn searched(&self, found: &Result<Arc<Live>, Failure>);
 
-    /// Called when the connection with this number has closed or must be abandoned.
+    /// Called when a connection has closed or must be abandoned.
     fn ended(self: Arc<Self>, number: u64);
 }
 
@@ -64,12 +62,11 @@ impl Search {
         self.silent.load(Ordering::Acquire)
     }
 
-    /// How long a response may take before a connection is considered dead.
     pub(super) fn patience(&self) -> Duration {
         self.inbox.stake().patience(self.config.timeout)
     }
 
-    /// Spawns the search, which is cancelled once nothing refers to its result.
+    /// The search is cancelled once nothing refers to its result.
     pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn Seeker>) -> Found {
         let search = Arc::clone(self);
         flight::begin(async move {
@@ -81,8 +78,8 @@ impl Search {
         })
     }
 
-    /// Searches after the backoff. If the backoff is long, returns the previous failure instead, so
-    /// that callers get it before they time out.
+    /// If the backoff is long, returns the previous failure instead, so that callers get it before
+    /// they time out.
     async fn find_in_turn(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         if !self.pace.turn(self.patience() / 2).await {
             return Err(self.last_failure.lock().clone().unwrap_or_else(Failure::paused));
@@ -111,8 +108,8 @@ impl Search {
         Ok(live)
     }
 
-    /// Adds the server's address to a failure if the URL may not contain it. In containers,
-    /// sentinels and nodes often announce addresses that the client cannot reach.
+    /// In containers, sentinels and nodes often announce addresses that the client cannot reach, so
+    /// the error names the address if the URL may not contain it.
     pub(super) fn located(&self, failure: Failure) -> Failure {
         match &self.config.place {
             Location::Sentinels(_) => match &*self.last_primary.lock() {

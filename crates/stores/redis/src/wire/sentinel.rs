@@ -20,7 +20,6 @@ use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
 use super::link::{Named, PushMessage, Wire};
 
-/// The channel on which sentinels announce a new primary.
 const SWITCHED: &str = "+switch-master";
 
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
@@ -29,9 +28,8 @@ const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_s
 #[derive(Debug)]
 pub(super) struct SentinelWatch {
     sentinels: Sentinels,
-    /// The response timeout.
     patience: Duration,
-    /// One lazily opened connection per sentinel.
+    /// Each sentinel's connection is opened lazily.
     kept: Vec<Option<Wire>>,
     told: Arc<Notify>,
     /// The last accepted epoch, shared by all of the store handle's connections.
@@ -44,8 +42,7 @@ impl SentinelWatch {
         Self { sentinels, patience, kept, told: Arc::default(), epoch }
     }
 
-    /// Finds the primary. An unresponsive sentinel causes no delay if a majority responds, and a
-    /// delay of `patience` otherwise.
+    /// An unresponsive sentinel delays this by `patience`, unless a majority responds.
     pub(super) async fn primary(&mut self) -> Result<Address, Failure> {
         let epoch = Arc::clone(&self.epoch);
         newest(&mut self.ask(), &epoch).await
@@ -79,7 +76,6 @@ impl SentinelWatch {
         }
     }
 
-    /// Queries all sentinels concurrently.
     fn ask(&mut self) -> FuturesUnordered<impl Future<Output = Result<Named, Failure>>> {
         let (group, told, patience) = (&self.sentinels.group, &self.told, self.patience);
         let each = self.sentinels.each.iter().zip(&mut self.kept);
@@ -99,11 +95,9 @@ impl SentinelWatch {
     }
 }
 
-/// Connects to a sentinel, and notifies `told` of its announcements.
 async fn connect(sentinel: &Config, told: &Arc<Notify>) -> Result<Wire, Failure> {
     let told = Arc::clone(told);
     let heard = move |message: PushMessage<'_>| {
-        // Ignore subscription confirmations.
         if matches!(message, PushMessage::Message { .. }) {
             told.notify_one();
         }

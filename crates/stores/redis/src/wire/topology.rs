@@ -7,10 +7,9 @@ use leasehold_store::url::Member;
 
 use super::value::{decode, fact};
 
-/// One node's slot map, and how current it is.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in super::super) struct Topology {
-    /// Whether the node considers the cluster up. It does not if it is cut off from most primaries.
+    /// A node considers the cluster down if it is cut off from most primaries.
     works: bool,
     /// The highest configuration epoch that the node has seen. Taking over slots starts a new
     /// epoch.
@@ -28,7 +27,6 @@ impl Topology {
         Some(Self { works, epoch, ranges })
     }
 
-    /// Whether to prefer this topology to `other`.
     pub(in super::super) fn is_newer_than(&self, other: &Self) -> bool {
         (self.works, self.epoch) > (other.works, other.epoch)
     }
@@ -38,7 +36,6 @@ impl Topology {
         (*first <= slot).then_some(node)
     }
 
-    /// Reassigns one slot, splitting its range if necessary.
     pub(in super::super) fn moved(&mut self, slot: u16, to: Member) {
         let around = self.ranges.range(slot..).next().map(|(last, (first, _))| (*last, *first));
         if let Some((last, first)) = around.filter(|(_, first)| *first <= slot)
@@ -64,7 +61,7 @@ impl Topology {
         primaries
     }
 
-    /// Fills in missing hosts with the host of the queried node.
+    /// `host` is the queried node's host.
     pub(in super::super) fn asked_at(mut self, host: &str) -> Self {
         for (_, node) in self.ranges.values_mut() {
             *node = named_at(host, node);
@@ -73,8 +70,7 @@ impl Topology {
     }
 }
 
-/// Resolves an address reported by the node at `host`. A node that does not know its own address
-/// reports an empty host.
+/// A node that does not know its own address reports an empty host, which stands for `host`.
 pub(in super::super) fn named_at(host: &str, node: &Member) -> Member {
     let host = if node.host.is_empty() { host } else { &node.host };
     Member { host: host.to_owned(), port: node.port }

@@ -9,7 +9,7 @@ pub fn decode<T: FromRedisValue>(value: Value) -> Result<T, Failure> {
     ::redis::from_redis_value(value).map_err(|_| Failure::strange_answer())
 }
 
-/// Looks up a `name:value` line in the output of `INFO` or `CLUSTER INFO`.
+/// Looks up a `name:value` line in `INFO` or `CLUSTER INFO`.
 pub(crate) fn fact<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.trim_end().strip_prefix(name)?.strip_prefix(':'))
 }
