@@ -1,5 +1,5 @@
-//! One attempt to acquire a lock on a majority. It asks all servers concurrently, and releases its
-//! votes if it fails.
+//! Tries to acquire a lock on a majority. An attempt sends its request to all servers concurrently,
+//! and releases its votes if it fails.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -106,11 +106,10 @@ async fn attempt_once(
     Ok(AttemptOutcome::Contended(running.seen, running.before))
 }
 
-/// An attempt in progress.
 struct Try<'a> {
     quorum: &'a Quorum,
     claim: &'a Claim,
-    /// The timeout for each round of requests.
+    /// Applies to each round of requests.
     patience: Duration,
     attempt: Attempt,
     /// The tasks for the servers that may have granted a vote.
@@ -141,7 +140,7 @@ impl<'a> Try<'a> {
                 let counted = &OnceLock::<Option<watch::Receiver<bool>>>::new();
                 // During a reconnect, the release waits alongside this request and may arrive
                 // first. The server would then keep the vote until its TTL expires, or keep the
-                // claim among its waiters.
+                // claim as a waiter.
                 let (decided, waits) = (kept.clone(), tenure.has_ticket());
                 let is_over = move || {
                     let closed =
@@ -209,7 +208,7 @@ impl<'a> Try<'a> {
         }
     }
 
-    /// Asks servers to raise their counters to `fence`. This round trip gets a new timeout.
+    /// Raises the servers' counters to `fence`, with a new timeout.
     fn raise(&mut self, servers: &[usize], fence: u64) {
         for &index in servers {
             let (server, tell) = (Arc::clone(&self.quorum.servers[index]), self.tell.clone());
@@ -222,8 +221,7 @@ impl<'a> Try<'a> {
         self.answers.wait_longer(self.patience);
     }
 
-    /// Waits until it is clear whether the attempt failed because of contention or because too few
-    /// servers responded. It can fail before that is known.
+    /// An attempt can fail before it is known whether the cause is contention or too few responses.
     async fn hear_out(&mut self) {
         while self.answers.answered() < self.quorum.majority()
             && self.answers.heard().contains(&false)
@@ -236,8 +234,7 @@ impl<'a> Try<'a> {
         }
     }
 
-    /// Waits until the votes are released on the servers that responded. The others release theirs
-    /// when they respond.
+    /// Only waits for the servers that responded. The others release their votes when they respond.
     async fn given_back(&mut self) {
         let answered = self.answers.heard();
         let asked = self.asked.iter_mut().zip(answered).filter(|(_, answered)| *answered);
@@ -246,8 +243,7 @@ impl<'a> Try<'a> {
     }
 }
 
-/// Releases the attempt's vote on one server, unless the attempt won. Either way, a request that
-/// `may_be_late` gets a tombstone.
+/// A request that `may_be_late` gets a tombstone, even if the attempt won.
 async fn give_back_unless(
     mut kept: Keep,
     server: &Arc<Server>,

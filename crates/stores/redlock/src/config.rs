@@ -25,12 +25,10 @@ pub(super) struct Config {
 }
 
 impl Config {
-    /// Parses a URL without doing any I/O.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("redlocks");
         if !matches!(url.scheme, "redlock" | "redlocks") {
@@ -93,7 +91,7 @@ pub(super) fn name_of(server: &Server) -> String {
     }
 }
 
-/// A server's host, normalized for comparison.
+/// The host is normalized for comparison.
 pub(super) fn host_of(server: &Server) -> Option<String> {
     match &server.place {
         Location::At(Address::Tcp(server)) => Some(server.host.to_ascii_lowercase()),

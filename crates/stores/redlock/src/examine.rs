@@ -62,7 +62,6 @@ async fn examine(quorum: &Quorum) -> Result<Examination> {
     Ok(all)
 }
 
-/// Reports how many more servers can fail.
 fn margin(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Finding {
     let (count, majority) = (found.len(), quorum.majority());
     let up = found.iter().flatten().count();
@@ -165,7 +164,6 @@ fn clocks(found: &[Option<ServerFindings>]) -> Option<Finding> {
     })
 }
 
-/// Reinterprets a single-server finding for a quorum.
 fn for_a_quorum(finding: Finding) -> Finding {
     match (finding.topic, finding.severity) {
         ("durability", Severity::Fine | Severity::Unknown) => finding,

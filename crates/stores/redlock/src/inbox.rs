@@ -19,20 +19,17 @@ use parking_lot::Mutex;
 
 use super::view::View;
 
-/// The backoff range after a split vote. If no claim won, no release will be announced.
+/// If no claim won the vote, no release will be announced.
 pub(super) const SPLIT: (Duration, Duration) =
     (Duration::from_millis(10), Duration::from_millis(500));
 
-/// A notification that tells a waiter to retry after `recheck`.
 fn asks_in(recheck: Duration) -> Place {
     Place::Waiting(Waiting { ahead: Ahead::default(), recheck })
 }
 
-/// One store handle's sessions, claims and pending notifications.
 #[derive(Debug)]
 pub(super) struct Inbox {
     pub(super) sessions: Sessions,
-    /// The sessions that have not subscribed to their channels yet.
     pub(super) deaf: Mutex<HashSet<SessionId>>,
     servers: usize,
     state: Mutex<InboxState>,
@@ -49,12 +46,11 @@ struct InboxState {
 struct QuorumWait {
     /// The time of the claim's first request, which orders it identically on all servers.
     ticket: u64,
-    /// The number of waiters ahead at the last rejection.
+    /// The count from the last rejection.
     before: u32,
-    /// Whether a request is in flight.
     asks: bool,
     splits: Backoff,
-    /// The hold whose release is being announced. `told` has the servers that announced it.
+    /// The hold whose release is being announced.
     freed: Vec<u8>,
     told: HashSet<usize>,
 }
@@ -98,7 +94,7 @@ impl Inbox {
         }
     }
 
-    /// Records that `attempt` is about to request a waiting claim, and returns the claim's ticket.
+    /// Returns the waiting claim's ticket.
     pub(super) fn asks(&self, claim: ClaimId, attempt: u64) -> u64 {
         let mut state = self.state.lock();
         let waiting = state.waits.entry(claim).or_insert_with(|| QuorumWait {
@@ -113,8 +109,7 @@ impl Inbox {
         waiting.ticket
     }
 
-    /// Records a waiter's rejection, and returns how long it waits for a notification before
-    /// retrying.
+    /// Returns how long the waiter waits for a notification before retrying.
     pub(super) fn waits(&self, claim: ClaimId, view: &View, before: u32) -> Duration {
         let mut state = self.state.lock();
         let Some(waiting) = state.waits.get_mut(&claim) else { return Duration::ZERO };
@@ -169,8 +164,8 @@ impl Inbox {
         self.state.lock().holds.get(&claim).cloned()
     }
 
-    /// Returns a new range of fencing tokens for a hold to reserve. Returns `None` if this handle
-    /// has no such hold, or if the tokens are too far ahead of the clock.
+    /// Returns `None` if this handle has no such hold, or if the tokens are too far ahead of the
+    /// clock.
     pub(super) fn block(&self, claim: ClaimId, count: NonZeroU32) -> Option<Fences> {
         let mut state = self.state.lock();
         let hold = state.holds.get_mut(&claim)?;
@@ -179,7 +174,6 @@ impl Inbox {
         Some(fences)
     }
 
-    /// Records the result of a renewal sent at `sent`, unless the hold is gone by now.
     pub(super) fn goes_on(&self, claim: ClaimId, renewal: &Renewal, sent: Moment) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal = renewal.clone();
@@ -187,20 +181,20 @@ impl Inbox {
         self.sessions.renewed(claim, sent);
     }
 
-    /// Records the counter of a server that responded after the decision.
+    /// Called for a server that responded after the decision.
     pub(super) fn given(&self, claim: ClaimId, server: usize, counter: u64) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal.given(server, counter);
         }
     }
 
-    /// Marks the hold as lost, so that requests in flight start no new tenure.
+    /// Keeps requests in flight from starting a new tenure.
     pub(super) fn holds_no_more(&self, claim: ClaimId) {
         self.state.lock().holds.remove(&claim);
     }
 
-    /// Marks the claim as being released or withdrawn, so that requests in flight neither start a
-    /// new tenure nor register it as a waiter again.
+    /// Keeps requests in flight from starting a new tenure or registering the claim as a waiter
+    /// again.
     pub(super) fn leaves(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);

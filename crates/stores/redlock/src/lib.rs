@@ -34,7 +34,7 @@ const GUARANTEES: Guarantees = {
     // The slowest server of a majority must be able to respond within a fraction of the TTL.
     let mut guarantees = Guarantees::new(Duration::from_millis(250), LeaseScope::Claim);
     guarantees.properties = PROPERTIES;
-    // Takes about a millisecond on each server.
+    // Renewing this many claims takes each server about a millisecond.
     guarantees.renew_batch = 256;
     guarantees.reserves = true;
     guarantees.tells_time_left = true;

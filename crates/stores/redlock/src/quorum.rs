@@ -24,11 +24,10 @@ use super::votes::{NoVoteFor, Vote, Votes};
 use super::wire::{Ending, MissedRelease, Server};
 
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// How long a release is retried, which is enough for a restart. Without the release, a server that
-/// comes back with its data keeps the vote until the TTL expires.
+/// This is long enough for a restart. Without the release, a server that comes back with its data
+/// keeps the vote until the TTL expires.
 const REPEATED_FOR: Duration = Duration::from_mins(1);
-/// The most pending release retries per server, which bounds a busy client's memory while a server
-/// is down.
+/// Applies per server, and bounds a busy client's memory while a server is down.
 const MOST_REPEATED: usize = 10_000;
 
 #[derive(Debug)]
@@ -69,13 +68,12 @@ impl Quorum {
         before.map_or(clock, |last| clock.max(last + 1))
     }
 
-    /// The timeout per server, capped at the TTL divided by `part`.
+    /// The result is capped at the TTL divided by `part`.
     pub(super) fn patience(&self, ttl: Duration, part: u32) -> Duration {
         self.config.common().timeout.min(ttl / part)
     }
 
-    /// Sends a request to every server. Dropping the result does not cancel the requests, so none
-    /// is interrupted halfway.
+    /// Dropping the result does not cancel the requests, so none is interrupted halfway.
     pub(super) fn ask<T, F>(
         &self,
         patience: Duration,
@@ -96,11 +94,11 @@ impl Quorum {
         Answers::new(self, answers, patience)
     }
 
-    /// Releases a claim on every server, and returns whether a majority had it. Fails if too few
-    /// servers responded to tell. Slow servers are not awaited, but retried in the background.
+    /// Returns whether a majority had the claim, and fails if too few servers responded to tell.
+    /// Slow servers are not awaited, but retried in the background.
     ///
     /// A quarantined server may have lost the claim. An operator must not be told that it was
-    /// already gone, whereas its owner is told that it was lost, because the hold cannot be proven.
+    /// already gone, but its owner is told that it was lost, because the hold cannot be proven.
     pub(super) async fn end(
         &self,
         attempt: &'static str,
@@ -126,8 +124,7 @@ impl Quorum {
         self.decide(attempt, answers).await
     }
 
-    /// Reserves fencing tokens for a hold, and returns whether a majority agreed. Fails if too few
-    /// servers responded to tell.
+    /// Returns whether a majority agreed, and fails if too few servers responded to tell.
     pub(super) async fn reserve(
         &self,
         (key, claim): (&Key, ClaimId),
@@ -156,7 +153,6 @@ impl Quorum {
         answers.are_enough("inspect", self).map(|()| false)
     }
 
-    /// Waits until a majority has decided a yes-or-no question.
     async fn decide(&self, attempt: &'static str, mut answers: Answers<bool>) -> Result<bool> {
         let mut ballot = Ballot::new(self.servers.len());
         while let Some((server, answer)) = answers.next().await {
@@ -205,7 +201,7 @@ impl Quorum {
     }
 }
 
-/// Releases a claim on one server, and retries in the background after a transient failure.
+/// Retries in the background after a transient failure.
 pub(super) async fn end_at(
     server: &Arc<Server>,
     ending: Arc<Ending>,
@@ -217,8 +213,8 @@ pub(super) async fn end_at(
     ended
 }
 
-/// Queues a failed release for retry. Each server has a single task for this, because a busy client
-/// releases thousands of claims while a server is down.
+/// Each server has a single retry task, because a busy client releases thousands of claims while a
+/// server is down.
 fn repeat(server: &Arc<Server>, ending: Arc<Ending>) {
     let release = MissedRelease { ending, until: clock::now() + REPEATED_FOR };
     let mut missed = server.missed.lock();
@@ -321,7 +317,7 @@ impl<T> Answers<T> {
         Ok(())
     }
 
-    /// Which servers have responded or failed so far.
+    /// Includes the servers that failed.
     pub(super) fn heard(&self) -> Vec<bool> {
         self.votes.iter().map(|vote| !matches!(vote, Vote::Silent(_))).collect()
     }
@@ -330,7 +326,6 @@ impl<T> Answers<T> {
         self.until = clock::now() + patience;
     }
 
-    /// The error for a request whose result is unknown because too few servers responded.
     pub(super) fn too_few(&self, attempt: &'static str, quorum: &Quorum) -> Error {
         let names = quorum.servers.iter().map(|server| server.name.clone());
         let votes = Votes::new(names.zip(self.votes.iter().cloned()));

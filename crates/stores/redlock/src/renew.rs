@@ -14,10 +14,9 @@ use super::inbox::{Inbox, QuorumHold};
 use super::quorum::{Answers, Quorum, end_at};
 use super::wire::{ClaimVote, Server, Tenure};
 
-/// The backoff range between rounds that leave claims undecided.
+/// Applies between rounds that leave claims undecided.
 const RETRY: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
 
-/// A claim that is being renewed.
 #[derive(Debug)]
 struct Going {
     claim: Claim,
@@ -174,8 +173,8 @@ async fn round(
     answers
 }
 
-/// Processes late responses for the renewed claims, and restores their votes on servers that lost
-/// them. `kept` includes each claim's index in the batch.
+/// Also restores the claims' votes on servers that lost them. `kept` includes each claim's index in
+/// the batch.
 async fn afterwards(
     quorum: Arc<Quorum>,
     terms: SessionTerms,
@@ -212,7 +211,7 @@ async fn afterwards(
     }
 }
 
-/// Restores a hold's vote on a server that lost it, and returns that server's counter.
+/// Returns the server's counter.
 async fn top_up(
     inbox: &Inbox,
     server: &Arc<Server>,

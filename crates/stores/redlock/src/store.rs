@@ -25,14 +25,11 @@ use super::view::View;
 use super::wire::Ending;
 use super::{GUARANTEES, PROPERTIES, Redlock, renew};
 
-/// The most concurrent requests per call.
 const AT_ONCE: usize = 64;
 
-/// The most keys to inspect in one request.
 const BATCH: usize = 256;
 
-/// How long a server may take to list its keys. This takes many requests, each with the URL's
-/// timeout.
+/// Listing a server's keys takes many requests, each with the URL's timeout.
 const SCAN: Duration = Duration::from_mins(10);
 
 /// How long, and at what interval, to retry an inspection while unresponsive or restarted servers
@@ -68,7 +65,7 @@ impl Redlock {
         keys::admit(&claim.key, ENTER, self)
     }
 
-    /// Renews the claim if it is known to be held. Returns `None` if it is unknown or was lost.
+    /// Returns `None` if the claim is unknown or was lost.
     async fn ask_again(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
         let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
         let roll = std::slice::from_ref(claim);

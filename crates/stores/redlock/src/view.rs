@@ -5,7 +5,6 @@ use std::time::Duration;
 use leasehold_core::quorum::{Ballot, majority};
 use leasehold_core::{Ahead, ClaimId, Fence, Party};
 
-/// What one server reports about its votes.
 #[derive(Debug, Clone)]
 pub(super) struct Testimony<T> {
     pub(super) says: T,
@@ -33,7 +32,6 @@ impl View {
         self.seen.push(sighting);
     }
 
-    /// Adds a server that rejected a claim because of `party`.
     pub(super) fn add_refusal(&mut self, party: Party) {
         self.add(Testimony { says: Some(party), quarantine: None });
     }

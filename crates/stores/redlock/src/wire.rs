@@ -41,23 +41,21 @@ static RELEASE: LazyLock<Script> = script!("release", "common", "release_contend
 static AWAITED: LazyLock<Script> = script!("awaited");
 static INSPECT: LazyLock<Script> = script!("common", "inspect");
 
-/// The offset of the grant in a vote's record.
+/// The offset within a vote's record.
 const BEFORE_GRANT: usize = 37;
 
-/// The value of a free key that is reserved for a waiter, followed by the waiter's claim id.
+/// A key that is reserved for a waiter has this value, followed by the waiter's claim id.
 const KEPT: &[u8] = b"leasehold:next ";
 
-/// The kind of auxiliary key that stores the counter.
+/// This auxiliary key stores the counter.
 const KIND: &str = "vote";
 
-/// The kind of auxiliary key that stores the waiters.
 const WAITERS: &str = "next";
 
 #[derive(Debug)]
 pub(super) struct Server {
     pub(super) name: String,
     connection: Arc<Connection>,
-    /// The connections to all servers.
     fellows: Arc<[Arc<Connection>]>,
     /// The queue of this server's release retry task. Closed if no such task is running.
     pub(super) missed: Mutex<Sender<MissedRelease>>,
@@ -95,15 +93,15 @@ impl Tenure {
         Self { names: [key, record, waiters, tombstone], arguments }
     }
 
-    /// Releases the vote, because the attempt got no majority or the hold is gone. A request that
-    /// `may_be_late` also gets a tombstone.
+    /// Used if the attempt got no majority or the hold is gone. A request that `may_be_late` also
+    /// gets a tombstone.
     pub(super) fn give_back(&self, may_be_late: bool) -> Ending {
         let [claim, _, _, attempt, ..] = &self.arguments;
         let names = self.names[..3 + usize::from(may_be_late)].to_vec();
         Ending { names, arguments: [claim.clone(), "give back".to_owned(), attempt.clone()] }
     }
 
-    /// Only writes the request's tombstone. If the tenure has started, a hold may rely on it.
+    /// Does not release the vote, because a hold may rely on the tenure if it has started.
     pub(super) fn bury(&self) -> Ending {
         let [claim, ..] = &self.arguments;
         let arguments = [claim.clone(), "bury".to_owned(), String::new()];
@@ -120,18 +118,17 @@ impl Tenure {
 #[derive(Debug)]
 pub(super) enum ClaimVote {
     Granted(u64),
-    /// The party in the way, and the number of waiters ahead of this claim.
+    /// The party that has the vote, and the number of waiters ahead of this claim.
     Denied(Party, u32),
 }
 
-/// A failed release, and when to stop retrying it.
 #[derive(Debug)]
 pub(super) struct MissedRelease {
     pub(super) ending: Arc<Ending>,
     pub(super) until: Moment,
 }
 
-/// The script keys and arguments that release a claim on each server.
+/// The script keys and arguments for a release.
 #[derive(Debug)]
 pub(super) struct Ending {
     names: Vec<String>,
@@ -162,7 +159,7 @@ impl Ending {
 }
 
 impl Server {
-    /// Creates the servers, which connect lazily. `inbox_of` returns the listener for an index.
+    /// The servers connect lazily. `inbox_of` returns the listener for an index.
     pub(super) fn each(
         configs: &[Config],
         inbox_of: impl Fn(usize) -> ServerInbox,
@@ -236,7 +233,6 @@ impl Server {
         counter(&decode::<Vec<u8>>(answer)?)
     }
 
-    /// Reserves fencing tokens for a claim, and returns whether it succeeded.
     pub(super) async fn reserve(
         &self,
         key: &Key,
@@ -248,8 +244,8 @@ impl Server {
         decode(self.run(&RESERVE, &names(key), &arguments).await?)
     }
 
-    /// Renews the claims that have this server's vote, and returns each claim's result in order.
-    /// `roll` has each claim with its fencing token and the attempt that won it.
+    /// Renews the claims that have this server's vote. `roll` has each claim with its fencing token
+    /// and the attempt that won it.
     pub(super) async fn extend(
         &self,
         terms: &SessionTerms,
@@ -268,7 +264,7 @@ impl Server {
         counters.iter().map(beat).collect()
     }
 
-    /// Releases a claim, and returns whether this server had it.
+    /// Returns whether this server had the claim.
     pub(super) async fn release(&self, ending: &Ending) -> Result<Testimony<bool>, Failure> {
         let Ending { names, arguments } = ending;
         // Unlike `run`, also try an unresponsive server, which may have granted the claim before it
