@@ -19,9 +19,8 @@ use parking_lot::Mutex;
 
 pub(super) use self::host::Host;
 
-/// The default schema for the tables.
 const SCHEMA: &str = "leasehold";
-/// Explains `schema` in errors, because Prisma URLs use that parameter for something else.
+/// Added to errors, because Prisma URLs use `schema` for something else.
 pub(super) const OWN_SCHEMA: &str = "In this store's URL, `schema` selects the schema for \
                                      leasehold's own tables, not your application's schema. \
                                      Remove `schema`";
@@ -72,7 +71,6 @@ pub(super) struct SslOptions {
     pub(super) mode: TlsMode,
     /// Trusted instead of the system's certificates.
     pub(super) ca: Option<PathBuf>,
-    /// The client certificate.
     pub(super) identity: Option<Identity>,
 }
 
@@ -104,7 +102,7 @@ pub(super) struct Keepalives {
     pub(super) user_timeout: Option<Duration>,
 }
 
-/// The `sslrootcert` value that selects the system's certificates.
+/// The `sslrootcert` value for the system's certificates.
 const SYSTEM: &str = "system";
 
 impl TlsMode {
@@ -165,7 +163,6 @@ impl Config {
     }
 }
 
-/// Describes the names that [`schema`] accepts.
 pub(super) const SCHEMA_NAMES: &str = "at most 30 lowercase letters, digits and underscores, not \
                                        starting with a digit or pg_, and not `begin`, because \
                                        psql could not restore its dump";

@@ -10,14 +10,11 @@ use super::Postgres;
 use super::config::Config;
 use super::wire::{Blocker, Facts, Failure, Life, POLL, Standby, Wire};
 
-/// The percentage of a limit that triggers a warning.
 const NEAR: i64 = 80;
-/// The transaction age that triggers a wraparound warning. The server rejects writes at
-/// 2,146,483,648.
+/// The server rejects writes at a transaction ID age of 2,146,483,648.
 const UNFROZEN: i64 = 1_500_000_000;
-/// The snapshot age, in transactions, that triggers a warning. An old snapshot slows frequently
-/// locked keys, because each lookup scans the rows deleted since. The threshold allows for a dump
-/// that takes a few minutes.
+/// The age is in transactions. An old snapshot slows frequently locked keys, because each lookup
+/// scans the rows deleted since. The threshold allows for a dump that takes a few minutes.
 const OLD_SNAPSHOT: i64 = 10_000;
 
 #[async_trait]
@@ -126,7 +123,6 @@ impl Facts {
         self.settings.get(name).map(String::as_str)
     }
 
-    /// Reports whether a crash may lose commits.
     fn durability(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         for (name, effect) in [
@@ -167,7 +163,6 @@ impl Facts {
         found
     }
 
-    /// Reports what promoting a standby would lose.
     fn replication(&self, config: &Config) -> Finding {
         let wanted = self.setting("synchronous_standby_names").unwrap_or_default();
         let shown: Vec<String> = self.standbys.iter().map(Standby::show).collect();
@@ -268,7 +263,6 @@ impl Facts {
         found
     }
 
-    /// Reports vacuum problems that could eventually block writes.
     fn upkeep(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         if self.setting("autovacuum") == Some("off") {

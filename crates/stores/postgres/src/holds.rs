@@ -39,7 +39,6 @@ struct KnownSession {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SessionStatus {
     Known,
-    /// The session is being restored.
     Returning,
     /// The deadline passed before the session was restored. Even if the server still has it,
     /// responses about it are ignored: another client may have held the lock before the crash.
@@ -135,14 +134,14 @@ impl Holds {
         forgotten
     }
 
-    /// Records that the restore has finished. Sessions whose deadline passed during it are lost.
+    /// Sessions whose deadline passed during the restore are lost.
     pub(super) fn returned(&self, now: Moment) {
         let mut sessions = self.0.lock();
         for known in sessions.values_mut().filter(|known| known.state == SessionStatus::Returning) {
             let in_time = now < known.deadline();
             known.state = if in_time { SessionStatus::Known } else { SessionStatus::Over };
         }
-        // By then the session has also expired on the server.
+        // Two TTLs after its deadline, a session has also expired on the server.
         sessions.retain(|_, known| {
             known.state != SessionStatus::Over || now < known.deadline() + known.terms.ttl * 2
         });

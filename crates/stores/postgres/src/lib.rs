@@ -42,7 +42,7 @@ const PROPERTIES: Properties = Properties::of(&[
 
 /// A shorter TTL would leave no time to retry a renewal on a server that writes to disk.
 const MIN_TTL: Duration = Duration::from_secs(1);
-/// The maximum claims per renewal, which take 1.6 MB and 100 ms of server time.
+/// Renewing this many claims takes 1.6 MB and 100 ms of server time.
 const RENEW_BATCH: usize = 100_000;
 
 const GUARANTEES: Guarantees = {

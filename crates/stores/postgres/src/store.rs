@@ -21,20 +21,20 @@ use super::holds::SessionUuid;
 use super::wire::{ClaimBatches, Entered, Failure, GroupEntry, GroupExit, POLL, heeds_record};
 use super::{GUARANTEES, PROPERTIES, Postgres};
 
-/// The fallback polling interval. It can be long, because a notification is only lost when its
-/// connection closes, which wakes every waiter.
+/// This can be long, because a notification is only lost when its connection closes, which wakes
+/// every waiter.
 const RECHECK: Duration = Duration::from_secs(5);
-/// The longest polling interval, for the back of a long queue when notifications are unavailable.
+/// Applies to the back of a long queue when notifications are unavailable.
 const SELDOM: Duration = Duration::from_secs(10);
-/// The maximum keys per transaction. Other transactions block on all of them until it commits.
+/// Other transactions block on all of the keys until this one commits.
 const TOGETHER: usize = 256;
 /// The extra delay per queue position, up to the cap, before a waiter checks on an expired lease.
 /// By then the waiter ahead has usually updated the queue.
 const STAGGER: Duration = Duration::from_millis(20);
 const STAGGER_CAP: Duration = Duration::from_secs(1);
 
-/// A new claim waits on an advisory lock (the doorbell) if fewer than `NEAR` claims wait ahead of
-/// it and the hold is younger than `BRIEF`. Keep both in sync with `doorbell.sql`.
+/// A new claim only waits on an advisory lock (the doorbell) if its rank and the hold's age are
+/// below these limits. Keep both in sync with `doorbell.sql`.
 const NEAR: u32 = 32;
 const BRIEF: Duration = Duration::from_millis(50);
 
@@ -49,8 +49,7 @@ impl Postgres {
         move |failure| failure.into_error(attempt).at(self).about(key)
     }
 
-    /// Renews a session. If `hears` is set, its notifications are routed to this handle from now
-    /// on.
+    /// With `hears`, this handle receives the session's notifications from now on.
     async fn extend(&self, session: &SessionId, roll: &[Claim], hears: bool) -> Result<Renewed> {
         let Some(uuid) = SessionUuid::of(session) else {
             return Ok(Renewed::Ended);
@@ -89,7 +88,7 @@ impl Postgres {
         self.wire.enter(session, claim, enter).await
     }
 
-    /// Releases a hold in a batch. Returns `false` if it must be released individually.
+    /// Returns `false` if the hold must be released individually.
     async fn leave_in_batch(
         &self,
         batches: &ClaimBatches,

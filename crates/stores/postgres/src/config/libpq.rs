@@ -81,7 +81,6 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
     LIMITED.iter().map(|(name, ..)| name).chain(WITHOUT_EFFECT).copied()
 }
 
-/// Rejects values that request unsupported behavior.
 pub(super) fn check(given: &mut Options) -> Result<()> {
     for (name, accepted, why) in LIMITED {
         if given.text(name)?.is_some_and(|value| !accepted.contains(&value.as_str())) {

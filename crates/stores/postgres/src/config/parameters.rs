@@ -119,7 +119,6 @@ fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
 }
 
 /// Fills in missing parameters from the environment, as libpq does, and returns the variables used.
-/// `placed` is true if the URL's authority has a host.
 fn complete(
     given: &mut Options,
     placed: bool,
@@ -256,7 +255,7 @@ fn keepalives(given: &mut Options) -> Result<Keepalives> {
 
 const SECONDS: &str = "a duration from 50ms to 1h, such as 500ms or 2s, or a number of seconds";
 
-/// Parses a duration. As in libpq, a bare number means seconds.
+/// As in libpq, a bare number means seconds.
 fn seconds(text: &str) -> Option<Duration> {
     // The order matters: appending `s` first would turn `1m` into a millisecond.
     let time = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));

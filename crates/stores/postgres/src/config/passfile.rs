@@ -14,8 +14,7 @@ use secrecy::{ExposeSecret, SecretSlice};
 
 use super::{Config, Host};
 
-/// Looks up the password for `host`. The file is read at every login, so passwords can change while
-/// the process runs.
+/// The file is read at every login, so passwords can change while the process runs.
 pub(in super::super) fn password(config: &Config, host: &Host) -> Option<SecretSlice<u8>> {
     entry(config, host).map(|entry| entry.password)
 }
@@ -61,8 +60,7 @@ fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
     find(&text, host, database, &user)
 }
 
-/// Reads the file if it exists and no other user can read it. Like libpq, this reads bytes, so
-/// comments and passwords may use any encoding.
+/// Like libpq, this reads bytes, so comments and passwords may use any encoding.
 fn private(path: &Path) -> Option<Vec<u8>> {
     let found = fs::metadata(path).ok()?;
     let read = if !found.is_file() {

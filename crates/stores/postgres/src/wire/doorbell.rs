@@ -12,7 +12,6 @@ use super::shortcuts::AWAIT_TURN;
 use super::told::{fence, get};
 use crate::holds::SessionUuid;
 
-/// Marks the control connection as blocked on a doorbell until dropped.
 struct Occupied(Arc<ServerLink>);
 
 impl Drop for Occupied {

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::told::uuid;
 use crate::holds::SessionUuid;
 
-/// The signals that shut down a connection and its link.
+/// Shuts down a connection and its link.
 #[derive(Debug, Clone)]
 pub(super) struct Ends {
     /// The link accepts no new requests, but those in flight continue.

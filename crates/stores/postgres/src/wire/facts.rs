@@ -39,8 +39,7 @@ const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
      LEFT JOIN pg_stat_activity a ON a.pid = l.pid \
      WHERE NOT w.granted AND l.database IN (SELECT oid FROM pg_database \
          WHERE datname = current_database()) AND n.nspname = '{schema}' ORDER BY 2";
-/// No leasehold statement takes this long, so a transaction that blocks others for longer is
-/// reported.
+/// No leasehold statement takes this long.
 const TOO_LONG: Duration = Duration::from_millis(700);
 
 const TIME: &str = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
@@ -65,7 +64,6 @@ pub(in super::super) struct Facts {
     pub(in super::super) settings: HashMap<String, String>,
     pub(in super::super) standbys: Vec<Standby>,
     pub(in super::super) connections: i64,
-    /// How many transactions ago the oldest row was frozen.
     pub(in super::super) unfrozen: i64,
     /// What retains the oldest row versions, and their age in transactions.
     pub(in super::super) snapshot: Option<(String, i64)>,
@@ -99,7 +97,7 @@ pub(in super::super) struct Standby {
 pub(in super::super) struct Life {
     /// The time left until the server grants new locks.
     pub(in super::super) quarantine: Duration,
-    /// Whether a crash empties the lock tables.
+    /// If so, a crash empties the lock tables.
     pub(in super::super) forgets: bool,
     /// The longest TTL among the leases that a crash may lose.
     pub(in super::super) longest: Duration,
@@ -118,7 +116,7 @@ pub(in super::super) struct Glance {
 }
 
 impl Wire {
-    /// Connects to the first primary, or to a standby if there is none.
+    /// Falls back to a standby if there is no primary.
     pub(in super::super) async fn glance(&self) -> Result<Glance, Failure> {
         let attempt = |host: Host| {
             let config = Arc::clone(&self.config);

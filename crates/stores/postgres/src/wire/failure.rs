@@ -25,7 +25,6 @@ pub(crate) impl Failure
 where
     Self: Sized,
 {
-    /// The request timed out.
     fn silent(detail: String) -> Self {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
     }
@@ -173,8 +172,8 @@ where
             ])
     }
 
-    /// Whether the request hit a lock timeout, deadlock or serialization failure. If so, it had no
-    /// effect and can be retried.
+    /// After a lock timeout, deadlock or serialization failure, the request had no effect and can
+    /// be retried.
     fn is_locked(&self) -> bool {
         self.is_one_of(&[
             SqlState::LOCK_NOT_AVAILABLE,
@@ -231,7 +230,7 @@ fn ends_backend(code: &SqlState) -> bool {
     states.contains(code) || code.code().starts_with("08")
 }
 
-/// Messages with which PgBouncer, Supavisor and Neon's proxy permanently reject a login.
+/// PgBouncer, Supavisor and Neon's proxy use these messages for permanent rejections.
 const REFUSED_LOGINS: [&str; 8] = [
     "authentication failed",
     "no such user",
@@ -243,9 +242,9 @@ const REFUSED_LOGINS: [&str; 8] = [
     "endpoint cannot be found",
 ];
 
-/// Infers the SQLSTATE from a pooler's error message. PgBouncer uses one code for all errors.
-/// Supavisor and Neon's proxy use another, which the proxy also substitutes for the codes of the
-/// PgBouncer behind it.
+/// PgBouncer uses one SQLSTATE for all errors, so only the message shows the cause. Supavisor and
+/// Neon's proxy use another, which the proxy also substitutes for the codes of the PgBouncer behind
+/// it.
 fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> {
     if ![SqlState::PROTOCOL_VIOLATION, SqlState::INTERNAL_ERROR].contains(code) {
         return None;

@@ -22,7 +22,7 @@ use crate::holds::SessionUuid;
 /// A batch never waits for a lock, so it does not join any key's statement queue.
 const NO_KEY: &str = "";
 
-/// The maximum batch size. Other clients block on the batch's keys until it commits.
+/// Other clients block on the batch's keys until it commits.
 const MOST: usize = 64;
 
 /// A request for an uncontended key.
@@ -231,7 +231,7 @@ async fn commit(
     let lane = link.for_claim(first.id).await;
     let subject = match sql {
         LEAVE_GROUP => return try_commit(wire, &lane, sql, params).await,
-        // It only inserts rows, so it blocks on nothing that individual claims would not.
+        // This batch only inserts rows, so it blocks on nothing that individual claims would not.
         ENTER_GROUP => NO_KEY,
         _ => first.key.as_str(),
     };

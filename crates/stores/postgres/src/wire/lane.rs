@@ -1,5 +1,5 @@
-//! A single pipelined connection (a lane), with detection of an unresponsive server. Responses
-//! arrive in request order.
+//! A single pipelined connection that detects an unresponsive server. Responses arrive in request
+//! order.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -122,8 +122,8 @@ impl Dialer {
         });
     }
 
-    /// Opens a connection and spawns its driver task. Unless `pooled` is set, the backend gets this
-    /// store's settings, with `lock_wait` as its lock timeout.
+    /// Unless `pooled` is set, the backend gets this store's settings, including
+    /// `lock_wait`.
     pub(super) async fn dial(&self, pooled: bool, lock_wait: Duration) -> Result<Lane, Failure> {
         self.config.login.ready().await?;
         self.config.login.log_in(|account| self.dial_as(account, pooled, lock_wait).boxed()).await
@@ -236,8 +236,8 @@ impl Lane {
         Ok(())
     }
 
-    /// Like [`Lane::prepare`], but in the background. Until it finishes, `ask` sends the function
-    /// call. These requests are not counted as pending, or the process would appear busy.
+    /// Prepares statements in the background, while `ask` still sends the function calls.
+    /// These requests are not counted as pending, or the process would appear busy.
     pub(super) fn prepare_later(&self, shortcuts: impl IntoIterator<Item = Shortcut>) {
         for Shortcut { call, sql, types } in shortcuts {
             let (client, prepared) = (Arc::clone(&self.client), Arc::clone(&self.prepared));
@@ -275,7 +275,6 @@ impl Lane {
 
     async fn ask_unprepared(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, Failure> {
         let sql = for_primary(&sql.replace("leasehold", &self.config.schema));
-        // Parse, bind and execute in one round trip.
         if !self.pooled {
             let params: Vec<_> = params.iter().map(|param| param.typed()).collect();
             return self.watch(self.client.query_typed(&sql, &params)).await;
@@ -328,7 +327,7 @@ impl Lane {
         self.in_turn(async move { send(&client, &sql).await }).await
     }
 
-    /// Waits for a response. The timeout restarts whenever another response arrives.
+    /// The timeout restarts whenever another response arrives.
     fn watch<T>(
         &self,
         request: impl Future<Output = Result<T, tokio_postgres::Error>>,
@@ -388,7 +387,6 @@ impl Lane {
         let _ = tokio::spawn(async move { drop(turn.lock_owned().await) }).await;
     }
 
-    /// Resolves when a response is overdue.
     pub(super) async fn suspected(&self) {
         while let Some(trust) = self.trust() {
             tokio::time::sleep(trust).await;
@@ -403,7 +401,7 @@ impl Lane {
         self.ends.retired.cancel();
     }
 
-    /// The time until a response is overdue, or `None` if it already is.
+    /// Returns `None` if a response is already overdue.
     pub(super) fn trust(&self) -> Option<Duration> {
         let owed = self.owed.lock();
         let quiet = if owed.is_owed() { clock::now().since(owed.life) } else { Duration::ZERO };
@@ -420,8 +418,8 @@ impl Drop for Lane {
     }
 }
 
-/// When a request finishes or is dropped, retires the connection if a response is overdue. Requests
-/// already in flight still get their responses.
+/// Checks the connection when a request finishes or is dropped. Requests already in flight still
+/// get their responses.
 struct Suspect<'a>(&'a Lane);
 
 impl Drop for Suspect<'_> {

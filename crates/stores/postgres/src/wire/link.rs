@@ -48,18 +48,18 @@ const SECOND_LOOK: Duration = Duration::from_millis(500);
 /// may block on a lock for 50 ms, and a renewal would wait behind all of them.
 const FEW: usize = 2;
 
-/// How often a claim queued behind a pooler checks whether the connection has capacity.
+/// Applies to claims that are queued behind a pooler.
 const STALLED: Duration = Duration::from_millis(250);
 
-/// How long requests wait for an extra connection before sharing the control connection.
+/// After this time, requests share the control connection.
 const LOGIN: Duration = Duration::from_secs(3);
 
-/// The interval between attempts to open an extra connection.
+/// The interval between attempts.
 const PAUSE: Duration = Duration::from_secs(30);
 
 type LaneFlight = Flight<Result<Arc<Lane>, Failure>>;
 
-/// A lazily opened connection: the last attempt, and the earliest time for the next.
+/// The last connection attempt, and the earliest time for the next.
 #[derive(Default)]
 struct SpareLane(Mutex<Option<(LaneFlight, Moment)>>);
 
@@ -75,7 +75,7 @@ impl SpareLane {
         self.attempt(begin).await?.ok()
     }
 
-    /// Returns the connection if it is open, and otherwise starts opening it for later callers.
+    /// If the connection is not open yet, starts opening it for later callers.
     fn later(&self, begin: impl FnOnce() -> LaneFlight) -> Option<Arc<Lane>> {
         self.attempt(begin).now_or_never()??.ok()
     }
@@ -104,10 +104,10 @@ pub(super) struct ServerLink {
     /// Whether any caller's request got a response. A server may close every connection right after
     /// setup.
     pub(super) has_served: AtomicBool,
-    /// The claim that is waiting for its doorbell on the control connection.
+    /// The claim that is blocking the control connection.
     pub(super) at_door: Mutex<Option<ClaimId>>,
     dialer: Arc<Dialer>,
-    /// The server incarnation in which the holds were restored.
+    /// The server life in which the holds were restored.
     life: ServerLife,
     /// The runtime that drives all connections. A caller's runtime may shut down earlier.
     runtime: Handle,
@@ -165,7 +165,7 @@ impl ServerLink {
         self.claims().await
     }
 
-    /// Whether blocking on `lane` delays no other request and avoids opening a connection.
+    /// Whether blocking on this connection delays no other request and avoids opening another.
     pub(super) fn may_wait_on(&self, lane: &Lane) -> bool {
         !self.is_pooled() && lane.unanswered() == 0 && self.patient.made().is_none()
     }
@@ -193,7 +193,7 @@ impl ServerLink {
         if self.is_pooled() { self.claims().await } else { self.busy().await }
     }
 
-    /// The claims connection, or the control connection if that cannot be opened.
+    /// Falls back to the control connection if the claims connection cannot be opened.
     async fn busy(&self) -> Arc<Lane> {
         let lane = self.claims.get(|| self.another(SHORT_WAIT)).await;
         lane.unwrap_or_else(|| Arc::clone(&self.control))
@@ -262,7 +262,7 @@ pub(in super::super) struct Wire {
     pub(in super::super) config: Arc<Config>,
     pub(super) inbox: Arc<NotificationInbox>,
     pub(super) holds: Arc<Holds>,
-    /// The server incarnation in which the holds were last restored.
+    /// The server life in which the holds were last restored.
     life: Arc<Mutex<ServerLife>>,
     /// The last connection attempt, which contains the link if it succeeded.
     attempt: Mutex<Option<LinkFlight>>,
@@ -271,7 +271,6 @@ pub(in super::super) struct Wire {
     last: Arc<AtomicUsize>,
     /// The last claim that had to wait. Cleared when another claim gets its key immediately.
     pub(super) waited: Mutex<Option<(Key, ClaimId)>>,
-    /// The backoff between connection attempts.
     pub(in super::super) pace: Pace,
 }
 
@@ -302,13 +301,13 @@ impl Wire {
         self.pooled.load(Ordering::Relaxed)
     }
 
-    /// Whether a newer link has found a different server incarnation.
+    /// Whether a newer link has found a different server life.
     pub(super) fn is_of_past_life(&self, link: &ServerLink) -> bool {
         *self.life.lock() != link.life
     }
 
     /// Awaits a batch response. Fails if the request was executed but a link has since found a
-    /// different server incarnation, because that link restored the holds without its effect.
+    /// different server life, because that link restored the holds without its effect.
     pub(super) async fn in_one_life<T>(
         &self,
         answer: impl Future<Output = Result<Option<T>, Failure>>,
@@ -326,7 +325,7 @@ impl Wire {
         attempt.now_or_never()??.ok().filter(|link| !link.is_retired())
     }
 
-    /// Returns the current link, connecting if it is unusable.
+    /// Reconnects if the current link is unusable.
     pub(super) async fn link(&self) -> Result<Arc<ServerLink>, Failure> {
         let attempt = {
             let mut last = self.attempt.lock();
@@ -351,9 +350,8 @@ impl Wire {
         })
     }
 
-    /// Sends a statement over `lane`, with `leasehold` standing for the schema. Fails early if the
-    /// server responds on another connection but not on `lane`, as when a firewall silently drops
-    /// it.
+    /// Sends a statement, with `leasehold` standing for the schema. Fails early if the server only
+    /// responds on another connection, as when a firewall silently drops this one.
     pub(super) async fn send(
         &self,
         lane: &Lane,
@@ -392,8 +390,8 @@ impl Wire {
         }
     }
 
-    /// Whether a new pooled connection gets a response while `silent` does not. With several hosts,
-    /// it may come from another pooler.
+    /// Whether a new pooled connection gets a response while this one is silent. With several
+    /// hosts, the response may come from another pooler.
     async fn has_other_backend(&self, silent: &Lane) -> bool {
         let Ok(link) = self.link().await else { return false };
         // Otherwise every request waiting on the connection would open its own probe.

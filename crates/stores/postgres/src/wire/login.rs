@@ -27,9 +27,9 @@ use super::failure::{Failure, FailureExt as _};
 use super::names::{BelowNames, Names};
 use super::tls;
 
-/// The lock timeout on connections where other statements queue behind a blocked one.
+/// Applies to connections where other statements queue behind a blocked one.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(50);
-/// The lock timeout on the patient connection.
+/// Applies to the patient connection.
 pub(super) const LONG_WAIT: Duration = Duration::from_millis(500);
 
 pub(super) struct Socket {

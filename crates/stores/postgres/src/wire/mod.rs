@@ -63,7 +63,7 @@ const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
 /// machine, the blocking transaction may stall briefly.
 const QUICK_TRIES: usize = 4;
 
-/// The maximum fencing tokens per reservation. Every eight tokens cost one sequence call.
+/// Every eight tokens cost one sequence call.
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
 
 #[derive(Debug)]
@@ -90,7 +90,7 @@ impl From<groups::GroupAnswer> for Entered {
 }
 
 impl Wire {
-    /// Opens a session. Returns whether a server crash would lose it.
+    /// Returns whether a server crash would lose the session.
     pub(super) async fn open(&self, session: SessionUuid, terms: &Terms) -> Result<bool, Failure> {
         let link = self.link().await?;
         let (ttl, owner) = (in_micros(terms.ttl), terms.owner.as_str());
@@ -109,8 +109,7 @@ impl Wire {
         if link.is_pooled() { "" } else { &self.inbox.channel }
     }
 
-    /// Renews a session. If `hears` is set, its notifications are routed to this handle from now
-    /// on.
+    /// With `hears`, this handle receives the session's notifications from now on.
     pub(super) async fn renew(
         &self,
         session: SessionUuid,
@@ -348,7 +347,7 @@ impl Wire {
                        pg_catalog.now()) FROM leasehold.life)";
         let row = self.read_row(key, sql, &params).await?;
         let mut head = told::read::<ToldLine>(&row)?.head(most)?;
-        // No row means that this statement has just started a new incarnation. The number is
+        // No row means that this statement has just started a new server life. The number is
         // negative once the quarantine is over.
         let left = get::<Option<f64>>(&row, 1)?.unwrap_or(LONGEST_QUARANTINE.as_secs_f64());
         head.line.quarantine = Duration::try_from_secs_f64(left).ok();
@@ -395,9 +394,8 @@ impl Wire {
         self.on_a_live_link(listing).await
     }
 
-    /// Sends a request that is safe to repeat, and retries it once if the connection had closed. A
-    /// process that is frozen between calls, as in AWS Lambda, only notices that on its next
-    /// request.
+    /// Retries once, so the request must be safe to repeat. A process that is frozen between calls,
+    /// as in AWS Lambda, only notices a closed connection on its next request.
     pub(super) async fn on_a_live_link<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         request: impl Fn() -> F,
@@ -514,7 +512,7 @@ const fn how(enter: Enter) -> &'static str {
     }
 }
 
-/// Whether this request is rejected if its key has a record.
+/// Whether an existing record rejects this request.
 pub(super) fn heeds_record(claim: &Claim, enter: Enter) -> bool {
     claim.is_unless_recorded() && enter == Enter::Try
 }

@@ -12,7 +12,6 @@ use futures::future::{BoxFuture, FutureExt as _};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 
-/// The code of the `SSLRequest` message, which precedes the login.
 const ASKS_FOR_TLS: [u8; 4] = 80_877_103_u32.to_be_bytes();
 
 /// Rewrites the driver's plaintext messages to the server.
@@ -31,7 +30,6 @@ impl<S> Names<S> {
         Self { stream, prefix, began: false, partial: Vec::new(), ready: Vec::new() }
     }
 
-    /// Buffers bytes from the driver, and rewrites all complete messages.
     fn take(&mut self, bytes: &[u8]) {
         self.partial.extend_from_slice(bytes);
         let mut rest = self.partial.as_slice();

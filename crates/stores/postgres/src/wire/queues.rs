@@ -18,7 +18,7 @@ impl StatementQueues {
         self.0.lock().contains_key(subject)
     }
 
-    /// Waits for the caller's turn, which lasts until the returned guard is dropped.
+    /// The caller's turn lasts until the returned guard is dropped.
     pub(super) async fn turn<'a>(&'a self, subject: &'a str) -> StatementTurn<'a> {
         let queue = self.0.lock().entry(subject.to_owned()).or_default().clone();
         // Create the guard before waiting, so that cancellation also removes an empty queue.

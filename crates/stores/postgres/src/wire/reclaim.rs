@@ -11,12 +11,12 @@ use super::lane::Lane;
 use super::params::{Id, Param};
 use crate::holds::{ForgottenSession, Holds};
 
-/// Identifies a server incarnation (a "life" in `life.sql`). It changes after a crash, and differs
-/// between servers.
+/// Identifies a period in which a server loses no data (`life.sql`). It changes after a crash, and
+/// differs between servers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ServerLife(Option<Arc<str>>);
 
-/// A server incarnation and its remaining quarantine.
+/// A server life and its remaining quarantine.
 pub(super) type LifeReading = (ServerLife, Duration);
 
 pub(super) async fn read_life(lane: &Lane) -> Result<LifeReading, Failure> {
@@ -39,8 +39,8 @@ pub(super) fn life_in(text: &str) -> Option<LifeReading> {
     Some((ServerLife(Some(Arc::from(life))), left))
 }
 
-/// Stores the server's incarnation in `latest`, then restores the sessions in `holds` if the server
-/// may have lost them. Returns the incarnation.
+/// Stores the server's life in `latest`, then restores the sessions in `holds` if the server may
+/// have lost them.
 pub(super) async fn put_back(
     lane: &Lane,
     (life, quarantine): LifeReading,

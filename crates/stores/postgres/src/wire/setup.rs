@@ -14,7 +14,7 @@ use super::{roles, shortcuts, tables};
 /// The first waiter's polling interval when notifications are unavailable.
 pub(crate) const POLL: Duration = Duration::from_millis(200);
 
-/// The oldest supported `server_version_num`.
+/// Compared with `server_version_num`.
 const OLDEST: i32 = 120_000;
 const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
@@ -22,8 +22,7 @@ const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recove
      current_setting('default_transaction_read_only'), \
      (SELECT min(extname::text) FROM pg_extension WHERE extname IN ('bdr', 'pgactive', 'spock'))";
 
-/// Connects to one server and checks that it can provide the store's guarantees. Returns the
-/// control connection and the server's incarnation.
+/// Connects to one server and checks that it can provide the store's guarantees.
 pub(super) async fn establish(
     dialer: &Dialer,
     account: Account,
@@ -96,8 +95,7 @@ pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     futures::future::try_join_all(each).await.map(drop)
 }
 
-/// Checks that the server can provide the store's guarantees. Returns whether the backend is
-/// dedicated to this connection.
+/// Returns whether the backend is dedicated to this connection.
 async fn check_server(lane: &Lane) -> Result<bool, Failure> {
     let rows = lane.look(SERVER).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;

@@ -16,7 +16,7 @@ use super::roles::{COMMON, EQUALS, named_owner};
 
 /// The table version that this build uses. Keep it in sync with the SQL files.
 const VERSION: i32 = 6;
-/// The versions of earlier releases (upgrade.sql).
+/// The versions that upgrade.sql can upgrade.
 const RELEASED: [i32; 2] = [3, 1];
 /// The revision of the functions, as written in the source of `leasehold.ready`. Revisions preserve
 /// every function signature within a version, so all clients interoperate.
@@ -27,8 +27,8 @@ const EQUIVALENT_REVISION: i32 = 6;
 /// A function that only this version has. A dump of individual tables omits functions.
 const NEWEST_FUNCTION: &str = "await_turn";
 
-/// An upgrade's lock timeout. It is short because old clients queue behind the upgrade, but exceeds
-/// the second that the server needs to break a deadlock with one of them.
+/// This is short because old clients queue behind the upgrade, but exceeds the second that the
+/// server needs to break a deadlock with one of them.
 const TABLE_WAIT: Duration = Duration::from_millis(1500);
 
 /// Finds a publication that replicates all tables in this database. Replication stops on a
@@ -43,7 +43,7 @@ enum Contents {
     /// The functions or the version row are missing.
     Incomplete,
     Older(i32),
-    /// The tables are current, but the functions are from an earlier revision.
+    /// The tables are current.
     Unrevised,
     Current,
 }
@@ -111,7 +111,7 @@ fn has_groups_sql(schema: &str) -> String {
     )
 }
 
-/// Replaces functions from an earlier revision. A role that cannot do so keeps using them.
+/// A role that cannot replace the old functions keeps using them.
 async fn revise(lane: &Lane) -> Result<(), Failure> {
     let schema = lane.config.schema.as_str();
     let sql = format!(
@@ -250,7 +250,7 @@ fn outdated(lane: &Lane, older: i32) -> String {
     )
 }
 
-/// Explains a failed upgrade. It is one transaction, so the old tables are intact.
+/// An upgrade is one transaction, so the old tables are intact.
 fn unfinished(lane: &Lane, older: i32, failure: Failure) -> Failure {
     let why = if failure.is_locked() {
         "another transaction, possibly a dump, has locked a table. Try again after it finishes"
@@ -337,7 +337,7 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
     Ok(!rows.is_empty())
 }
 
-/// Classifies the schema's contents. Fails for tables that this build must not touch.
+/// Fails for tables that this build must not touch.
 async fn contents(lane: &Lane) -> Result<Contents, Failure> {
     let schema = lane.config.schema.as_str();
     let rows = insist(lane, &contents_sql(lane)).await?;

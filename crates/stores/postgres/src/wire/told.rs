@@ -91,7 +91,7 @@ impl<H> Told<H> {
 }
 
 impl ToldLine {
-    /// Converts the response to a query for up to `most` holders and `most` waiters.
+    /// The query was for up to `most` holders and `most` waiters.
     pub(super) fn head(self, most: usize) -> Result<LineHead, Failure> {
         let parties = self.parties.unwrap_or_default().into_iter().map(Someone::party);
         let parties = parties.collect::<Result<Vec<_>, _>>()?;

@@ -73,8 +73,8 @@ pub(super) async fn at_read_committed<T>(
     Answer { outcome, has_ended: committed.has_ended }
 }
 
-/// Guards a request until its response is complete. Dropping it early, as when its runtime shuts
-/// down, closes the connection, because it is unknown when the next request may be sent.
+/// Dropping this before the response is complete, as when its runtime shuts down, closes the
+/// connection, because it is unknown when the next request may be sent.
 pub(super) struct Unanswered {
     ends: Option<Ends>,
     _turn: OwnedMutexGuard<()>,
