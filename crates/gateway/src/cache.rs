@@ -1,8 +1,8 @@
 //! Briefly caches store queries, so that many dashboards and probes cost the store no more than
 //! one.
 //!
-//! Some queries get slower with the number of keys. While the store is responding, each of them
-//! runs at most a tenth of the time, however many callers there are.
+//! Some queries get slower with the number of keys, so each runs at most a tenth of the time while
+//! the store is responding.
 
 pub(crate) mod feeds;
 pub(crate) mod leaders;
@@ -27,21 +27,19 @@ use crate::holds::sessions::Sessions;
 use crate::trouble::late;
 
 const KEYS_COUNT: Duration = Duration::from_secs(1);
-/// How long a prefix query waits for its turn before falling back to a list of all keys, which
-/// serves every prefix.
+/// How long a prefix query waits for its turn before it falls back to the list of all keys.
 const TURN: Duration = Duration::from_secs(2);
 const ANSWER_COUNTS: Duration = Duration::from_secs(1);
 const LINES_COUNT: Duration = Duration::from_secs(2);
-/// How long a caller waits for a slow query before falling back to a stale result.
+/// How long a caller waits for a slow query before it gets the stale result.
 const SOON: Duration = Duration::from_secs(1);
-/// The maximum age of that stale result.
 const STANDS_IN: Duration = Duration::from_mins(2);
-/// The timeout for a query over all keys, which cannot be started again while it runs.
+/// A query over all keys cannot be started again while it runs.
 const LONGEST: Duration = Duration::from_mins(1);
-/// How long the election list is cached. Building it reads every key's record.
+/// Building the election list reads every key's record.
 const OFFICES_COUNT: Duration = Duration::from_secs(5);
 const JOBS_COUNT: Duration = Duration::from_secs(1);
-/// How long a health check is cached. Running one acquires a test lock.
+/// Each health check acquires a test lock.
 const HEALTH_COUNTS: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
@@ -113,7 +111,6 @@ impl Cache {
     /// Checks that the store responds.
     pub(crate) async fn answers(&self) -> leasehold::Result<()> {
         let came = clock::now();
-        // Only one caller queries at a time, and the others may reuse its result.
         let mut answered = self.answered.lock().await;
         if answered.is_some_and(|asked| came.since(asked) < ANSWER_COUNTS) {
             return Ok(());
@@ -159,7 +156,6 @@ impl Cache {
         turn.answer(list_keys(Arc::clone(store), prefix.to_owned())).await
     }
 
-    /// The queues of all contended keys, for deadlock detection.
     pub(crate) async fn lines(&self) -> leasehold::Result<Arc<WaitGraph>> {
         let store = Arc::clone(self.sessions.client.store());
         let reading = async move { WaitGraph::read(store.as_ref(), "", READING).await };
@@ -179,7 +175,6 @@ impl Cache {
         self.leaders.gather(LINES_COUNT, finding).await
     }
 
-    /// The head of every key's queue.
     pub(crate) async fn scan(&self) -> leasehold::Result<Arc<Scan>> {
         let (keys, sessions) = (self.keys("").await?, Arc::clone(&self.sessions));
         let before = self.scan.before();
@@ -198,13 +193,12 @@ impl Cache {
     }
 
     /// Lists at least the jobs under `prefix`. Uses the cache only if `is_shared` is set or there
-    /// are many.
+    /// are many jobs.
     pub(crate) async fn jobs_of(
         &self,
         prefix: &str,
         is_shared: bool,
     ) -> leasehold::Result<Arc<AllJobs>> {
-        /// The most jobs that are reread for every request.
         const FEW: usize = 2_000;
         let count = |jobs: Arc<AllJobs>| {
             jobs.list.found.iter().filter(|job| job.key.as_str().starts_with(prefix)).count()
@@ -215,7 +209,6 @@ impl Cache {
         AllJobs::read(&self.sessions.client, prefix).await.map(Arc::new)
     }
 
-    /// The last health check, and when it started.
     pub(crate) async fn health(&self) -> leasehold::Result<Arc<(Moment, Examination)>> {
         let client = self.sessions.client.clone();
         let examining = async move { Ok::<_, Error>((clock::now(), client.examine("").await?)) };
@@ -243,7 +236,6 @@ async fn find_offices(store: Arc<dyn Store>) -> leasehold::Result<OfficeKeys> {
     Ok(OfficeKeys { keys: found.into_keys().collect(), are_complete })
 }
 
-/// A query's result, start time and duration.
 type Timed<T> = (Arc<T>, Moment, Duration);
 
 #[derive(Debug)]
@@ -296,7 +288,6 @@ impl<T: Send + Sync + 'static> LastAnswer<T> {
         }
     }
 
-    /// The cached result, if it is fresh and no query is running.
     fn present(&self, fresh: Duration) -> Option<Arc<T>> {
         let last = self.0.try_lock().ok()?;
         let (answer, asked, took) = last.as_ref()?;

@@ -4,8 +4,7 @@ use axum::Router;
 use axum::http::{HeaderName, header};
 use axum::routing::get;
 
-/// The files by path. They use relative links, so the dashboard also works under a proxy's path
-/// prefix.
+/// The files use relative links, so the dashboard also works under a proxy's path prefix.
 const FILES: [(&str, &str, &str); 16] = [
     ("/", "text/html; charset=utf-8", include_str!("dashboard/index.html")),
     ("/dashboard/style.css", "text/css; charset=utf-8", include_str!("dashboard/style.css")),

@@ -79,11 +79,9 @@ impl Default for Capacity {
 }
 
 pub(crate) struct Gateway {
-    /// The client for operations that do not depend on a caller's TTL.
     pub(crate) client: Client,
     pub(crate) settings: Settings,
     pub(crate) admission: Arc<AdmissionLimit>,
-    /// Cancelled when shutdown starts.
     pub(crate) closing: CancellationToken,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) cache: Cache,
@@ -115,7 +113,7 @@ impl Gateway {
         })
     }
 
-    /// Awaits a store request with a timeout, and logs store failures.
+    /// Awaits a store request with a timeout, and logs outages.
     pub(crate) async fn ask<T>(
         &self,
         answer: impl Future<Output = leasehold::Result<T>>,
@@ -130,7 +128,7 @@ impl Gateway {
         self.sessions.claim(self.ask(Box::pin(client.try_claim(lock)))).await
     }
 
-    /// Checks that the store responds, and logs the cause if it does not.
+    /// Checks that the store responds, and logs the cause if not.
     pub(crate) async fn reach_store(&self) -> leasehold::Result<()> {
         let answer = soon(self.cache.answers()).await;
         self.trouble.note_own(&answer);

@@ -49,7 +49,6 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
-    /// `detail` should say what failed and what to do.
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         let (status, page, title) = kind.parts();
         // These resolve themselves quickly.

@@ -47,7 +47,6 @@ use crate::request::input::{self, LONGEST_BODY};
 )]
 struct Description;
 
-/// The routes that the `OpenAPI` document describes.
 fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
     OpenApiRouter::with_openapi(Description::openapi())
         .routes(routes!(locks::acquire))

@@ -17,7 +17,6 @@ use crate::routes::{metrics, router};
 use crate::transport::connections;
 use crate::transport::tls::Tls;
 
-/// How long requests have to finish during shutdown.
 const FINISH: Duration = Duration::from_secs(10);
 
 /// Additional options for [`serve_with`].

@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::transport::connections;
 
-/// The default validity of a response, which also delays a resignation.
+/// A longer validity would also delay a resignation.
 const VALID_MS: u64 = 1_000;
 /// Both the timeout for looking up the leader, and how long the result is cached.
 const LOOK: Duration = Duration::from_millis(800);
@@ -43,7 +43,6 @@ struct Candidate {
 struct HeldOffice {
     leader: Leader,
     note: String,
-    /// When the last positive response expires.
     promised: Moment,
 }
 
@@ -52,7 +51,6 @@ struct Question {
     valid_ms: Option<u64>,
 }
 
-/// A positive response.
 struct Promise {
     fence: u64,
     valid_ms: u64,

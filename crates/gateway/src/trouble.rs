@@ -52,7 +52,6 @@ impl StoreTrouble {
     }
 }
 
-/// Awaits a store request with a timeout.
 pub(crate) async fn soon<T>(
     answer: impl Future<Output = leasehold::Result<T>>,
 ) -> leasehold::Result<T> {

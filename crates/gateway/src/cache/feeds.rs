@@ -17,12 +17,11 @@ use crate::problem::Problem;
 use crate::trouble::StoreTrouble;
 use crate::trouble::soon;
 
-/// How many reports a client may lag before its stream is closed and it must reconnect.
+/// A subscriber that lags by more reports than this is disconnected.
 const BEHIND: usize = 256;
 
 /// A key or election that clients can subscribe to.
 pub(crate) trait Followed: Send + 'static {
-    /// The polling interval. A new subscriber triggers an immediate poll.
     fn pause(&self) -> Duration;
 
     fn key(&self) -> &Key;
@@ -30,7 +29,6 @@ pub(crate) trait Followed: Send + 'static {
     /// Polls the store for the events since the last poll. The future may be cancelled.
     fn look(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send;
 
-    /// Events that describe the state at the last poll.
     fn state(&self) -> Vec<Event>;
 }
 
@@ -64,24 +62,21 @@ pub(crate) struct Feeds {
 struct Feed {
     reports: broadcast::Sender<Arc<FeedReport>>,
     came: Arc<Notify>,
-    /// The number of polls started.
     looks: u64,
     /// The poll that the newest subscriber is waiting for.
     awaited: u64,
 }
 
-/// The result of a poll, broadcast to all subscribers.
 #[derive(Debug)]
 struct FeedReport {
     look: u64,
-    /// The events, or an error event.
+    /// An error is a serialized error event.
     told: Result<FeedEvents, Text>,
 }
 
 #[derive(Debug)]
 struct FeedEvents {
     news: Vec<Text>,
-    /// The current state, if a new subscriber needs it.
     state: Vec<Text>,
 }
 
@@ -100,7 +95,7 @@ struct Follower {
 }
 
 impl Follower {
-    /// The next events, possibly none. Returns `None` if the client lagged too far.
+    /// Returns the next events, possibly none, or `None` if the client lagged too far.
     async fn next(&mut self) -> Option<Vec<Text>> {
         let report = self.reports.recv().await.ok()?;
         Some(match (&report.told, self.first) {

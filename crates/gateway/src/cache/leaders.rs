@@ -6,15 +6,13 @@ use leasehold::{Client, Error, Gap, Key, Listing};
 
 use crate::cache::reading::{is_office, read_in_time};
 
-/// Above this many keys, only keys with waiters are checked for elections.
+/// Above this many keys, only those with waiters are checked.
 const FEW: usize = 1_000;
 
-/// The elections that the store lists, plus those found among the keys in use.
 #[derive(Debug)]
 pub(crate) struct Leaders {
     pub(crate) is_led: BTreeMap<Key, bool>,
     pub(crate) are_complete: bool,
-    /// Why the store's election list may be incomplete.
     pub(crate) gaps: Vec<Gap>,
 }
 

@@ -5,11 +5,8 @@ use std::time::Duration;
 
 use leasehold::{Key, Limiter, Moment, Quota, clock};
 
-/// The minimum time that an idle limiter is kept.
 const KEEP: Duration = Duration::from_secs(10);
-/// The minimum time that an idle rate limit's counts are kept.
 const COUNT: Duration = Duration::from_mins(10);
-/// The maximum entries per generation.
 const MOST: usize = 10_000;
 
 #[derive(Debug, Default)]
@@ -31,7 +28,6 @@ pub(crate) struct PermitCounts {
 struct RecentRates<T> {
     present: HashMap<RateName, T>,
     before: HashMap<RateName, T>,
-    /// When the `present` generation started.
     since: Moment,
 }
 

@@ -9,8 +9,7 @@ use futures::future::BoxFuture;
 use leasehold::{Decision, Key, Moment, Quota, clock};
 use parking_lot::Mutex;
 
-/// How long a wait keeps its position between requests. Short, because its permits must be used
-/// promptly.
+/// A parked wait expires quickly, because its permits must be used promptly.
 const KEEP: Duration = Duration::from_secs(1);
 
 /// The caller, key, quota and permit count. Identical requests may resume each other's waits.

@@ -10,10 +10,9 @@ use leasehold::store::Store;
 use leasehold_operations::record_of;
 
 pub(crate) const AT_ONCE: usize = 32;
-/// The time budget for reading all keys, after which callers get a partial result.
 pub(crate) const READING: Duration = Duration::from_secs(5);
 
-/// Reads the keys in order until the budget runs out, and reports whether it read them all.
+/// Reads the keys in order, and reports whether it read them all within the budget.
 pub(crate) async fn read_in_time<T, R>(
     mut keys: Vec<Key>,
     read: impl Fn(Key) -> R,

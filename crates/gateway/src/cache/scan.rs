@@ -13,10 +13,8 @@ use crate::cache::reading::read_in_time;
 use crate::holds::leases;
 use crate::holds::sessions::Sessions;
 
-/// The maximum holders, and waiters, to read per key.
 const PARTIES: usize = 32;
 
-/// A snapshot of the head of a key's queue.
 #[derive(Debug)]
 pub(crate) struct Sighting {
     pub(crate) line: Line,
@@ -27,7 +25,6 @@ pub(crate) struct Sighting {
     pub(crate) late: Option<(Party, Duration)>,
 }
 
-/// The latest snapshot of each key in use.
 #[derive(Debug)]
 pub(crate) struct Scan {
     pub(crate) sightings: BTreeMap<Key, Arc<Sighting>>,
@@ -36,7 +33,7 @@ pub(crate) struct Scan {
 }
 
 impl Scan {
-    /// Runs one round, building on the previous round's result in `before`.
+    /// Runs one round, building on the previous one.
     pub(crate) async fn take(
         sessions: Arc<Sessions>,
         mut keys: Vec<Key>,

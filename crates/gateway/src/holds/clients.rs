@@ -6,7 +6,6 @@ use std::time::Duration;
 use leasehold::Client;
 use parking_lot::Mutex;
 
-/// Bounds the cache, because every request may name a different owner.
 const MOST: usize = 256;
 
 #[derive(Debug, Default)]

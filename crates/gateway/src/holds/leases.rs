@@ -10,9 +10,8 @@ use leasehold::store::ClaimId;
 use leasehold::{Moment, Party, clock};
 use parking_lot::Mutex;
 
-/// The note that marks Dapr holds. Only these can be released by owner name.
+/// Only holds with this note can be released by owner name.
 pub(crate) const DAPR: &str = "dapr";
-/// Expired entries are not pruned below this size.
 const FEW: usize = 1024;
 
 /// The estimated TTLs of holds that the gateway has granted, renewed or inspected.
@@ -23,7 +22,6 @@ pub(crate) struct Leases(Mutex<SeenLeases>);
 struct SeenLeases {
     /// Each hold's longest remaining time, and when its entry expires.
     longest: HashMap<ClaimId, (Duration, Moment)>,
-    /// The number of entries after the last pruning.
     kept: usize,
 }
 
@@ -51,7 +49,6 @@ pub(crate) fn is_late(holder: &Party, lease: Duration) -> bool {
     is_renewed && holder.left.is_some_and(|left| left < lease / 3)
 }
 
-/// Converts a holder and its lease for a response.
 pub(crate) fn shown(holder: &Party, lease: Option<Duration>) -> leasehold_json::Party {
     let party = leasehold_json::Party::shown(holder);
     match lease {

@@ -16,7 +16,6 @@ use sha2::{Digest, Sha256};
 
 const MOST: usize = 16_384;
 
-/// The API through which a hold was acquired or released.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum HoldKind {

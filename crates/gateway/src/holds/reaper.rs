@@ -19,9 +19,7 @@ use tokio::task::JoinSet;
 use crate::holds::sessions::{PATIENCE, Sessions};
 use crate::trouble::soon;
 
-/// How often to look for claims that are due for a check.
 const TICK: Duration = Duration::from_millis(50);
-/// How often to check whether the process was paused.
 const PULSE: Duration = Duration::from_millis(250);
 
 type DueClaims = HashMap<Key, Vec<Grant>>;
@@ -66,7 +64,6 @@ async fn make_rounds(sessions: &Arc<Sessions>) {
     }
 }
 
-/// Selects a round's claims: all of them, or only those that are due.
 fn choose(sessions: &Sessions) -> (DueClaims, Option<WholeSweep>) {
     let (mut state, now) = (sessions.state.lock(), clock::now());
     let is_whole = std::mem::take(&mut state.is_sweep_wanted) || sessions.growth(&state) >= 1;
@@ -97,8 +94,7 @@ fn finish(sessions: &Sessions, whole: &WholeSweep, read: usize) {
     sessions.swept.send_replace(whole.number);
 }
 
-/// Checks claims and closes the sessions of those that are gone. Returns the number of queue
-/// entries read.
+/// Closes the sessions of the claims that are gone. Returns the number of queue entries read.
 async fn look_at_all(sessions: &Sessions, due: DueClaims) -> usize {
     let looks = stream::iter(due).map(|(key, claims)| look(sessions, key, claims));
     let looks: Vec<_> = looks.buffer_unordered(sessions.few).collect().await;

@@ -22,12 +22,10 @@ use crate::holds::tracked::TrackedClaim;
 use crate::problem::{Kind, Problem};
 use crate::trouble::soon;
 
-/// How long to wait for a sweep. A hung server must not delay the keys on other servers.
+/// A hung server must not delay the keys on other servers.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
-/// The minimum number of finished claims to remember.
 const RECENT: usize = 4096;
 
-/// Metric labels for the causes of a lost hold.
 const LAPSED: &str = "not renewed in time";
 const REFUSED: &str = "it had ended before its renewal";
 
@@ -38,7 +36,7 @@ pub(crate) struct Sessions {
     pub(crate) log: HoldLog,
     leases: Leases,
     most: usize,
-    /// The number of finished claims that is cheap to keep, and the reaper's concurrency.
+    /// The minimum growth that triggers a sweep, and the reaper's concurrency.
     pub(crate) few: usize,
     pub(crate) state: Mutex<SessionsState>,
     pub(crate) wake: Notify,
@@ -49,7 +47,6 @@ pub(crate) struct Sessions {
 #[derive(Debug, Default)]
 pub(crate) struct SessionsState {
     pub(crate) claims: HashMap<ClaimId, TrackedClaim>,
-    /// The number of new claims in flight to the store.
     asking: usize,
     /// The number of claims that survived the last full sweep, lowered as claims finish here.
     pub(crate) living: usize,
@@ -59,9 +56,9 @@ pub(crate) struct SessionsState {
     pub(crate) sweeps: u64,
     /// Whether the reaper has no claims and is sleeping until woken.
     pub(crate) is_sweep_idle: bool,
-    /// Whether a request is waiting for a full sweep.
     pub(crate) is_sweep_wanted: bool,
-    /// Until then, a full gateway rejects claims without a sweep, since the last one freed nothing.
+    /// Until this time, a full gateway rejects claims without sweeping, because the last sweep
+    /// freed nothing.
     pub(crate) full_until: Option<Moment>,
     /// Two generations of claims that were released or counted as lost.
     ended: [HashSet<ClaimId>; 2],
@@ -112,7 +109,6 @@ impl Sessions {
         known + state.asking >= self.most
     }
 
-    /// Runs `claiming` if there is capacity, and tracks the resulting claim.
     pub(crate) async fn claim(
         &self,
         claiming: impl Future<Output = leasehold::Result<Claimed>>,
@@ -207,14 +203,12 @@ impl Sessions {
             .unwrap_or(read)
     }
 
-    /// The estimated TTL of a freshly read holder.
     pub(crate) fn lease_of(&self, holder: &leasehold::Party) -> Option<Duration> {
         let ttl = self.state.lock().claims.get(&holder.claim?).map(|known| known.grant.ttl());
         self.leases.note(holder, ttl)
     }
 
-    /// Whether the store has per-claim leases, so that closing a session cannot affect another
-    /// process's claims.
+    /// With per-claim leases, closing a session cannot affect another process's claims.
     pub(crate) fn has_mere_names(&self) -> bool {
         self.client.store().guarantees().lease == LeaseScope::Claim
     }
@@ -304,7 +298,6 @@ impl<'a> Unanswered<'a> {
         Self { sessions, grant: Some(grant.clone()), has_run: false }
     }
 
-    /// Disarms the guard, because the caller is about to receive the token.
     pub(crate) fn answered(mut self) {
         self.grant = None;
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use leasehold::metrics::HoldMetrics;
 use leasehold::{Grant, Moment};
 
-/// The minimum interval between checks, unless the claim is about to expire.
+/// Does not apply to a claim that is about to expire.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The minimum time between the final check and the lease's expiry, if the TTL allows it.
 const BRINK: Duration = Duration::from_millis(500);
@@ -34,7 +34,7 @@ pub(crate) struct TrackedClaim {
     /// The earliest time that the hold can expire. `None` for a queue position, or if the hold is
     /// renewed elsewhere and the store does not report its remaining time.
     ends: Option<Moment>,
-    /// Whether `ends` came from the store, and so reflects renewals at other gateways.
+    /// Only the store's value reflects renewals at other gateways.
     is_told: bool,
 }
 
@@ -87,7 +87,8 @@ impl TrackedClaim {
 
     pub(crate) fn plan(&mut self, now: Moment) {
         let ttl = self.grant.ttl();
-        // A claim that finished elsewhere stays tracked for about as long again as it lasted.
+        // Back off in proportion to the claim's age, so that a claim that finished elsewhere stays
+        // tracked for about as long as it lasted.
         let usual = now + now.since(self.since).min(ttl).max(PAUSE);
         let brink = self.drift().max(BRINK.min(ttl / 3));
         self.look = Some(match self.ends {

@@ -23,7 +23,6 @@ use crate::problem::{Kind, Problem};
 
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The maximum reasons that a response lists for an incomplete result.
 const MOST_GAPS: usize = 5;
 
 /// The access tokens that a gateway accepts. They are loaded from a file, and reloaded when it
@@ -126,8 +125,7 @@ impl Access {
         Ok(Self { path: path.to_owned(), file: RwLock::new(file) })
     }
 
-    /// Reloads the file whenever it changes. If it is unusable, logs a warning and keeps the
-    /// current tokens. Never returns.
+    /// Keeps the current tokens and logs a warning if the file is unusable. Never returns.
     pub(crate) async fn follow(&self) {
         let mut complaint = None;
         loop {
@@ -214,7 +212,6 @@ fn without_values(message: &str) -> String {
 pub(crate) struct Caller {
     /// The token's name or, without authentication, the IP address.
     pub(crate) name: String,
-    /// `None` without authentication.
     token: Option<Arc<Token>>,
 }
 

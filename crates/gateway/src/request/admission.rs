@@ -14,7 +14,7 @@ pub(crate) struct AdmissionLimit {
     waiting: Mutex<HashMap<String, usize>>,
 }
 
-/// A waiting request's slot, which is freed on drop.
+/// A waiting request's slot, freed on drop.
 #[derive(Debug)]
 pub(crate) struct Seat {
     limit: Arc<AdmissionLimit>,

@@ -19,7 +19,6 @@ use crate::problem::{Kind, Problem};
 
 /// The maximum body size, in bytes.
 pub(crate) const LONGEST_BODY: usize = 256 * 1024;
-/// The timeout for reading a body.
 const BODY: Duration = Duration::from_secs(30);
 
 /// The key in the path. It is one percent-encoded segment: `jobs/42` is `jobs%2F42`.
@@ -201,7 +200,6 @@ pub(crate) enum LineOrder {
 }
 
 impl LinesWanted {
-    /// The filters that only need key names.
     pub(crate) fn lookup(&self) -> Lookup {
         let (prefix, search) = (self.prefix.clone(), self.search.clone());
         Lookup { prefix, search, skip: self.skip, most: self.most }

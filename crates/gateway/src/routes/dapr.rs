@@ -20,7 +20,7 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 
-/// The maximum expiry in seconds. With the drift margin, it fits in the maximum TTL of one day.
+/// With the drift margin, this fits in the maximum TTL of one day.
 const LONGEST: u32 = 77_759;
 
 /// A lock request in Dapr's format.

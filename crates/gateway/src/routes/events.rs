@@ -17,11 +17,11 @@ use crate::request::input::Name;
 
 /// Stops nginx from buffering events until the stream closes.
 const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
-/// The maximum duration of a stream, because its access token may have been revoked.
+/// Streams are limited in time, because their access token may have been revoked.
 const LONGEST: Duration = Duration::from_mins(10);
 
-/// Streams events until the client disconnects, the gateway shuts down or ten minutes pass. A
-/// stream uses a waiting request's slot.
+/// Streams events until the client disconnects, the gateway shuts down or the stream times out. A
+/// stream counts as a waiting request.
 pub(crate) fn stream(
     gateway: &Gateway,
     caller: &Caller,

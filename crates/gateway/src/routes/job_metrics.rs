@@ -9,9 +9,8 @@ use leasehold::{JobHealth, JobStatus, Property, RunState};
 use crate::gateway::Gateway;
 use crate::request::access::{Caller, Verb};
 
-/// The maximum cardinality of the `key` label.
 const MOST_JOBS: usize = 500;
-/// The timeout for reading the jobs. Prometheus's default scrape timeout is ten seconds.
+/// Prometheus's default scrape timeout is ten seconds.
 const PATIENCE: Duration = Duration::from_secs(4);
 
 /// A gauge's name, help string and value.
@@ -48,7 +47,6 @@ const GAUGES: [JobGauge; 6] = [
     }),
 ];
 
-/// Renders the metrics in Prometheus's text format, unless the store does not support jobs.
 pub(crate) async fn read(gateway: &Gateway, caller: &Caller) -> String {
     if !gateway.client.store().guarantees().has(Property::Records) {
         return String::new();

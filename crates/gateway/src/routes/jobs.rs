@@ -135,7 +135,7 @@ pub(crate) async fn begin(
     }
 }
 
-/// Waits until the job may be due, or returns why it is not.
+/// Returns `None` once the job may be due, or else the reason why it is not.
 async fn look(gateway: &Gateway, job: &leasehold::Job) -> Result<Option<Begin>, Problem> {
     let longest = gateway.settings.longest_wait;
     let looking = tokio::time::timeout(longest, job.look());

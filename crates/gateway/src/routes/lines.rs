@@ -51,7 +51,6 @@ pub(crate) struct KeyGroup {
     keys: usize,
 }
 
-/// Groups the keys under `prefix` by their next path segment, and returns the largest groups.
 fn groups(keys: &[&Key], prefix: &str) -> Vec<KeyGroup> {
     let mut groups = BTreeMap::<&str, usize>::new();
     for key in keys {

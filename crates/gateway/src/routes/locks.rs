@@ -102,7 +102,6 @@ pub(crate) async fn acquire(
     take(&gateway, &caller, &key, &body, HoldKind::Lock).await
 }
 
-/// Handles a lock request or, depending on `kind`, an election campaign.
 pub(crate) async fn take(
     gateway: &Gateway,
     caller: &Caller,
@@ -155,7 +154,6 @@ async fn claim(
     wait(gateway, caller, client, lock, place, (longest, &gateway.closing), nesting).await
 }
 
-/// Waits for a lock until `wait` elapses or `ended` is cancelled.
 pub(crate) async fn wait(
     gateway: &Gateway,
     caller: &Caller,
@@ -417,7 +415,6 @@ pub(crate) fn lost(key: &Key) -> Problem {
     Problem::new(Kind::Lost, detail)
 }
 
-/// Parses a hold's token, if the caller may acquire the key.
 pub(crate) fn hold(caller: &Caller, key: Key, token: &str) -> Result<Grant, Problem> {
     caller.must(Verb::Acquire, &key)?;
     let grant = Grant::from_token(key, token)?;
@@ -447,7 +444,6 @@ pub(crate) async fn release(
     end(&gateway, &caller, HoldKind::Lock, &Grant::from_token(key, &body.token)?).await
 }
 
-/// Releases a hold or a queue position.
 pub(crate) async fn end(
     gateway: &Gateway,
     caller: &Caller,

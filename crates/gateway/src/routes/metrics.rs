@@ -18,7 +18,7 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::Caller;
 use crate::routes::job_metrics;
 
-/// How often the recorder aggregates its samples, which would otherwise grow without bound.
+/// Without upkeep, the recorder's samples would grow without bound.
 const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Serves the process's metrics to any authenticated caller, followed by those of the jobs that the
@@ -48,7 +48,6 @@ pub(crate) async fn measure(request: Request, next: Next) -> Response {
     response
 }
 
-/// Runs the recorder's periodic upkeep. Never returns.
 pub(crate) async fn keep(recorder: Option<&PrometheusHandle>) {
     let Some(recorder) = recorder else { return std::future::pending().await };
     let text = "How long the gateway took to respond";

@@ -10,11 +10,9 @@ use crate::request::input;
 
 const MOST: usize = 128;
 
-/// The caller's outer holds, and any deadlock found.
 #[derive(Debug)]
 pub(crate) struct Nesting {
     holds: Vec<OuterHold>,
-    /// Whether detecting a deadlock interrupts the wait.
     tells: bool,
     /// The keys in the deadlock, once detected.
     seen: watch::Sender<Option<Vec<Key>>>,

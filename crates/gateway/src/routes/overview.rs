@@ -23,19 +23,13 @@ use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 
-/// The timeout for each section. Its query keeps running for the next caller.
+/// A query that times out keeps running for the next caller.
 const PATIENCE: Duration = Duration::from_secs(6);
-/// The maximum concerns of each kind, and the number of busiest keys.
 const SHOWN: usize = 5;
-/// The maximum holders listed per busy key.
 const HOLDERS: usize = 10;
-/// The maximum freezes listed.
 const FREEZES: usize = 20;
-/// The age at which cached data is too stale to rely on.
 const OLD: Duration = Duration::from_mins(5);
-/// The duration at which a wait is reported.
 const LONG_WAIT: Duration = Duration::from_mins(1);
-/// The number of waiting callers at which a wait is reported.
 const LONG_LINE: usize = 10;
 
 /// A summary of the store, limited to keys that the caller may read.

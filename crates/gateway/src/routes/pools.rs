@@ -178,7 +178,7 @@ fn is_decisive(outcome: &Result<Claimed, Problem>) -> bool {
     }
 }
 
-/// Awaits one member, giving up shortly after any member has responded, which `answered` signals.
+/// Awaits one member, but gives up shortly after any member has responded.
 async fn unless_straggling(
     member: &Lock,
     answered: &CancellationToken,

@@ -10,9 +10,7 @@ use crate::request::input::{LineOrder, LinesWanted};
 
 pub(crate) struct Selection<'a> {
     pub(crate) keys: Vec<&'a Key>,
-    /// Whether every queue that was needed had been read.
     pub(crate) is_complete: bool,
-    /// The age of the oldest queue data used, if a full scan was needed.
     pub(crate) age: Option<Duration>,
 }
 

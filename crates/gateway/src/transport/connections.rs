@@ -32,19 +32,16 @@ use tower_service::Service as _;
 use crate::problem::{Kind, Problem};
 use crate::transport::tls::Tls;
 
-/// The timeout for receiving request headers, including idle time between requests. It exceeds the
-/// 60 s keep-alive of nginx and load balancers, whose next request would fail with a 502 if the
-/// gateway closed the connection first.
+/// This includes idle time between requests. It exceeds the 60 s keep-alive of nginx and load
+/// balancers, whose next request would fail with a 502 if the gateway closed the connection first.
 const HEAD: Duration = Duration::from_secs(75);
 const HANDSHAKE: Duration = Duration::from_secs(10);
 /// The first byte of a TLS handshake (RFC 8446, section 5.1).
 const HANDSHAKE_BYTE: u8 = 22;
-/// The maximum header size, in bytes. The token is in a header, so anyone can use this much memory
-/// per connection.
+/// The token is in a header, so anyone can use this many bytes per connection.
 const LONGEST_HEAD: usize = 32 * 1024;
-/// How long a caller may go without reading any of its response.
 const UNREAD: Duration = Duration::from_secs(30);
-/// The backoff after `accept` runs out of resources. It is also the grace period for sending a
+/// The delay after `accept` runs out of resources. It is also the grace period for sending a
 /// request or receiving a response before idle connections are closed.
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long `accept` must work before another failure is logged.
@@ -120,7 +117,6 @@ pub(crate) async fn serve(
 struct Connection {
     peer: SocketAddr,
     watcher: Watcher,
-    /// Whether a request is in progress.
     is_served: Arc<AtomicBool>,
 }
 
@@ -171,7 +167,7 @@ async fn needs_tls() -> impl IntoResponse {
 /// Resolves shortly after `full` is cancelled, unless a request is then in progress.
 ///
 /// hyper's graceful shutdown does not close a new connection with partial headers, or one that
-/// reads its response byte by byte. Any other response is delivered within the pause.
+/// reads its response byte by byte. Any other response is delivered within the grace period.
 async fn idle(full: CancellationToken, is_served: Arc<AtomicBool>) {
     full.cancelled().await;
     tokio::time::sleep(PAUSE).await;

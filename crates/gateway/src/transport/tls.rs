@@ -18,8 +18,8 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{CertificateError, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
-/// How often the files are reread. Their contents are compared, because timestamps miss a
-/// retargeted symlink, as in a Kubernetes secret.
+/// File contents are compared, because timestamps miss a retargeted symlink, as in a Kubernetes
+/// secret.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// A gateway's TLS certificate and, optionally, the CAs for verifying client certificates.
@@ -27,7 +27,6 @@ pub struct Tls {
     cert: PathBuf,
     key: PathBuf,
     client_ca: Option<PathBuf>,
-    /// The last valid file contents.
     good: RwLock<(TlsFiles, Arc<ServerConfig>)>,
 }
 
@@ -57,8 +56,7 @@ impl Tls {
         TlsAcceptor::from(Arc::clone(&self.good.read().1))
     }
 
-    /// Reloads the files whenever they change. If they are unusable, logs a warning and keeps the
-    /// current configuration. Never returns.
+    /// Keeps the current configuration and logs a warning if the files are unusable. Never returns.
     pub(crate) async fn follow(&self) {
         let mut complaint = None;
         loop {
@@ -123,8 +121,7 @@ impl TlsFiles {
         Ok(Arc::new(config))
     }
 
-    /// Explains why rustls rejected the certificate and key. `curve` is advice about their elliptic
-    /// curve, if any.
+    /// `curve` is advice about the elliptic curve of the certificate or key, if any.
     fn refusal(&self, error: &rustls::Error, curve: Option<&str>) -> String {
         let (cert, key) = (&self.cert.name, &self.key.name);
         if let Some(advice) = curve {
@@ -147,8 +144,7 @@ impl TlsFiles {
     }
 }
 
-/// Reports a certificate that is expired or not yet valid. rustls checks dates before the issuer,
-/// so no root certificates are needed.
+/// rustls checks dates before the issuer, so no root certificates are needed.
 fn out_of_date(certificate: &CertificateDer<'_>) -> Option<&'static str> {
     let parsed = ParsedCertificate::try_from(certificate).ok()?;
     let (nobody, now) = (RootCertStore::empty(), UnixTime::since_unix_epoch(clock::wall()));
