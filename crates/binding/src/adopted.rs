@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::problem::{ANSWER, Problem, Result, within};
 
-/// How often to read the clock, because timers do not advance while the machine is suspended.
+/// Timers do not advance while the machine is suspended, so the clock is polled.
 const LOOK: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -56,7 +56,6 @@ impl Adopted {
         self.lease.lost.child_token()
     }
 
-    /// Stops renewing the hold.
     pub(crate) fn detach(self) -> Grant {
         self.lease.grant.clone()
     }
@@ -88,7 +87,6 @@ impl AdoptedLease {
         }
     }
 
-    /// Renews the hold until it is lost.
     async fn renew(&self) {
         let due = self.grant.acts_for().saturating_sub(self.timing.renew_every());
         loop {

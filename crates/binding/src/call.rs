@@ -287,7 +287,6 @@ impl Call {
         })
     }
 
-    /// Handles the requests that neither acquire nor use a hold.
     fn operate(mut self, engine: Arc<Engine>, key: String) -> Result<Work> {
         Ok(match self.op {
             Operation::Leader => Work::of(async move { engine.leader(&key).await }),
@@ -455,7 +454,6 @@ struct Outcome {
     result: Option<String>,
 }
 
-/// Rejects extra fields for operations that take none.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NoFields {}

@@ -17,10 +17,10 @@ use crate::handles::Handles;
 use crate::hold::{Hold, Reply, unreleased};
 use crate::problem::{Problem, Result};
 
-/// How long closing waits without a confirmed release. The remaining holds then expire.
+/// If no release is confirmed for this long, closing gives up and the remaining holds expire.
 const SILENCE: Duration = Duration::from_secs(3);
-/// Up to this many locks are released individually, which retries on errors. Beyond that, closing
-/// their sessions releases them, which takes one request on many stores.
+/// Individual releases are retried on errors. More locks than this are released by closing their
+/// sessions, which takes one request on many stores.
 const FEW: usize = 32;
 
 /// Runs the calls of one Node thread or one pipe.

@@ -95,7 +95,6 @@ pub struct Engine {
     /// The client for calls that hold nothing. All other clients write their history through it.
     pub(crate) reader: Client,
     clients: Mutex<Clients>,
-    /// Two generations of recently used limiters.
     pub(crate) limiters: Mutex<[HashMap<String, Limiter>; 2]>,
 }
 

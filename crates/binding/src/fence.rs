@@ -29,7 +29,6 @@ pub(crate) struct FileRequest {
 }
 
 impl FileRequest {
-    /// Performs the check or write. Blocks.
     pub(crate) fn carry_out(&self, writes: bool) -> Result<()> {
         match &self.from {
             None if !writes => check(&self.path, self.fence),

@@ -11,10 +11,10 @@ use tokio::sync::oneshot;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
-/// This many calls start without waiting for the loop's iteration to finish, so that the store
-/// works in parallel with the loop.
+/// A full batch starts before the loop's iteration finishes, so that the store works in parallel
+/// with the loop.
 const BATCH: usize = 16;
-/// Calls start after this delay regardless, because the event loop may be blocked.
+/// The event loop may be blocked, so calls start after this delay regardless.
 const PATIENCE: Duration = Duration::from_millis(1);
 /// Yield after this many calls, so that other tasks, including renewals, can run.
 const MOST_IN_A_ROW: usize = 128;

@@ -11,11 +11,11 @@ use tokio_util::sync::CancellationToken;
 use crate::adopted::{Adopted, forget_later};
 use crate::problem::{Problem, Result, within};
 
-/// How long a caller waits for a release, which then continues in the background.
+/// A release that times out continues in the background.
 const RELEASE: Duration = Duration::from_secs(5);
-/// How much earlier than ours a parent process's deadline may be, because of pipe latency.
+/// A parent process's deadline may be this much earlier than ours, because of pipe latency.
 const EARLY: Duration = Duration::from_millis(250);
-/// The same difference on a machine that is not overloaded.
+/// The skew on a machine that is not overloaded.
 const ROUNDING: Duration = Duration::from_millis(10);
 
 /// The result of a successful call.
@@ -238,7 +238,6 @@ impl Hold {
         Ok(async move { Ok(work.finish(result.as_deref()).await?) })
     }
 
-    /// The error for a request that needs a different kind of hold.
     fn is_no(&self, kind: &str) -> Problem {
         if self.kind.lock().is_none() {
             return Problem::lost(&self.key);

@@ -54,7 +54,8 @@ impl Engine {
         }
     }
 
-    /// Starting a job that is due soon takes a while, so separate probes detect a silent store.
+    /// Starting a job that is due soon takes a while, so separate probes detect an unresponsive
+    /// store.
     async fn try_to_begin(&self, client: &Client, job: &Job) -> leasehold::Result<Begin> {
         let silence = async {
             let mut pause = PAUSE / 5;
@@ -79,8 +80,8 @@ impl Engine {
     }
 }
 
-/// Recognizes a ShedLock trigger. ShedLock does not expose its schedule, so the provider uses a
-/// random UUID as each trigger's version, and skips the task within `lockAtLeastFor`.
+/// ShedLock does not expose its schedule, so the provider uses a random UUID as each trigger's
+/// version, and skips the task within `lockAtLeastFor`.
 fn is_of_shedlock(request: &JobRequest, wait: Option<Duration>) -> bool {
     let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let is_try = wait == Some(Duration::ZERO) && !request.migration;

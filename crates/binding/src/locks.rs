@@ -145,7 +145,6 @@ impl Engine {
         }
     }
 
-    /// Awaits a request about `lock` for as long as the store keeps responding.
     pub(crate) async fn promptly<T>(
         &self,
         client: &Client,

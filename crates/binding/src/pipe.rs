@@ -30,11 +30,9 @@ use crate::problem::{Problem, Result};
 const PROTOCOL: u32 = 1;
 /// How long to keep writing responses after the parent has closed the input.
 const FLUSH: Duration = Duration::from_millis(200);
-/// Heartbeat intervals during a flood of requests and during shutdown. The parent treats a silent
-/// child as stopped.
+/// The parent treats a silent child as stopped.
 const HEARTBEAT_IN_FLOOD: Duration = Duration::from_millis(20);
 const HEARTBEAT: Duration = Duration::from_millis(500);
-/// During a flood, yield to other tasks after this many requests.
 const IN_A_ROW: usize = 16;
 
 #[derive(Debug, Deserialize)]

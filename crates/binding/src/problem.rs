@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 /// A `Result` whose error is a [`Problem`].
 pub type Result<T> = std::result::Result<T, Problem>;
 
-/// The timeout for an optional store request.
 pub(crate) const PROMPT: Duration = Duration::from_secs(3);
 
 /// An error from the engine. It never contains a password or a token.

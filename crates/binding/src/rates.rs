@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use crate::engine::Engine;
 use crate::problem::Result;
 
-/// The maximum limiters per cache generation.
 const MOST_LIMITERS: usize = 10_000;
 
 impl Engine {

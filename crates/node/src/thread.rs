@@ -21,7 +21,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// How long a call may block the event loop. Tokio's timers can add another millisecond.
+/// Tokio's timers can block the event loop for another millisecond.
 const LINGER: Duration = Duration::from_millis(1);
 
 /// Shared by all Node threads. Never dropped, because the process may exit at any time.
@@ -32,7 +32,6 @@ static THREADS: Mutex<Vec<Arc<NodeThread>>> = Mutex::new(Vec::new());
 /// Wakes the event loop, which then collects all pending responses.
 type Listener = ThreadsafeFunction<(), (), String, Status, false, true>;
 
-/// A call, including the delivery of its response.
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(crate) struct NodeThread {
@@ -147,7 +146,6 @@ impl NodeThread {
         Call::read(call.as_bytes())?.begin(&self.dispatcher.handles)
     }
 
-    /// Queues a call to start on the runtime's thread. The listener receives the response.
     pub(crate) fn gather(self: &Arc<Self>, id: i64, call: String) {
         let Some(gate) = self.gathering.add((id, call)) else { return };
         let thread = Arc::clone(self);
@@ -196,7 +194,6 @@ impl NodeThread {
         running
     }
 
-    /// Passes a queued call's work to `run`, and delivers any immediate response.
     fn answer_gathered(&self, id: i64, call: String, run: impl FnOnce(Work) -> Option<String>) {
         // A panic would otherwise keep later calls from ever starting.
         let ran = catch_unwind(AssertUnwindSafe(move || self.work_of(&call).map(run)));

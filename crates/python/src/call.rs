@@ -22,7 +22,6 @@ pub(crate) type Work = BoxFuture<'static, Result<Outcome>>;
 
 /// A request whose work can be delegated to the engine thread.
 pub(crate) trait Delegable: Send {
-    /// Returns the work for the caller to poll itself.
     fn work(self: Box<Self>) -> Work;
 
     /// Delegates the work, and returns the part that remains for the caller.
@@ -31,7 +30,6 @@ pub(crate) trait Delegable: Send {
 
 enum Stage {
     Delegable(Box<dyn Delegable>),
-    /// Not polled yet.
     New(Work),
     Begun(Work),
 }
@@ -68,8 +66,7 @@ impl Call {
         Self { work: Mutex::new(Some(stage)), endings, may_be_ready: true }
     }
 
-    /// Marks work that always needs the store, so that a blocking caller runs it all without the
-    /// GIL.
+    /// For work that always needs the store, so that a blocking caller runs it all without the GIL.
     pub(crate) fn asking_the_store(mut self) -> Self {
         self.may_be_ready = false;
         self

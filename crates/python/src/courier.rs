@@ -14,9 +14,7 @@ use pyo3::prelude::*;
 
 use crate::process::{begin_to_work, is_forked};
 
-/// The queue length at which log lines are dropped.
 const MOST: usize = 10_000;
-/// How long interpreter shutdown waits for a handler.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The interpreters using this module, and their log functions. The first receives the log. Only
@@ -42,7 +40,6 @@ enum Message {
     Loss(Arc<LossWaker>),
 }
 
-/// A waker that calls a Python function.
 pub(crate) struct LossWaker(pub(crate) Py<PyAny>);
 
 impl Wake for LossWaker {

@@ -92,7 +92,6 @@ fn advance<T>(shared: &Mutex<Slot<T>>, context: &mut Context<'_>) -> Poll<()> {
     Poll::Ready(())
 }
 
-/// Starts the delegated work without waiting for more.
 pub(crate) fn send_delegated() {
     GATHERING.send();
 }

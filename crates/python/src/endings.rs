@@ -9,7 +9,6 @@ use tokio::sync::watch;
 
 use crate::process::{runtime, with_thread_locals};
 
-/// How long closing an engine waits for background releases.
 const FINISH: Duration = Duration::from_secs(3);
 
 /// An engine's background releases. Each holds a receiver while it runs. The channel's value is the

@@ -44,7 +44,6 @@ impl Hold {
         self.inner.as_ref().expect("only the drop takes it")
     }
 
-    /// Stops watching for a loss, and returns the hold.
     fn ending(&self) -> Arc<binding::Hold> {
         // Dropping the callback may run Python code, so release the lock first.
         let loss = self.loss.lock().take();

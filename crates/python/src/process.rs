@@ -37,7 +37,6 @@ pub(crate) fn is_forked() -> bool {
     ![0, std::process::id()].contains(&works_in())
 }
 
-/// Returns the runtime, starting it on first use.
 pub(crate) fn runtime() -> Result<&'static Runtime> {
     if is_forked() {
         return Err(Problem::invalid(

@@ -16,8 +16,8 @@ use super::lines::Outbox;
 use crate::handles::Handles;
 use crate::hold::Hold;
 
-/// The delay before a hold gets a watcher task. In a busy service, most are released sooner. The
-/// parent tracks the deadline itself, so this only delays the news of a broken hold.
+/// Most holds in a busy service are released before they need a watcher task. The parent tracks the
+/// deadline itself, so this only delays the notification of a broken hold.
 const UNWATCHED: Duration = Duration::from_millis(10);
 
 #[derive(Debug)]
@@ -105,7 +105,6 @@ impl Attendance {
         }
     }
 
-    /// Reports all lost holds now, without waiting for their watchers.
     pub(super) fn tell_losses(&self) {
         for (number, attended) in &mut *self.holds.lock() {
             if self.handles.hold(*number).is_ok_and(|hold| hold.remaining().is_zero()) {

@@ -73,7 +73,6 @@ impl Outbox {
         }
     }
 
-    /// Queues a line, unless the backlog is full.
     pub(super) fn offer(&self, line: &impl Serialize) {
         if self.state.lock().bytes.len() < BACKLOG {
             self.send(line);
