@@ -13,12 +13,10 @@ use tokio::time::{Instant, sleep_until};
 
 use super::{Direction, Mode, Shared, Stall, Switch};
 
-/// The maximum buffered chunks per direction, beyond which the sender waits.
 const CHUNKS: usize = 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// Both sides finished.
     Closed,
     /// The proxy reset the connection, or must propagate one side's reset.
     Reset,
@@ -28,7 +26,6 @@ enum End {
 struct Chunk {
     came: Instant,
     delay: Duration,
-    /// The round trip that they belong to.
     turn: u64,
     bytes: Vec<u8>,
 }
@@ -38,12 +35,9 @@ struct Connection {
     switch: watch::Receiver<Switch>,
     /// The connection is forgotten once the switch's count exceeds this.
     forgets: u64,
-    /// Whether any bytes were discarded.
     holed: AtomicBool,
-    /// Whether the next reply will be dropped.
     doomed: AtomicBool,
     stalled: AtomicBool,
-    /// The last request's round trip.
     turn: AtomicU64,
 }
 
@@ -169,7 +163,6 @@ impl Connection {
         }
     }
 
-    /// Waits while this connection is stalled. A request may trigger the stall.
     async fn stand_still(&self, direction: Direction) {
         if direction == Direction::Requests && self.shared.takes_stall() {
             self.stalled.store(true, SeqCst);

@@ -65,13 +65,11 @@ pub struct Counts {
     pub dropped_replies: u64,
 }
 
-/// The settings that all connections watch.
 #[derive(Debug, Clone, Copy)]
 struct Switch {
     mode: Mode,
-    /// The delay for each direction.
     delay: [Duration; 2],
-    /// The number of cuts. A counter ensures that no connection misses one.
+    /// A counter ensures that no connection misses a cut.
     cuts: u64,
     forgets: u64,
 }
@@ -290,7 +288,6 @@ impl Shared {
         })
     }
 
-    /// Whether this request's reply must be dropped. Returns `true` only once.
     fn takes_doomed(&self, request: &[u8]) -> bool {
         let mut doomed = self.doomed();
         let found = doomed.as_ref().is_some_and(|part| {
