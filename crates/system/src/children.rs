@@ -11,7 +11,6 @@ pub(crate) enum Child {
     /// This child was stopped, or has exited and been reaped.
     Changed(Pid, WaitStatus),
     Unchanged,
-    /// There are no children.
     Nobody,
 }
 
@@ -41,7 +40,6 @@ pub(crate) fn reap() {
 /// Children that are being awaited, with their exit status if [`reap`] got there first.
 static AWAITED: Mutex<Vec<(Pid, Option<WaitStatus>)>> = Mutex::new(Vec::new());
 
-/// Saves this child's exit status for [`end_of`].
 pub(crate) fn keep_end_of(child: Pid) {
     AWAITED.lock().push((child, None));
 }

@@ -2,7 +2,7 @@
 
 use crate::signal::{ENDING, Signal};
 
-/// `STATUS_CONTROL_C_EXIT`, the exit code after Ctrl-C or Ctrl-Break.
+/// The exit code after Ctrl-C or Ctrl-Break.
 const BY_THE_CONSOLE: i32 = 0xC000_013A_u32.cast_signed();
 
 /// How a command terminated.

@@ -20,10 +20,9 @@ use crate::{children, control};
 /// The prefix that runs a shell command line.
 pub const SHELL: &str = "sh -c";
 
-/// The shell for scripts without a `#!` line.
 const SH: &CStr = c"/bin/sh";
 
-/// Shell builtins, which have no executable.
+/// These have no executable.
 const OF_THE_SHELL: [&str; 8] =
     ["cd", "source", "export", "exec", "eval", "set", "ulimit", "umask"];
 

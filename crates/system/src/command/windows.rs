@@ -20,7 +20,7 @@ use crate::{console, control};
 /// The prefix that runs a shell command line.
 pub const SHELL: &str = "cmd /c";
 
-/// cmd.exe builtins, which have no executable.
+/// These have no executable.
 const OF_THE_SHELL: [&str; 16] = [
     "call", "cd", "cls", "copy", "del", "dir", "echo", "exit", "md", "mkdir", "move", "ren",
     "rmdir", "set", "start", "type",

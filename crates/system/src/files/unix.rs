@@ -69,7 +69,6 @@ impl Users {
         self.hand_over_as(path, self.mode)
     }
 
-    /// Shares another file with these users, using `mode`.
     pub(crate) fn hand_over_as(self, path: &Path, mode: u32) -> io::Result<()> {
         let found = fs::symlink_metadata(path)?;
         if self.are_a_group()

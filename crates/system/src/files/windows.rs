@@ -26,13 +26,11 @@ use windows_sys::Win32::Storage::FileSystem::{
 use super::{Facts, FileId};
 use crate::win32::checked;
 
-/// Paths this long need the `\\?\` prefix. The limit is 260, minus room for a suffix such as
-/// `-journal`.
+/// Paths this long need the `\\?\` prefix: 260, minus room for a suffix such as `-journal`.
 const LONG: usize = 240;
 
-/// The attempts and delay for a rename while another program has one of the files open. Virus
-/// scanners open every new file, sometimes for seconds
-/// (<https://github.com/libuv/libuv/issues/2098>).
+/// The attempts and delay while another program has one of the files open. Virus scanners open
+/// every new file, sometimes for seconds (<https://github.com/libuv/libuv/issues/2098>).
 const IN_USE: (u32, Duration) = (500, Duration::from_millis(20));
 
 impl Facts {

@@ -15,7 +15,6 @@ pub fn of(path: &Path) -> io::Result<Filesystem> {
     Ok(judge(magic, || type_of(path)))
 }
 
-/// Classifies a filesystem by its `statfs(2)` magic number, if the number is known.
 fn by_magic(magic: u64) -> Option<Filesystem> {
     let local = |name: &str| Filesystem::Local(name.to_owned());
     let doubtful = |name: &str| Filesystem::Doubtful(name.to_owned());
@@ -74,7 +73,6 @@ const SHARED_BY_MACHINES: [&str; 9] = [
     "fuse.gcsfuse",
 ];
 
-/// Classifies a filesystem by its magic number, and by its type if that is inconclusive.
 fn judge(magic: u64, find_type: impl FnOnce() -> Option<String>) -> Filesystem {
     // On some machines, statfs returns a sign-extended 32-bit number.
     let magic = magic & 0xffff_ffff;

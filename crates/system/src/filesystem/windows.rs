@@ -14,7 +14,6 @@ use super::{Filesystem, named_by};
 use crate::files::{real_path, wide};
 use crate::win32::checked;
 
-/// A `GetVolumeInformationW` flag.
 const FILE_READ_ONLY_VOLUME: u32 = 0x0008_0000;
 
 /// Classifies the filesystem that contains an existing file.
@@ -74,7 +73,6 @@ fn root_of(path: &Path) -> io::Result<Vec<u16>> {
     Ok(root)
 }
 
-/// The filesystem's name and flags.
 fn describe(root: &[u16]) -> io::Result<(String, u32)> {
     const SIZE: u32 = 261;
     let (mut name, mut flags) = ([0; SIZE as usize], 0);

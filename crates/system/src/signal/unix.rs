@@ -11,7 +11,7 @@ use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
 use super::number::{ENDING, Signal};
 use crate::children;
 
-/// Whether no listener is active, in which case a signal terminates the process immediately.
+/// While this is set, a signal terminates the process immediately.
 static UNHEARD: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
 
 /// Receives the signals that arrive after [`Listener::new`].
@@ -108,7 +108,6 @@ fn is_first_process() -> bool {
     std::process::id() == 1
 }
 
-/// Filters out the signals that this process ignores.
 #[expect(unsafe_code, reason = "no safe function reads the action of a signal")]
 pub(crate) fn heeded(signals: &[Signal]) -> impl Iterator<Item = Signal> {
     signals.iter().copied().filter(|signal| {

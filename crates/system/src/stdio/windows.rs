@@ -9,7 +9,6 @@ use tokio::runtime::Handle;
 
 use crate::console;
 
-/// The size of each copy, and of the buffer that feeds it.
 const BUFFER: usize = 64 << 10;
 
 /// Returns `false`, because Windows has no background jobs.

@@ -22,7 +22,6 @@ pub struct Terminal {
     own: Option<Pid>,
     /// The terminal settings from before the command started.
     before: Option<Termios>,
-    /// The previous signal mask.
     mask: SigSet,
 }
 

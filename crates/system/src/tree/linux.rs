@@ -23,8 +23,7 @@ use super::wait::{KEYS, poll, timespec};
 use crate::clock;
 use crate::signal::Signal;
 
-/// The interval between full scans for descendants. A scan takes a few milliseconds on a machine
-/// with many processes.
+/// A full scan for descendants takes a few milliseconds on a machine with many processes.
 const SEARCH: Duration = Duration::from_millis(5);
 
 pub(super) fn contain() -> io::Result<()> {
@@ -44,8 +43,8 @@ pub(super) fn this_program() -> io::Result<PathBuf> {
 #[derive(Debug, Default)]
 pub(super) struct Members {
     signalled: Signalled,
-    /// When the next full scan is due. It is needed because a child that dies slowly, or belongs to
-    /// another user, keeps its own children.
+    /// Full scans are needed because a child that dies slowly, or belongs to another user, keeps
+    /// its own children.
     search: Option<Moment>,
 }
 
@@ -60,7 +59,6 @@ impl Members {
 
     pub(super) fn add(&mut self, _command: Pid) {}
 
-    /// Records that the group has received a termination signal.
     pub(super) fn note(&mut self, signal: Signal, command: Option<Pid>, is_key: bool) {
         self.signalled.note(signal.raw(), command, is_key);
     }
@@ -121,7 +119,7 @@ impl Waker {
     /// Returns the signals from the terminal since the last call. Signals sent by processes are
     /// omitted, because the CLI forwards the ones that it receives.
     pub(super) fn keys(&self) -> Vec<Signal> {
-        /// The kernel sent the signal (`SI_KERNEL` in sigaction(2)).
+        /// See sigaction(2).
         const KERNEL: i32 = 0x80;
         let mut keys = Vec::new();
         while let Ok(Some(info)) = self.signals.read_signal() {

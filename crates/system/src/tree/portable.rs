@@ -43,13 +43,12 @@ pub(super) struct Members {
     /// The groups that may still have processes. An empty group is dropped, because its id may be
     /// reused.
     groups: Vec<Pid>,
-    /// Whether termination was already requested. Many programs abort on a second signal.
+    /// Many programs abort on a second termination signal.
     asked: bool,
 }
 
 impl Members {
-    /// How often to poll for leftover processes. They are another process's children, so no signal
-    /// reports their exit.
+    /// Leftover processes are another process's children, so no signal reports their exit.
     pub(super) const LOOK: Option<Duration> = Some(Duration::from_millis(5));
 
     pub(super) fn new(group: Pid) -> Self {
@@ -60,7 +59,6 @@ impl Members {
         self.groups.push(command);
     }
 
-    /// Records that the group has received a termination signal.
     pub(super) fn note(&mut self, _: Signal, _: Option<Pid>, _: bool) {
         self.asked = true;
     }
@@ -112,12 +110,10 @@ impl Members {
     }
 }
 
-/// Waits for a deadline, child state changes and terminal keys.
 #[derive(Debug)]
 pub(super) struct Waker {
     /// Each signal writes a byte to this socket.
     signals: UnixStream,
-    /// Each key's signal, and whether it has arrived.
     keys: Vec<(Signal, Arc<AtomicBool>)>,
 }
 

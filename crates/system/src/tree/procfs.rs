@@ -169,7 +169,6 @@ fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &Ha
     }
 }
 
-/// All descendants of `root`.
 fn below(root: u32, all: &HashMap<u32, Status>) -> HashSet<u32> {
     let mut children: HashMap<u32, Vec<u32>> = HashMap::new();
     for (&number, status) in all {

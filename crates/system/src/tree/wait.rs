@@ -16,7 +16,6 @@ pub(super) fn timespec(time: Duration) -> Timespec {
     time.try_into().unwrap_or(Timespec { tv_sec: i64::MAX, tv_nsec: 0 })
 }
 
-/// Waits until a file is readable or a signal arrives, for at most `longest`.
 pub(super) fn poll(on: &[BorrowedFd<'_>], longest: Option<Duration>) -> io::Result<()> {
     let mut on: Vec<_> = on.iter().map(|fd| PollFd::from_borrowed_fd(*fd, PollFlags::IN)).collect();
     match rustix::event::poll(&mut on, longest.map(timespec).as_ref()) {

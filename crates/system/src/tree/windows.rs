@@ -20,7 +20,6 @@ use crate::{clock, console};
 
 /// Timeouts do not count suspended time, so waits are capped and the caller rechecks the clock.
 const LONGEST: Duration = Duration::from_millis(100);
-/// How often to poll for leftover processes.
 const LOOK: Duration = Duration::from_millis(5);
 /// How long a console event may take to reach this process after it reached another.
 const LATE: Duration = Duration::from_millis(30);
@@ -30,7 +29,6 @@ const ECHO: Duration = Duration::from_secs(1);
 /// A wait longer than this means that this process was suspended.
 const SUSPENDED: Duration = Duration::from_secs(1);
 
-/// A message from another thread.
 #[derive(Debug)]
 enum Event {
     /// Bytes from the CLI. Empty at EOF.
@@ -47,7 +45,6 @@ struct Inbox {
 }
 
 impl Inbox {
-    /// Waits for the first event, then drains the rest.
     fn fill(&mut self, patience: Duration) {
         let first = self.events.recv_timeout(patience);
         for event in first.into_iter().chain(self.events.try_iter()) {
@@ -92,9 +89,8 @@ pub struct Tree {
     inbox: Inbox,
     events: Sender<Event>,
     phase: Phase,
-    /// Whether termination was already requested. Many programs abort on a second signal.
+    /// Many programs abort on a second termination signal.
     asked: bool,
-    /// Whether [`Change::Asked`] was returned.
     has_told: bool,
     killed: bool,
 }

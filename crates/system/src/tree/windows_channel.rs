@@ -18,7 +18,7 @@ use windows_sys::Win32::System::Threading::{GetCurrentProcess, INFINITE, WaitFor
 
 use crate::win32::checked;
 
-/// The size of a message's trailer: three handle values, where zero means no handle.
+/// A trailer has three handle values, where zero means no handle.
 pub(super) const TRAILER: usize = 3 * size_of::<usize>();
 
 /// Duplicates up to three handles into a child, and returns the trailer for them.
@@ -44,13 +44,11 @@ pub(super) fn take(trailer: &[u8]) -> Vec<OwnedHandle> {
     handles.map(|handle| unsafe { OwnedHandle::from_raw_handle(handle) }).collect()
 }
 
-/// Prevents children from inheriting a handle.
 pub(super) fn keep_from_children(handle: RawHandle) -> io::Result<()> {
     // SAFETY: The call takes no pointer, and checks the handle.
     checked(unsafe { SetHandleInformation(handle, HANDLE_FLAG_INHERIT, 0) })
 }
 
-/// Blocks until a process exits.
 pub(super) fn wait_for(process: &OwnedHandle) {
     // SAFETY: The handle is open.
     unsafe { WaitForSingleObject(process.as_raw_handle(), INFINITE) };
