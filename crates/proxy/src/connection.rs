@@ -192,7 +192,7 @@ impl Connection {
                 self.holed.store(true, SeqCst);
                 continue;
             }
-            // `broken` will also notice this, but no buffered bytes may be sent before then.
+            // `broken` also notices this, but no buffered bytes may be sent before then.
             if self.holed.load(SeqCst) {
                 return Err(End::Reset);
             }

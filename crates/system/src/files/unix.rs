@@ -139,8 +139,8 @@ pub fn create_private_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Atomically creates an empty file at `path`, unless one exists. `aside` is an unused name in the
-/// same directory.
+/// Atomically creates an empty file at `path`, unless one exists. `aside` is an unused name in
+/// the same directory.
 ///
 /// The mode is 0600, or 0660 in a group-writable directory with the set-group-ID bit.
 ///
