@@ -84,7 +84,6 @@ fn with_examples(verb: clap::Command, name: &str) -> clap::Command {
     verb.after_long_help(format!("Examples:\n{examples}{more}"))
 }
 
-/// The help heading for global options.
 const COMMON: &str = "Options of every subcommand";
 
 /// Options of every verb.

@@ -1,11 +1,9 @@
 //! Helpers for the SVG output of `demo` and `torture`.
 
-/// Converts a count to a coordinate.
 pub(crate) fn coordinate(number: usize) -> f64 {
     f64::from(u16::try_from(number).unwrap_or(u16::MAX))
 }
 
-/// Escapes text for SVG.
 pub(crate) fn escape(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for character in text.chars() {

@@ -5,14 +5,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 pub(crate) use leasehold::duration::parse;
 use leasehold::{Moment, clock};
 
-/// How long to wait for a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Patience {
-    /// Do not wait.
     None,
-    /// Wait at most this long.
     For(Duration),
-    /// Wait indefinitely.
     Forever,
 }
 

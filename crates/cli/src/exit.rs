@@ -7,7 +7,7 @@ pub(crate) use leasehold_operations::exit_code::*;
 use leasehold_operations::{ErrorCodes, SettingError};
 use leasehold_system::signal::Signal;
 
-/// The meaning of each code, for the help and the man page.
+/// Shown in the help and the man page.
 const TABLE: [(u8, &str); 19] = [
     (
         DOUBTFUL,
@@ -43,7 +43,6 @@ const TABLE: [(u8, &str); 19] = [
     (INTERRUPTED, "interrupted while waiting for the lock (128+n for signal n)"),
 ];
 
-/// Formats the whole exit code table.
 pub(crate) fn help() -> String {
     let mut text = "Exit codes:\n  0..255  if a command was run: its exit code, or 128+n if \
                     signal n killed it"
@@ -58,7 +57,6 @@ pub(crate) fn help() -> String {
 }
 
 fn push(text: &mut String, (code, meaning): (u8, &str)) {
-    // Writing to a `String` cannot fail.
     let _ = write!(text, "\n  {code:<8}{}", meaning.replace('\n', "\n          "));
 }
 
@@ -86,13 +84,11 @@ pub(crate) fn some_help(codes: &[u8]) -> String {
     text
 }
 
-/// The result of a subcommand.
 pub(crate) type Result = std::result::Result<Outcome, Failure>;
 
 /// How the process exits after a subcommand that did not fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// Exit with this code.
     Code(u8),
     /// Exit with the command's code, which on Windows can be outside 0 to 255.
     WideCode(i32),

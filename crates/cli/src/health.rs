@@ -7,7 +7,7 @@ use ureq::http::Uri;
 
 const PERIOD: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The application is unhealthy after this many consecutive failed probes.
+/// The number of consecutive failed probes that makes the application unhealthy.
 const FAILURES: u32 = 3;
 
 /// The value of `--health-url`.

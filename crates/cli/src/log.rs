@@ -17,7 +17,6 @@ use crate::otel;
 use crate::output::Output;
 use crate::stderr::LogWriter;
 
-/// The cause of the most recent lost lock.
 static LOSS: Mutex<Option<String>> = Mutex::new(None);
 
 pub(crate) fn cause_of_loss() -> String {
@@ -25,7 +24,6 @@ pub(crate) fn cause_of_loss() -> String {
     LOSS.lock().clone().unwrap_or_else(|| "not renewed in time".to_owned())
 }
 
-/// Installs the tracing subscriber.
 pub(crate) fn begin(Args { common, verb, .. }: &Args, output: Output) {
     let level = match (common.quiet, common.verbose) {
         (true, _) => LevelFilter::ERROR,
@@ -93,7 +91,6 @@ impl<S: Subscriber> Layer<S> for Losses {
     }
 }
 
-/// The fields of a log event.
 #[derive(Default)]
 struct Said {
     message: String,
@@ -120,7 +117,6 @@ impl Visit for Said {
     }
 
     fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
-        // Writing to a `String` cannot fail.
         let _ = match field.name() {
             "message" => write!(self.message, "{value:?}"),
             // The error is self-explanatory, so omit the field name.

@@ -22,13 +22,10 @@ use crate::output::Output;
 
 const OPTION: &str = "--metrics-file";
 
-/// How often the file is written while the command runs.
 const EVERY: Duration = Duration::from_secs(15);
 
-/// How long to wait for the final write before exiting.
 const LAST: Duration = Duration::from_secs(2);
 
-/// The names and descriptions of the gauges about the end of the last run.
 const EXIT_CODE: (&str, &str) = ("leasehold_last_exit_code", "The exit code of the last run");
 const END: (&str, &str) = ("leasehold_last_end_timestamp_seconds", "When the last run finished");
 const START: &str = "leasehold_last_start_timestamp_seconds";
@@ -54,7 +51,6 @@ fn literal(value: &str) -> String {
     value.replace('\\', r"\\")
 }
 
-/// A recorder that preserves backslashes in labels.
 struct Literal(PrometheusRecorder);
 
 fn with_literal_labels(key: &metrics::Key) -> metrics::Key {
@@ -176,7 +172,6 @@ fn keep_last_end(path: &Path, key: &Key, text: &mut String) {
         if let (None, Some(value)) = (value(text), value(&before)) {
             write_help_line(text, name, None, None, help);
             write_type_line(text, name, None, None, "gauge");
-            // Writing to a `String` cannot fail.
             let _ = writeln!(text, "{series}{value}\n");
         }
     }

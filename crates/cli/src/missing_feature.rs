@@ -9,7 +9,7 @@ use leasehold_operations::{CONFIG_VARIABLE, process_environment};
 use crate::args::usage;
 use crate::config::settings::{Flags, Settings};
 
-/// If this variable is set, the CLI only prints the feature that its store needs, if it is missing.
+/// If this is set, the CLI only prints the missing feature, if any.
 const VARIABLE: &str = "__LEASEHOLD_MISSING_FEATURE";
 
 /// Responds to the script if [`VARIABLE`] is set. Errors are left for the real run to report.

@@ -36,7 +36,6 @@ mod present {
     use super::variables::{self, process};
     use crate::{exit, web};
 
-    /// How long to wait for the collector before exiting.
     const FINISH: Duration = Duration::from_secs(1);
 
     /// The W3C trace context variables, with the corresponding header names.
@@ -137,7 +136,6 @@ mod present {
         Span::current().add_link(holder.span().span_context().clone());
     }
 
-    /// Flushes the remaining spans.
     pub(crate) fn end() {
         if let Some(provider) = PROVIDER.get() {
             // The timeout keeps an unreachable collector from delaying the exit.

@@ -22,16 +22,14 @@ const WARNING: Style = AnsiColor::Yellow.on_default().bold();
 pub(crate) const STRONG: Style = Style::new().bold();
 pub(crate) const FAINT: Style = Style::new().dimmed();
 
-/// How often to poll stdout for free space or a closed reader.
+/// How often to check stdout for free space or a closed reader.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// A status line is currently shown on stderr.
 static DRAWN: AtomicBool = AtomicBool::new(false);
 
 /// The reader of stdout has closed it, as `| head` does.
 static READER_GONE: AtomicBool = AtomicBool::new(false);
 
-/// The user's output options.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Output {
     quiet: bool,
@@ -67,14 +65,12 @@ impl Output {
             && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
     }
 
-    /// Prints an informational message, unless `--quiet` is set.
     pub(crate) fn note(self, message: impl Display) {
         if !self.quiet {
             self.say("", Style::new(), message);
         }
     }
 
-    /// Prints a warning, unless `--quiet` is set.
     pub(crate) fn warn(self, message: impl Display) {
         if !self.quiet {
             self.warn_anyway(message);
@@ -116,7 +112,6 @@ impl Output {
         stderr::write(format!("\r\x1b[K{line}").into_bytes());
     }
 
-    /// Erases the status line, if there is one.
     pub(crate) fn erase() {
         if DRAWN.load(Ordering::Relaxed) {
             Self::redraw("");
@@ -137,7 +132,7 @@ impl Output {
         })
     }
 
-    /// Waits until stdout is writable, since the reader of a full pipe may be stalled.
+    /// The reader of a full pipe may be stalled.
     pub(crate) async fn has_room() {
         while !stdio::has_room() {
             tokio::time::sleep(LOOK).await;
@@ -157,7 +152,6 @@ impl Output {
         }
     }
 
-    /// Prints a result as one line of JSON.
     pub(crate) fn json(self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value)
             .map_err(|error| Failure::new(exit::INTERNAL, error.to_string()))?;
@@ -165,7 +159,6 @@ impl Output {
         let mut line = String::with_capacity(text.len() + 1);
         for character in text.chars() {
             if is_hidden(character) {
-                // Writing to a `String` cannot fail.
                 let _ = write!(line, "\\u{:04x}", u32::from(character));
             } else {
                 line.push(character);

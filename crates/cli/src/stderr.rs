@@ -12,14 +12,12 @@ use parking_lot::{Condvar, Mutex};
 /// How long a caller waits for its write, so that the text appears before the output of a command
 /// that it starts next.
 const PROMPT: Duration = Duration::from_millis(50);
-/// The maximum number of queued messages. Further messages are dropped.
+/// Messages beyond this limit are dropped.
 const MOST: usize = 1024;
 
-/// The queued messages. The first one is being written.
+/// The first message is the one being written.
 static TEXTS: Mutex<VecDeque<Vec<u8>>> = Mutex::new(VecDeque::new());
-/// Notified when a message is queued or written.
 static CHANGED: Condvar = Condvar::new();
-/// Whether the thread could be started.
 static RUNS: LazyLock<bool> =
     LazyLock::new(|| thread::Builder::new().name("stderr".to_owned()).spawn(work).is_ok());
 
@@ -41,7 +39,6 @@ pub(crate) fn write(text: Vec<u8>) {
     }
 }
 
-/// Whether any messages are still queued.
 pub(crate) fn is_behind() -> bool {
     !TEXTS.lock().is_empty()
 }
@@ -70,7 +67,6 @@ fn work() {
     }
 }
 
-/// Adapts the queue to [`Write`], for the log.
 pub(crate) struct LogWriter;
 
 impl Write for LogWriter {

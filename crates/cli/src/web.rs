@@ -7,7 +7,7 @@ use rustls::crypto::aws_lc_rs;
 use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-/// Builds a client that trusts the system certificates and times out after `patience`.
+/// Builds a client that trusts the system certificates.
 pub(crate) fn agent(patience: Duration) -> Agent {
     let trusted = rustls_native_certs::load_native_certs().certs;
     let trusted = trusted.iter().map(|found| Certificate::from_der(found).to_owned());

@@ -67,7 +67,6 @@ pub(super) fn with_overview(program: Command) -> Command {
     let about = |command: &Command| command.get_about().cloned().unwrap_or_default();
     let mut text =
         format!("{}\n\n{header}Usage:{header:#} leasehold [OPTIONS] <COMMAND>\n", about(&program));
-    // Writing to a `String` cannot fail.
     for (task, names) in GROUPS {
         let _ = writeln!(text, "\n{header}Commands {task}:{header:#}");
         // A build may lack the feature of a subcommand.
@@ -85,7 +84,6 @@ const OPTIONS: &str = concat!(
     "  -V, --version  Print the version",
 );
 
-/// Lists what `leasehold help` can show.
 pub(super) fn index() -> String {
     let row = |name: &str, about: &str| format!("  leasehold help {name:<12}{about}");
     let topics = TOPICS.map(|topic| row(topic.name, topic.about)).join("\n");
@@ -166,7 +164,6 @@ use a server.
 Options follow a question mark, as in redis://HOST?prefix=lock: (every store
 supports prefix). Each store's page in the manual lists its options.";
 
-/// Lists the stores in this build.
 fn stores() -> String {
     const SHARDS: (&str, &str) =
         ("shard:URL,URL,…", "spread keys across several Redis or PostgreSQL servers");

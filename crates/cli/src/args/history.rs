@@ -65,7 +65,6 @@ pub(crate) struct HistoryArgs {
     pub(crate) set_budget: Option<u64>,
 }
 
-/// Parses a size in bytes.
 fn size(text: &str) -> Result<u64, &'static str> {
     let text = text.trim();
     let (number, unit) =

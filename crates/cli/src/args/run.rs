@@ -104,7 +104,6 @@ pub(crate) struct CommandArgs {
     pub(crate) command: Vec<OsString>,
 }
 
-/// The text that follows the options in `run`'s help.
 const DETAILS: &str = r#"Environment variables set for CMD:
   LEASEHOLD_KEY       the key
   LEASEHOLD_FENCE     the fencing token; pass it to the protected resource

@@ -25,12 +25,9 @@ impl Sharing {
     pub(crate) const ALONE: Self = Self { shared: false, slots: None, units: 1 };
 }
 
-/// How many slots a key has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SlotCount {
-    /// This number.
     Of(u32),
-    /// The number that the store keeps.
     Stored,
 }
 
@@ -42,7 +39,6 @@ fn slots(text: &str) -> Result<SlotCount, &'static str> {
     }
 }
 
-/// A key to lock, with its sharing mode.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Another {
     pub(crate) key: Key,

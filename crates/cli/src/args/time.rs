@@ -34,10 +34,9 @@ const MILLISECOND: SignedDuration = SignedDuration::from_millis(1);
 const SECOND: SignedDuration = SignedDuration::from_secs(1);
 const DAY: SignedDuration = SignedDuration::from_hours(24);
 
-/// A past time given by the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PastTime {
-    /// The first and the last millisecond, since 1970.
+    /// The first and last millisecond since the Unix epoch.
     Span(Duration, Duration),
     Ago(Duration),
 }
@@ -144,11 +143,10 @@ enum Day {
     Date(Date),
     Today,
     Yesterday,
-    /// The last day on which the time has come.
+    /// No date was given, so use the most recent occurrence of the time.
     Last,
 }
 
-/// Splits off the leading date.
 fn split_day(text: &str) -> Option<(Day, &str)> {
     let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
     match &*word.to_ascii_lowercase() {

@@ -11,7 +11,6 @@ use leasehold::input::shown;
 use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, foreign, help};
 use crate::exit;
 
-/// Adds a subcommand's flags.
 type WithFlags = fn(Command) -> Command;
 
 /// The subcommands that scripts call frequently, which get a fast path.
@@ -59,7 +58,7 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
         }
         let Some(line) = with_endless_wait(&line) else { return Err(error) };
         read(&line).map_err(|other| {
-            // In `KEY --wait 5`, the duration is wrong. In `--wait KEY --nonsense`, the flag is.
+            // In `KEY --wait 5`, report the duration. In `--wait KEY --nonsense`, report the flag.
             let is_stray = other.kind() == ErrorKind::UnknownArgument
                 && !text_of(&other, ContextKind::InvalidArg).starts_with('-');
             let is_wait = text_of(&error, ContextKind::InvalidArg).starts_with("--wait [");
@@ -98,9 +97,9 @@ fn harmless(argument: &str) -> String {
     if leasehold::stores::has_password(argument) { "URL".to_owned() } else { shown(argument) }
 }
 
-/// The fast path for [`OFTEN`], which only builds one subcommand's flags. Building all of them
-/// takes a millisecond, longer than acquiring a lock. Returns `None` for other subcommands and for
-/// errors, whose explanation may need the full definition.
+/// Builds the flags of only one subcommand, because building all of them takes a millisecond,
+/// longer than acquiring a lock. Returns `None` for other subcommands and for errors, whose
+/// explanation may need the full definition.
 fn parse_often(line: &[OsString]) -> Option<Args> {
     let given = line.get(1)?;
     let (name, with_flags) = OFTEN.into_iter().find(|(name, _)| given == name)?;

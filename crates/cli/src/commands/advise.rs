@@ -85,13 +85,11 @@ impl AdvisedLock {
         Advice::new(key, seen, *present, *advised, choices)
     }
 
-    /// The average hold time.
     fn hold(&self) -> Duration {
         self.seen.held / u32::try_from(self.seen.holds).unwrap_or(u32::MAX).max(1)
     }
 
-    /// The unit in which losses are counted. Both words have the same length, to keep tables
-    /// aligned.
+    /// Both words have the same length, to keep tables aligned.
     fn each(&self) -> &'static str {
         if self.hold() > HOUR { "hours" } else { "holds" }
     }
@@ -115,7 +113,6 @@ impl AdvisedLock {
             seen.recoveries
         );
         if !choices.is_empty() {
-            // Writing to a `String` cannot fail.
             let _ = writeln!(
                 text,
                 "\n     TTL   longest grace   lost by mistake, of 1000 {}   others wait after a \
@@ -191,7 +188,6 @@ fn table(locks: &[AdvisedLock]) -> String {
     for lock in locks {
         let now = lock.choice(lock.present);
         let lost = now.map(|choice| format!("{} {}", losses(choice.risk), lock.each()));
-        // Writing to a `String` cannot fail.
         let _ = writeln!(
             text,
             "{:>8}   {:>7}   {:<30}   {STRONG}{}{STRONG:#}",

@@ -9,10 +9,10 @@ use crate::args;
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
-/// The first line of the completion function in bash and zsh.
+/// The first line of the bash and zsh functions, after which the patches below are inserted.
 const FUNCTION: &str = "_leasehold() {\n";
 
-/// Inserted after [`FUNCTION`] for bash. `_command_offset` comes from the bash-completion package.
+/// `_command_offset` comes from the bash-completion package.
 const BASH: &str = r#"    local at
     for ((at = 2; at < COMP_CWORD; at++)); do
         [[ ${COMP_WORDS[at]} == -- ]] || continue
@@ -26,7 +26,6 @@ const BASH: &str = r#"    local at
 
 "#;
 
-/// Inserted after [`FUNCTION`] for zsh.
 const ZSH: &str = "    local at=${words[(i)--]}
     if ((at < CURRENT)); then
         shift at words

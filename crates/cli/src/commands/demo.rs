@@ -23,7 +23,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::file;
 use crate::output::Output;
 
-/// How long a node works before it writes, so that viewers can follow along.
+/// A delay before each write, so that viewers can follow along.
 const WORK: Duration = Duration::from_millis(250);
 
 pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Result {
@@ -59,7 +59,6 @@ pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Re
 }
 
 /// Runs the demo and returns its timeline as SVG. `shown` is the store URL without its password.
-/// The election and job scenes are skipped unless the store keeps records (`remembers`).
 fn play(
     store: &str,
     shown: &str,
@@ -130,17 +129,14 @@ impl Stage<'_> {
         self.answer(node, Tone::Good, text)
     }
 
-    /// Draws a node's request to the lock service.
     fn request(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(actor(node), Actor::Service, Tone::Plain, text)
     }
 
-    /// Draws a request that has to wait.
     fn waits(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(actor(node), Actor::Service, Tone::Refused, text)
     }
 
-    /// Draws a response from the lock service.
     fn answer(&mut self, node: usize, tone: Tone, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(Actor::Service, actor(node), tone, text)
     }
@@ -152,7 +148,6 @@ impl Stage<'_> {
         fence.saturating_sub(first) + 1
     }
 
-    /// Kills a node and returns the time of the kill.
     fn kill(&mut self, victim: usize, when: &str) -> io::Result<Instant> {
         self.nodes[victim].process.kill()?;
         let killed = Instant::now();

@@ -12,7 +12,7 @@ use crate::duration::show;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
-/// The timeout for looking up the fencing token, which `renew` only needs for its output.
+/// `renew` only needs the fencing token for its output.
 const FOR_THE_FENCE: Duration = Duration::from_secs(2);
 
 /// The output of `check` and `renew` with `--json`. The field names are part of the interface.

@@ -124,7 +124,6 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
     // Only a run's hold records who broke the lock.
     for hold in history.holds.iter().filter(|hold| shows_runs && hold.state == HoldState::Broken) {
         let (time, owner) = (local(hold.seen, DAY_AND_TIME), printable(&hold.owner));
-        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{time}  the lock held by {owner} was {}", state(hold));
     }
     if let Some(left_out) = left_out(history).filter(|_| !shows_runs && at.is_none()) {

@@ -15,8 +15,7 @@ use crate::exec::waiting::{describe, describe_quarantine};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-/// The maximum number of holders, and of waiters, shown on a terminal. A long queue would push the
-/// holder off the screen.
+/// Applies to holders and waiters separately. A long queue would push the holder off the screen.
 pub(crate) const ON_SCREEN: usize = 20;
 
 /// A key's holders and waiters for `--json`. The field names are part of the interface.
@@ -85,11 +84,9 @@ pub(crate) fn most(json: bool) -> usize {
     if !json && io::stdout().is_terminal() { ON_SCREEN } else { usize::MAX }
 }
 
-/// Formats a key's holders and waiters as text.
 pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> String {
     let LineHead { line, more_holders, more_waiters } = head;
     let mut text = format!("{STRONG}{}{STRONG:#}", printable(key));
-    // Writing to a `String` cannot fail.
     if line.holders.is_empty() {
         let _ = write!(text, "  {}", without_holder(store, line.quarantine, is_done));
     }
@@ -114,7 +111,6 @@ pub(crate) async fn contention(store: &dyn Store, output: Output) -> Contention 
     contention
 }
 
-/// Formats the number of waiting callers in each process.
 pub(crate) fn human_callers(all: &[Callers]) -> String {
     let mut text = match all.iter().map(|callers| callers.count).sum::<usize>() {
         0 => return String::new(),

@@ -22,9 +22,7 @@ use crate::output::{FAINT, Output, STRONG, printable};
 
 const TROUBLE: Style = AnsiColor::Red.on_default().bold();
 
-/// The maximum number of symbols in the strip of recent runs.
 const STRIP: usize = 50;
-/// How many reasons for an incomplete list are shown.
 const GAPS: usize = 10;
 /// How many operator actions are shown for a job, and for how long.
 const ACTIONS: (usize, Duration) = (3, Duration::from_hours(24 * 30));

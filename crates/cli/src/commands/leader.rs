@@ -78,7 +78,6 @@ fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failur
     }
 }
 
-/// The leader's address, or its owner name if it has none.
 fn called(leadership: &Leadership) -> String {
     let Leadership { note, owner, .. } = leadership;
     let is_address = !note.as_str().is_empty() && !names_span(note.as_str());

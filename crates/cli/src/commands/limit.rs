@@ -20,8 +20,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::{Permits, Remote};
 
-/// The timeout for connecting to the store. The help text quotes the sum of this and the limiter's
-/// one-second timeout.
+/// The help text quotes the sum of this and the limiter's one-second timeout.
 const CONNECT: Duration = Duration::from_secs(3);
 
 /// The output of `--json`. The field names are part of the interface.

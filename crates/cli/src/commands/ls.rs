@@ -13,7 +13,6 @@ use crate::exec::waiting::describe_quarantine;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, printable};
 
-/// How many keys `--long` reads concurrently.
 const AT_ONCE: usize = 8;
 
 /// The output of `--json` for each key. The field names are part of the interface.

@@ -102,7 +102,6 @@ fn after_rows(line: &str) -> String {
     }
 }
 
-/// Writes the pages for a command and all its subcommands.
 fn write_family(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
     for verb in command.get_subcommands().filter(|verb| verb.get_name() != "help") {
         write_family(verb, &format!("{name}-{}", verb.get_name()), dir)?;

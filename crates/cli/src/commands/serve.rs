@@ -19,9 +19,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::metrics;
 use crate::output::Output;
 
-/// The timeout for `--probe`.
 const PROBE: Duration = Duration::from_secs(5);
-/// How long shutdown waits for the remaining `--log-holds` lines to be written.
 const LAST_LINES: Duration = Duration::from_secs(2);
 
 pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> exit::Result {
@@ -97,7 +95,6 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     Ok(Outcome::OK)
 }
 
-/// Loads the TLS files, if any are configured.
 fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
     let [Some(cert), Some(key), client_ca] = &settings.tls else {
         let Some(given) = settings.tls.iter().flatten().next() else { return Ok(None) };
@@ -131,7 +128,6 @@ fn print_holds(events: HoldEvents, output: Output) -> io::Result<mpsc::Receiver<
     Ok(is_done)
 }
 
-/// Notifies the service manager, if there is one.
 fn tell_systemd(state: &str) {
     if let Err(error) = service::notify(state) {
         tracing::warn!(%error, "cannot notify systemd");

@@ -25,7 +25,6 @@ use crate::exit::{self, Failure, Outcome};
 use crate::file;
 use crate::output::Output;
 
-/// The timeouts for deleting the test's records, after a normal end and after an interrupt.
 const CLEAN_UP: Duration = Duration::from_mins(2);
 const QUICK_CLEAN_UP: Duration = Duration::from_secs(3);
 

@@ -17,10 +17,10 @@ use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG};
 
-/// The minimum polling interval. Polling faster would only add load on the store.
+/// Polling faster would only add load on the store.
 const SHORTEST: Duration = Duration::from_millis(10);
 
-/// The minimum interval between deadlock searches, each of which reads every non-empty queue.
+/// Each search reads every non-empty queue.
 const SEARCH: Duration = Duration::from_secs(10);
 
 /// An event, as `--json` prints it. The field names are part of the interface.

@@ -56,7 +56,6 @@ fn name(key: &str) -> String {
     format!("{STRONG}{}{STRONG:#}", printable(key))
 }
 
-/// Describes the deadlock, if there is one.
 pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
     let closing = describe(why.last_of_deadlock()?);
     let circle: Vec<_> = why.deadlock().iter().map(|link| name(link.key.as_str())).collect();
@@ -69,7 +68,6 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
 
 fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers]) -> String {
     let mut text = String::new();
-    // Writing to a `String` cannot fail.
     if why.links.is_empty() {
         let _ =
             writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine, why.is_done));

@@ -16,7 +16,6 @@ use crate::duration::{self, Patience};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-/// The settings given as flags.
 #[derive(Debug, Default)]
 pub(crate) struct Flags {
     pub(crate) ttl: Option<Duration>,
@@ -40,10 +39,8 @@ impl Flags {
     }
 }
 
-/// The resolved settings.
 #[derive(Debug)]
 pub(crate) struct Settings {
-    /// The store URL.
     pub(crate) store: Sourced<String>,
     pub(crate) credentials_command: Option<Sourced<String>>,
     /// Runs the credentials command for all clients in this process.
@@ -63,8 +60,8 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// Loads the settings and prints their warnings. `--quiet` does not hide these, because they
-    /// are the only sign that the lock may not exclude other clients.
+    /// `--quiet` does not hide these warnings, because they are the only sign that the lock may not
+    /// exclude other clients.
     pub(crate) fn of_process(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::load(common, flags, &process_environment)?;
         for warning in &settings.warnings {
@@ -104,7 +101,6 @@ impl Settings {
         set(builder.history(self.history.value)).build().map_err(|error| self.blame(error))
     }
 
-    /// Whether the store URL is the address of a gateway.
     pub(crate) fn names_gateway(&self) -> bool {
         ["http://", "https://"].iter().any(|scheme| self.store.value.starts_with(scheme))
     }
@@ -123,7 +119,7 @@ impl Settings {
     }
 
     /// Rejects the settings that only the gateway's operator can choose. `has_history` is whether
-    /// the subcommand records any.
+    /// the subcommand records history.
     pub(crate) fn refuse_gateway_settings(&self, has_history: bool) -> Result<(), Failure> {
         let (flag, origin) = match &self.demand {
             _ if !self.names_gateway() => return Ok(()),
@@ -236,7 +232,6 @@ impl Settings {
         })
     }
 
-    /// The properties that `--demand` requires of the store.
     pub(crate) fn demanded(&self) -> Properties {
         self.demand.as_ref().map_or(Properties::NONE, |demand| demand.value)
     }
@@ -276,7 +271,7 @@ impl Settings {
         self.blame_store_if(is_the_store, error)
     }
 
-    /// Like [`Self::blame`], for a caller that knows whether the store's URL alone is at fault.
+    /// Use this if the caller knows whether the store's URL alone is at fault.
     pub(crate) fn blame_store_if(&self, is_the_store: bool, error: leasehold::Error) -> Failure {
         let mut failure = Failure::from(error);
         if failure.code != exit::USAGE {
@@ -312,7 +307,6 @@ impl Settings {
     }
 }
 
-/// Parses an on/off setting.
 fn switch(text: &str) -> Result<bool, &'static str> {
     match text.trim() {
         "on" | "true" | "1" => Ok(true),

@@ -28,7 +28,6 @@ pub(crate) fn cannot_start(program: &OsStr, error: &io::Error) -> Failure {
     Failure::new(code, format!("cannot run {name}: {}", command::explain(program, error)))
 }
 
-/// Whether `word` has the form `NAME=VALUE`.
 fn is_assignment(word: &OsStr) -> bool {
     let is_name = |name: &str| name.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_');
     word.to_string_lossy()
@@ -57,8 +56,8 @@ pub(crate) fn margin(grace: Duration) -> Duration {
     (grace / 5).min(Duration::from_millis(500))
 }
 
-/// When to kill a command that was asked to stop at `asked`: after its grace period, but early
-/// enough that it is gone by the deadline.
+/// When to kill a command that was asked to stop: after its grace period, but early enough that it
+/// is gone by the deadline.
 pub(crate) fn kill_at(asked: Moment, deadline: Moment, grace: Duration) -> Moment {
     (asked + grace).min(deadline - margin(grace))
 }

@@ -31,7 +31,7 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{JobStart, Need, Remote, Waiter};
 
-/// The initial and maximum retry delay when the lock was granted but the work could not start.
+/// The initial and maximum delay when the lock was granted but the work could not start.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// What must be acquired before a command can run.
@@ -40,7 +40,6 @@ pub(crate) enum CommandClaim<'a> {
     Locks(&'a Another, &'a [Another], &'a ChoiceArgs),
     /// Any one member of a non-empty pool.
     Any(&'a [Key], &'a Sharing),
-    /// An idempotency key and its payload.
     Idempotent(&'a IdempotentArgs, Option<&'a Payload>),
     Office(&'a Key),
     /// A job, and when this host requested it.
@@ -48,7 +47,6 @@ pub(crate) enum CommandClaim<'a> {
 }
 
 impl CommandClaim<'_> {
-    /// The key that identifies the work.
     fn key(&self) -> &Key {
         match self {
             Self::Locks(first, ..) => &first.key,
@@ -96,7 +94,7 @@ impl CommandClaim<'_> {
         Ok(vec![lock.note(note)?])
     }
 
-    /// Returns the outcome if a job can be skipped without locking. May wait until the job is due.
+    /// Checks whether a job can be skipped without locking. May wait until the job is due.
     async fn settled(
         &self,
         backend: &Backend,
@@ -133,8 +131,7 @@ impl CommandClaim<'_> {
         Some(job::skipped(once, &job, &begin, output).await)
     }
 
-    /// Turns the granted locks into the command's hold, which starts the leadership term or the job
-    /// run.
+    /// Turns the granted locks into the command's hold, starting the leadership term or job run.
     async fn take(
         &self,
         client: &Client,
@@ -166,7 +163,7 @@ impl CommandClaim<'_> {
         })))
     }
 
-    /// Whether this is a failed job that may be retried, given `repeats` retries so far.
+    /// Whether this is a failed job with a retry left after `repeats` retries.
     async fn may_be_repeated(&self, backend: &Backend, repeats: u32) -> bool {
         let Self::Job(once, asked) = self else { return false };
         // The stored failure count resets in each period. Without a local count, a failing command
@@ -195,10 +192,8 @@ fn map_work<T>(delivery: Delivery<T>, wrap: impl FnOnce(T) -> IdWork) -> Deliver
     }
 }
 
-/// The result of acquiring a [`CommandClaim`].
 enum Taken {
     Hold(Box<CommandHold>),
-    /// There is nothing to run, so exit with this outcome.
     Nothing(Outcome),
     /// A gateway reports that the job has no retries left. If this process ran the last attempt, it
     /// exits with that attempt's outcome instead.
@@ -269,7 +264,6 @@ async fn claim_and_run(
     outcome
 }
 
-/// A command with everything needed to acquire its locks and run it.
 struct Work<'a> {
     backend: Backend,
     claimed: &'a CommandClaim<'a>,
@@ -284,7 +278,6 @@ struct Work<'a> {
 }
 
 impl Work<'_> {
-    /// Runs the command, and repeats a failed job while it has retries left.
     async fn until_done(&self, signals: &mut Signals) -> exit::Result {
         let (mut waited, mut repeats, mut failed) = (Duration::ZERO, 0, None);
         loop {
@@ -327,7 +320,7 @@ impl Work<'_> {
         }
     }
 
-    /// Warns during a wait if the command currently could not start. Never returns.
+    /// Warns if the command could not start right now. Never returns.
     async fn warn_of_the_command(&self) -> std::convert::Infallible {
         tokio::time::sleep(Duration::from_secs(1)).await;
         if let Some(failure) = child::obstacle(&self.command.command[0]) {
@@ -423,7 +416,7 @@ impl Work<'_> {
         }
     }
 
-    /// Waits for the locks and builds the hold. `waited` is the time spent in earlier waits.
+    /// `waited` is the time spent in earlier waits.
     async fn claim(&self, waited: Duration, signals: &mut Signals) -> Result<Taken, Failure> {
         match (self.claimed, &self.backend) {
             (CommandClaim::Idempotent(args, payload), _) => tokio::select! {

@@ -27,20 +27,19 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{RemoteTurn, RunEnd};
 
-/// The timeout for the release after the command exits. An unreleased hold expires after its TTL.
+/// An unreleased hold expires after its TTL.
 const RELEASE: Duration = Duration::from_secs(5);
 
 /// How long to wait for the library to signal a loss that the clock already shows.
 const NOTICE: Duration = Duration::from_millis(100);
 
-/// The variable that contains the fencing tokens of all keys.
 const FENCES: &str = "LEASEHOLD_FENCES";
 
 /// Rejects a command that could not start under these locks, before acquiring any of them.
 pub(crate) fn check(command: &[OsString], keys: &[&Key], store: &str) -> Result<(), Failure> {
-    /// Bytes for a colon, the longest fencing token and a comma.
+    /// A colon, the longest fencing token and a comma.
     const FENCE: usize = 22;
-    /// Bytes for the other variables, excluding the store URL.
+    /// Excludes the store URL.
     const OTHERS: usize = 2048;
     let in_json = |key: &Key| serde_json::Value::from(key.as_str()).to_string().len();
     let fences = keys.iter().map(|key| in_json(key) + FENCE).sum::<usize>();
@@ -63,7 +62,7 @@ enum CommandEnd {
     /// A signal or a lost lock interrupted the command, so it may have stopped early whatever its
     /// exit code.
     BrokenOff,
-    /// The command could not start, which gave this exit code. The next host may try.
+    /// The command could not start, so leasehold exits with this code. The next host may try.
     NotStarted(u8),
 }
 
@@ -171,7 +170,6 @@ fn as_released(recorded: leasehold::Result<()>) -> leasehold::Result<Released> {
     }
 }
 
-/// A hold with everything needed to run a command under it.
 pub(crate) struct Execution<'a> {
     // Keep `guardian` before `hold`. Fields are dropped in order, so after an error the command is
     // killed before its lock is released.
@@ -257,7 +255,6 @@ impl Execution<'_> {
         })
     }
 
-    /// Explains to the user what happens to work that a signal interrupted.
     const fn consequence_of_interruption(&self) -> &'static str {
         match self.hold {
             CommandHold::Idempotent(_) => {

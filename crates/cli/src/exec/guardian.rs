@@ -28,16 +28,14 @@ use message::{GuardianOrder, LEN};
 pub(crate) use message::GuardianReport;
 pub(crate) use process::main;
 
-/// The process name that tells this executable to act as a guardian.
 const NAME: &str = "leasehold-guardian";
 
-/// The timeout for a guardian's response. It normally responds in microseconds, so this only
-/// matters on an overloaded machine. The guardian already knows the deadline during this wait.
+/// The guardian normally responds in microseconds, so this only matters on an overloaded machine.
+/// It already knows the deadline during this wait.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How often to resume an unresponsive guardian, in case it was stopped.
+/// An unresponsive guardian is resumed periodically, in case it was stopped.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Whether this process was started as a guardian.
 pub(crate) fn is_wanted() -> bool {
     tree::is_guardian(NAME)
 }
@@ -107,18 +105,17 @@ impl Guardian {
         }
     }
 
-    /// Schedules TERM and KILL in the guardian, replacing the previous schedule.
+    /// Schedules TERM and KILL, replacing the previous schedule.
     pub(crate) fn end_by(&self, term: Option<Moment>, kill: Moment) {
         self.tell(GuardianOrder::EndBy { term, kill });
     }
 
-    /// Sends a signal to the command and its process group, through the guardian.
+    /// Signals the command and its process group.
     pub(crate) fn send(&self, signal: Signal) {
         self.tell(GuardianOrder::Send { signal });
     }
 
-    /// Sends a signal to all of the command's remaining processes, through the guardian. KILL is
-    /// repeated until none is left.
+    /// Signals all of the command's remaining processes. KILL is repeated until none is left.
     pub(crate) fn send_all(&self, signal: Signal) {
         self.tell(GuardianOrder::SendAll { signal });
     }

@@ -116,12 +116,10 @@ impl<'a> Holds<'a> {
         self.guards().all(|guard| !guard.remaining().is_zero())
     }
 
-    /// The earliest deadline of all holds.
     pub(crate) fn deadline(&self) -> Moment {
         self.guards().map(Held::deadline).fold(self.first.deadline(), Moment::min)
     }
 
-    /// Waits until any hold is lost.
     pub(crate) async fn lost(&self) {
         future::select_all(self.guards().map(Held::lost)).await;
     }

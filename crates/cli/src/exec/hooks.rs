@@ -15,13 +15,11 @@ use crate::exit::{self, Failure};
 use crate::output::Output;
 use crate::web;
 
-/// The timeout for a ping and for the `--on-lost` command.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The shorter timeout for a ping's first attempt, which leaves time for a retry.
+/// Shorter than the other attempts, to leave time for a retry.
 const FIRST_TRY: Duration = Duration::from_secs(3);
 
-/// The delays between attempts of a ping.
 const PAUSES: [Duration; 3] =
     [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
 
@@ -131,7 +129,6 @@ fn below(url: &str, event: &str, run: Option<&str>) -> String {
     format!("{}/{event}?{}", path.trim_end_matches('/'), fields.join("&"))
 }
 
-/// The `--on-lost` command.
 #[derive(Debug)]
 pub(crate) struct LossHook {
     script: Option<String>,
@@ -161,7 +158,6 @@ impl LossHook {
         }
     }
 
-    /// Waits for the command to exit, if it was started.
     pub(crate) async fn ended(self) {
         if let Some(running) = self.running.into_inner() {
             // The task does not panic.

@@ -13,14 +13,14 @@ use crate::duration::{Patience, show, show_time};
 use crate::exit::{Failure, Outcome};
 use crate::output::{Output, printable};
 
-/// The default `--no-later-than` for `--cron` schedules.
+/// The default `--no-later-than`.
 const LATE: Duration = Duration::from_mins(5);
 
-/// The timeout for reading a job's scheduled times, which are only needed for a message.
+/// The scheduled times are only needed for a message.
 const TIMES: Duration = Duration::from_secs(2);
 
-/// Builds the job that this host requested at `asked`. Time since then does not count as lateness,
-/// because the host was waiting or running the job for an earlier period.
+/// Time since the request is not treated as lateness, because this host spent it waiting, or
+/// running the job for an earlier period.
 pub(crate) fn job(client: &Client, args: &OnceArgs, asked: Moment) -> leasehold::Result<Job> {
     full_request(args)?.job(client, args.key.clone(), clock::now().since(asked))
 }
@@ -99,7 +99,6 @@ pub(crate) async fn may_be_repeated(client: &Client, args: &OnceArgs, asked: Mom
     job.last().await.is_ok_and(|run| run.is_some_and(failed))
 }
 
-/// Quotes a word for a shell if necessary.
 fn for_a_shell(word: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_./:-".contains(&byte);
     if word.bytes().all(is_plain) {
@@ -165,7 +164,7 @@ pub(crate) fn tell_skipped(
     Outcome::Code(code)
 }
 
-/// A message suffix that names the signal that killed a run, if any.
+/// Names the signal that killed a run, if any.
 pub(crate) fn killed(signal: Option<i32>) -> String {
     signal.map(|signal| format!(", killed by signal {signal}")).unwrap_or_default()
 }
@@ -184,7 +183,7 @@ pub(crate) fn shown_code(code: Option<i32>, reason: Option<&str>) -> Option<i32>
     code.filter(|code| *code != 1 || own_reason(reason).is_none())
 }
 
-/// A table cell suffix with the reason for a failure.
+/// Gives the reason for a failure in a table cell.
 pub(crate) fn because(reason: Option<&str>) -> String {
     own_reason(reason).map(|reason| format!(": {reason}")).unwrap_or_default()
 }
@@ -194,7 +193,6 @@ pub(crate) fn not_started(code: i32) -> String {
     format!("could not start (exit code {code})")
 }
 
-/// Describes who paused a job, until when, and why.
 pub(crate) fn paused(pause: &Pause) -> String {
     let until = pause.until.map_or_else(|| "it is resumed".to_owned(), show_time);
     format!("paused by {} until {until}: {}", printable(&pause.by), printable(&pause.reason))
@@ -232,7 +230,6 @@ fn missed(args: &OnceArgs, times: Option<&Times>) -> String {
     )
 }
 
-/// Formats a job's previous and next scheduled times in its time zone.
 fn around(times: &Times) -> String {
     let shown = |time: Option<Duration>| {
         let Some(time) = time else { return "none".to_owned() };

@@ -9,10 +9,10 @@ use leasehold_system::files::Facts;
 use leasehold_system::stdio;
 use sha2::{Digest as _, Sha256};
 
-/// Paths that mean stdin. On some systems, their file identity differs from the open file's.
+/// On some systems, these paths have a different file identity from the open stdin.
 const STDIN: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
 
-/// The polling interval for an empty stdin that the parent made non-blocking.
+/// Used when stdin is empty and the parent made it non-blocking.
 const POLL: Duration = Duration::from_millis(5);
 
 pub(crate) struct Payload {

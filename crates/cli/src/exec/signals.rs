@@ -27,8 +27,8 @@ const FORWARDED: [Signal; 9] = [
     Signal::TSTP,
 ];
 
-/// The minimum time allowed for the final store requests, even after a signal. The signal that
-/// stopped the command often reaches this process slightly later.
+/// The final store requests get this long even after a signal, because the signal that stopped the
+/// command often reaches this process slightly later.
 const PROMPT: Duration = Duration::from_millis(500);
 
 /// Two TERMs within this window count as one. `timeout` signals its child and then its group, but
@@ -47,9 +47,7 @@ pub(crate) fn end_beside_children() -> io::Result<impl Future<Output = Signal>> 
 pub(crate) struct Signals {
     listener: Listener,
     children: ChildListener,
-    /// A signal cancelled the final store requests.
     hurry: bool,
-    /// The latest termination signal and its arrival time.
     ending: Option<(Signal, Moment)>,
     /// A cancellation that is reported as TERM.
     term: Option<Pin<Box<WaitForCancellationFutureOwned>>>,
@@ -78,7 +76,6 @@ impl Signals {
         received
     }
 
-    /// Whether `signal` is handled rather than ignored.
     pub(crate) fn handle(&self, signal: Signal) -> bool {
         self.listener.handles(signal)
     }
@@ -144,6 +141,5 @@ impl Signals {
 pub(crate) enum Event {
     /// A child was stopped, or exited and was reaped.
     Child,
-    /// One of the forwarded signals.
     Signal(Signal),
 }

@@ -19,11 +19,10 @@ use crate::exec::signals::{Event, Signals};
 use crate::log;
 use crate::output::{Output, printable};
 
-/// How often to poll for remaining processes once the guardian is dead.
+/// Used to find remaining processes once the guardian is dead.
 const POLL: Duration = Duration::from_millis(5);
 
-/// How long to wait for a killed process. One that survives this long is stuck in the kernel or
-/// belongs to another user.
+/// A process that survives KILL for this long is stuck in the kernel or belongs to another user.
 const UNKILLABLE: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
@@ -58,22 +57,18 @@ pub(crate) struct SupervisionResult {
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct SupervisionState {
-    /// The loss was noticed and reported.
     losing: bool,
-    /// A termination signal was forwarded.
     interrupted: bool,
     /// The result file was not empty when a termination signal arrived.
     early_result: bool,
     /// The guardian acted on its last known deadline, because this process was not scheduled in
     /// time.
     by_guardian: bool,
-    /// The guardian died.
     unguarded: bool,
     /// When to kill all processes.
     kill: Option<Moment>,
     /// When all processes were killed.
     killed: Option<Moment>,
-    /// The last deadline sent to the guardian.
     told: Moment,
     /// When to check whether a renewal moved the deadline.
     look: Moment,
@@ -81,11 +76,8 @@ pub(crate) struct SupervisionState {
 
 /// An event that each phase of supervision handles in its own way.
 enum SupervisionEvent {
-    /// A report arrived from the guardian.
     Report(GuardianReport),
-    /// The guardian is dead.
     Unguarded(io::Error),
-    /// This process received a signal.
     Signal(Signal),
     /// A hold was lost, and `losing` is not set yet.
     Lost,
@@ -323,7 +315,6 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Returns the keyboard signal that killed the command, if any.
     fn typed(&self, ended: Ended) -> Option<Signal> {
         let Ended::Killed(number) = ended else { return None };
         [Signal::INT, Signal::QUIT]

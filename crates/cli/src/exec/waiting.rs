@@ -22,14 +22,12 @@ use crate::exit::{self, Failure};
 use crate::output::{Output, printable};
 use crate::remote::{Need, Remote, Waited, Waiter};
 
-/// The minimum and maximum interval between checks of what the holder is waiting for. Each check
-/// reads the queue of every key that has waiters.
+/// The minimum and maximum. Each poll reads the queue of every key that has waiters.
 const LOOKS: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
 
-/// How long `--try` waits for a quarantine to end. This covers PostgreSQL's longest quarantine.
+/// Applies to `--try`, and covers PostgreSQL's longest quarantine.
 const QUARANTINE: Duration = Duration::from_secs(61);
 
-/// The result of a wait that did not fail.
 #[derive(Debug)]
 pub(crate) enum Asked<T = Vec<Hold>> {
     /// All locks were acquired, and are listed in request order.
@@ -47,7 +45,6 @@ impl<T> Asked<T> {
     }
 }
 
-/// Builds a lock request from the flags.
 pub(crate) fn request_of(
     sharing: &Sharing,
     choice: Option<&ChoiceArgs>,
@@ -65,7 +62,7 @@ pub(crate) fn request_of(
     }
 }
 
-/// Waits for locks in a store until `patience` runs out.
+/// Waits for locks in a store.
 pub(crate) async fn ask(
     client: &Client,
     asked: Vec<Lock>,
@@ -114,7 +111,6 @@ pub(crate) async fn ask_gateway<T>(
     show(&line, signals, asking).await
 }
 
-/// Waits for locks through gateways until `patience` runs out.
 pub(crate) async fn ask_for_leases(
     remote: &Remote,
     (wanted, need): (&[(Key, LockRequest)], Need),
@@ -244,7 +240,6 @@ async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
     }
 }
 
-/// Describes a holder by its name and note.
 pub(crate) fn describe(party: &Party) -> String {
     let owner = party.owner.as_str();
     let mut text = match (owner.is_empty(), party.claim) {
@@ -254,7 +249,6 @@ pub(crate) fn describe(party: &Party) -> String {
     };
     let note = party.note.as_str();
     if !note.is_empty() && !names_span(note) {
-        // Writing to a `String` cannot fail.
         let _ = write!(text, " ({})", printable(note));
     }
     text

@@ -5,7 +5,6 @@
 
 use leasehold::input::quoted;
 
-/// Looks up an environment variable.
 type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Exporter options that cannot be changed: the name, the effective value and advice for the user.
@@ -73,7 +72,6 @@ pub(super) fn endpoint(
     Some(endpoint)
 }
 
-/// The timeout for requests to the collector.
 pub(super) fn timeout(variables: Variables<'_>) -> std::time::Duration {
     let millis = option(variables, "TIMEOUT").and_then(|(_, millis)| millis.parse::<u32>().ok());
     std::time::Duration::from_millis(millis.filter(|millis| *millis > 0).unwrap_or(10_000).into())

@@ -16,7 +16,6 @@ use rustls::ClientConfig;
 pub(super) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
 const OPTIONS: [&str; 4] = ["ca", "cert", "key", "credentials_file"];
 
-/// One gateway.
 #[derive(Debug)]
 pub(super) struct Address {
     /// The URL without its options, such as `https://example.com/locks`.

@@ -23,14 +23,14 @@ use super::address;
 use super::gateways::{Call, Fault, Gateways, Reply};
 use super::lease::{Lease, RETRY, Shared};
 
-/// How long the end of the process waits for the response to an abandoned claim.
+/// How long an exiting process waits for the response to an abandoned claim.
 const ABANDONED: Duration = Duration::from_secs(1);
 /// How long after its TTL a store may still show a hold.
 const LAPSE_DELAY: Duration = Duration::from_secs(10);
-/// The least time between two requests, in case a gateway does not let them wait.
+/// Prevents a busy loop if a gateway responds without waiting.
 const PACE: Duration = Duration::from_millis(50);
 
-/// How long a caller waits, and who is told about its progress.
+/// A caller's time limit, and the callback that receives its progress.
 #[derive(Clone, Copy)]
 pub(crate) struct Waiter<'a> {
     /// Zero for a single attempt, and `Duration::MAX` for no limit.
@@ -49,7 +49,6 @@ impl<'a> Waiter<'a> {
     }
 }
 
-/// The result of a wait.
 pub(crate) enum Waited<T> {
     Got(T),
     Refused(Key, Ahead),
@@ -58,7 +57,7 @@ pub(crate) enum Waited<T> {
 /// The result of one request during a wait.
 pub(super) enum Step<T> {
     Done(T),
-    /// The gateway keeps the caller's turn, so the next request needs no backoff.
+    /// The gateway keeps the caller's place, so the next request needs no backoff.
     Queued(Ahead),
     /// The next request follows after a pause.
     Busy(Ahead),
@@ -66,7 +65,6 @@ pub(super) enum Step<T> {
     Blocked,
 }
 
-/// A client for the gateways of one store.
 #[derive(Debug)]
 pub(crate) struct Remote {
     pub(super) shared: Arc<Shared>,
@@ -109,7 +107,8 @@ impl Remote {
         &self.owner
     }
 
-    /// Waits briefly for the release of all dropped holds and places. Their TTL ends the rest.
+    /// Waits briefly for the release of all dropped holds and places. Any others expire after their
+    /// TTL.
     pub(crate) async fn close(&self) {
         let cleanup = &self.shared.cleanup;
         self.closing.cancel();
@@ -165,7 +164,7 @@ impl Remote {
         task.await.ok().flatten().ok_or_else(aborted)
     }
 
-    /// Notices if a proxy has repeated the claim that was `sent` at that moment. The first copy then
+    /// Detects whether a proxy repeated the claim that was sent at `sent`. The first copy then
     /// holds the key under this client's name. Containers can share that name, so only a hold that
     /// began during the request counts.
     pub(super) fn note_holder(&self, holder: Option<&Party>, sent: Moment) {
@@ -193,7 +192,7 @@ impl Remote {
         self.lost_claim.lock().is_some()
     }
 
-    /// Whether `error` may be the work of a lost claim that reached a gateway after its retry.
+    /// Whether `error` may be caused by a lost claim that reached a gateway after its retry.
     pub(super) fn may_have_superseded_itself(&self, error: &Error) -> bool {
         error.kind() == ErrorKind::Superseded
             && self.has_lost_claim()
@@ -226,7 +225,7 @@ impl Remote {
         }
     }
 
-    /// Repeats `step` until it is done or the wait is over. It gets the rest of the wait.
+    /// Repeats `step`, passing it the remaining time, until it is done or the wait is over.
     pub(super) async fn pursue<T>(
         &self,
         key: &Key,
@@ -275,7 +274,7 @@ impl Remote {
         }
     }
 
-    /// The error for a wait that ended behind `ahead`. `missed` says what did not happen.
+    /// `ahead` is what blocked the caller, and `missed` says what did not happen.
     pub(super) fn ran_out(
         &self,
         waiter: &Waiter<'_>,

@@ -1,4 +1,4 @@
-//! Sends a request to each gateway in turn, until one of them responds for the store.
+//! Failover: sends a request to each gateway in turn, until one returns a usable response.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
@@ -19,15 +19,16 @@ use super::address::Address;
 use super::connection::Connection;
 use super::problem::{self, Problem};
 
-/// How long a healthy gateway may take beyond a request's wait. It gives its store 10 seconds.
+/// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
+/// seconds.
 pub(super) const RESPONSE: Duration = Duration::from_secs(15);
-/// While a response is overdue, the gateway is probed at this interval.
+/// A gateway is only probed while a response is overdue.
 const PROBE_EVERY: Duration = Duration::from_secs(1);
 /// The probe's path and timeout while another gateway is left to try.
 const PROBE: (&str, Duration) = ("readyz", Duration::from_secs(2));
-/// The same for the last gateway, which gets the time to report a failing store itself.
+/// The probe for the last gateway, which is given time to report a failing store itself.
 const LAST_PROBE: (&str, Duration) = ("healthz", Duration::from_secs(6));
-/// The most concurrent requests to one gateway. Each needs a file descriptor.
+/// Per gateway. Each request needs a file descriptor.
 const MOST_REQUESTS: usize = 64;
 
 /// A request, which may be sent several times.
@@ -99,7 +100,7 @@ impl Call {
         serde_json::from_slice(body).map_err(|_| unreadable())
     }
 
-    /// The body for a gateway that gets the request when `wait` is left.
+    /// Serializes the body, with `wait` as the remaining wait time.
     fn text(&self, wait: Duration) -> Option<String> {
         let mut body = self.body.clone()?;
         let field = if body.get("lock").is_some() { &mut body["lock"] } else { &mut body };
@@ -116,14 +117,12 @@ fn without_nulls(value: Value) -> Value {
     fields.map(|(name, value)| (name, without_nulls(value))).collect()
 }
 
-/// A successful response.
 pub(super) struct Reply<T> {
     pub(super) body: T,
     /// A moment before the gateway received the request. Leases are measured from it.
     pub(super) sent: Moment,
 }
 
-/// A failed request.
 pub(super) struct Fault {
     pub(super) error: Error,
     pub(super) problem: Box<Problem>,
@@ -135,7 +134,6 @@ impl From<Fault> for Error {
     }
 }
 
-/// The gateways of one store.
 #[derive(Debug)]
 pub(super) struct Gateways {
     all: Vec<(Address, Semaphore)>,
@@ -200,7 +198,7 @@ impl Gateways {
                 return Err(rejection.unwrap_or(fault));
             }
             tracing::debug!(error = ?fault.error, "trying the next gateway");
-            // A rejected token says more than another gateway's outage.
+            // A rejected token is more useful to report than another gateway's outage.
             rejection = rejection.or((!fault.error.is_transient()).then_some(fault));
             turn += 1;
         }
@@ -251,7 +249,8 @@ impl Gateways {
                 Err(lost) if lost.kind.is_transient() && is_sent.load(Relaxed) => {
                     return Err(lost.outcome_unknown().into());
                 }
-                // The login would mistake the proxy's rejection for that of the access token.
+                // Hide this from the login, which would conclude that the access token was
+                // rejected.
                 Err(failure) if failure.kind == ErrorKind::Denied && address.proxy.is_some() => {
                     return Ok(Err(failure.into()));
                 }
@@ -290,8 +289,8 @@ pub(super) fn unreadable() -> Failure {
     Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
 }
 
-/// Returns once an overdue gateway is frozen, cut off or without its store. A plain timeout could
-/// not tell this from a slow store, or from a job that is due in a moment.
+/// Returns once an overdue gateway is frozen, unreachable or disconnected from its store. A plain
+/// timeout could not tell this from a slow store, or from a job that is due in a moment.
 async fn until_unready(address: &Address, wait: Duration, (path, limit): (&str, Duration)) {
     sleep(wait).await;
     loop {

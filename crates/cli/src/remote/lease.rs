@@ -22,7 +22,7 @@ use super::gateways::{Call, Gateways, RESPONSE, Reply};
 
 pub(super) const RELEASE: &str = "locks/KEY/release";
 
-/// How long a release is retried, so that it outlasts the restart of a gateway.
+/// Long enough for a release to outlast the restart of a gateway.
 pub(super) const RETRY: Duration = Duration::from_secs(4);
 /// The longest time before a renewal without a response is also sent to the next gateway.
 const HEDGE: Duration = Duration::from_secs(2);
@@ -46,7 +46,7 @@ pub(super) struct Shared {
     pub(super) cleanup: TaskTracker,
 }
 
-/// The token of a hold or of a place in a queue. Dropping it releases that in the background.
+/// The token of a hold or of a place in a queue, which is released in the background on drop.
 pub(super) struct Ticket {
     shared: Arc<Shared>,
     pub(super) key: Key,
@@ -55,7 +55,7 @@ pub(super) struct Ticket {
 }
 
 impl Ticket {
-    /// `route` releases it. The route for a job also needs the `fence`.
+    /// `route` is where the token is released. The route for a job also needs the `fence`.
     pub(super) fn new(
         shared: &Arc<Shared>,
         key: Key,
@@ -71,7 +71,8 @@ impl Ticket {
         &self.shared.gateways
     }
 
-    /// Makes the drop release a job's lock without recording an end, so the run counts as a death.
+    /// Makes the drop release a job's lock without recording an outcome, which marks the run as
+    /// crashed.
     pub(super) fn abandon_run(&mut self) {
         let body = json!({ "token": self.token });
         self.release = Some(Call::about("release", RELEASE, &self.key).post(body));
@@ -131,8 +132,9 @@ impl fmt::Debug for Lease {
     }
 }
 
-/// The end of a grant's lease. The gateway's clock measured the wait and may run fast, so the drift
-/// margin applies to the wait too. That leaves too little after a long wait, so only `renew` counts.
+/// Computes when a grant's lease expires. The gateway's clock measured the wait and may run fast,
+/// so the drift margin applies to the wait too. After a long wait, that would leave too little
+/// time, so the deadline comes from sending `renew` instead.
 async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &Call) -> Moment {
     let (ttl, waited) = (shared.timing.ttl(), Duration::from_millis(grant.waited_ms));
     let left = Duration::from_millis(grant.left_ms).min(ttl);
@@ -146,7 +148,7 @@ async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &
 }
 
 impl Lease {
-    /// Starts to renew a grant whose request was `sent` at that moment.
+    /// Starts renewing a grant whose request was sent at `sent`.
     pub(super) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
         let key = ticket.key.clone();
         let call = Call::about("renew", "locks/KEY/renew", &key);
@@ -174,7 +176,6 @@ impl Lease {
         self.fence
     }
 
-    /// Applies `--max-hold`, counted from now.
     pub(crate) fn limit_to(&self, max_hold: Duration) {
         self.state.send_modify(|state| state.cap = clock::now() + max_hold);
     }
@@ -220,7 +221,7 @@ impl Lease {
     }
 }
 
-/// After a lost response, `held: false` may be the work of the first attempt, so it is an error.
+/// After a lost response, `held: false` may be caused by the first attempt, so it is an error.
 pub(super) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> Result<Ended> {
     let ended: Ended = gateways.insist(call, until).await?.body;
     if !ended.held && call.is_in_doubt() {
@@ -230,7 +231,6 @@ pub(super) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> 
     Ok(ended)
 }
 
-/// The background task of a lease.
 struct Renewer {
     shared: Arc<Shared>,
     key: Key,
@@ -292,8 +292,8 @@ impl Renewer {
                 biased;
                 Some(outcome) = requests.next() => outcome,
                 () = sleep_until(next) => {
-                    // Each lease counts for itself. With a shared index, an even number of leases
-                    // would all come back to the same silent gateway.
+                    // Each lease keeps its own index. With a shared index, an even number of leases
+                    // would all come back to the same unresponsive gateway.
                     first = if requests.is_empty() { gateways.preferred() } else { first + 1 };
                     requests.push(gateways.send_from::<Renewal>(first, &self.call));
                     next = clock::now() + hedge;

@@ -16,10 +16,10 @@ use super::client::{Remote, Step, Waited, Waiter};
 use super::gateways::{Call, Fault, Reply, unreadable};
 use super::lease::{Lease, RELEASE, Shared, Ticket};
 
-/// The shortest and the longest wait of one request. A gateway needs about two seconds to find a
+/// The minimum and maximum wait of one request. A gateway needs about two seconds to find a
 /// deadlock. After a longer wait at a frozen gateway, the place could expire before the failover.
 const POLL: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(5));
-/// During this many waits for one of several keys, a caller keeps none of the others.
+/// For this many waits for one of several keys, a caller releases all the others.
 const YIELDS: u32 = 3;
 /// A gateway accepts 128 holds in `within`, and a nested command needs one of them.
 const MOST_WITHIN: usize = 127;
@@ -62,8 +62,8 @@ pub(super) fn is_nested() -> bool {
 }
 
 impl Remote {
-    /// Acquires the locks, and returns them in the same order. Only a caller that does not wait is
-    /// refused. A wait that runs out is an error.
+    /// Acquires the locks, and returns them in the same order. Only a caller that does not wait
+    /// gets a rejection. A wait that times out is an error.
     pub(crate) async fn lock(
         &self,
         wanted: &[(Key, LockRequest)],
@@ -108,8 +108,9 @@ impl Remote {
         Ok(outcome)
     }
 
-    /// Waits for one busy key at a time, and tries the others. A caller that keeps being overtaken
-    /// holds on to the smaller keys, as all clients do, so it neither starves nor deadlocks.
+    /// Waits for one busy key at a time, and tries the others. A caller that is repeatedly
+    /// overtaken keeps the keys that sort earlier, as all clients do, so it neither starves nor
+    /// deadlocks.
     async fn lock_all(
         &self,
         wanted: &[(Key, LockRequest)],
@@ -183,7 +184,7 @@ impl Remote {
             };
             let may_retry = request.newest == Some(true) && !waiter.left().is_zero();
             let step = match step {
-                // A new claim would supersede the callers that have arrived since. Asking with the
+                // A new claim would supersede the callers that have arrived since. Resending the
                 // place lets the gateway decide, so the late grant must not be released.
                 Ok(Step::Done(late))
                     if may_retry && !places.is_empty() && late.remaining().is_zero() =>
@@ -199,7 +200,7 @@ impl Remote {
             if let (Ok(Step::Queued(ahead) | Step::Busy(ahead)), []) = (&step, &places[..]) {
                 self.note_holder(ahead.holder.as_ref(), sent);
             }
-            // A place lives on in its new token, or in the grant.
+            // Do not release a place that has become a new token or the grant.
             let granted = if let Ok(Step::Done(lease)) = &step { Some(lease.key()) } else { None };
             for place in &mut places {
                 if granted == Some(&place.key) || returned.iter().any(|new| new.key == place.key) {
@@ -235,7 +236,7 @@ impl Remote {
     }
 }
 
-/// Takes charge of the grant or the places in a response.
+/// Wraps the grant or the places in a response in tickets, so that they are released on drop.
 async fn adopt(
     shared: Arc<Shared>,
     keys: Vec<Key>,

@@ -1,4 +1,4 @@
-//! Single requests: those of operators, and those for the hold of a token.
+//! Requests that do not wait: operator commands, and renewing, checking or releasing by token.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use super::client::Remote;
 use super::gateways::{Call, unreadable};
 use super::lease::{self, RELEASE, RETRY, Renewal};
 
-/// The most keys that a gateway returns at once.
+/// The gateway's maximum.
 const PAGE: usize = 200;
 /// Pages overlap, because keys that are released meanwhile shift the later ones forward.
 const STEP: usize = 180;
@@ -134,7 +134,7 @@ impl Remote {
         Ok(())
     }
 
-    /// At most `most` holders and waiters, and whether the key is a completed idempotency key.
+    /// Also returns whether the key is a completed idempotency key.
     pub(crate) async fn inspect(&self, key: &Key, most: usize) -> Result<(LineHead, bool)> {
         #[derive(Deserialize)]
         struct Inspection {

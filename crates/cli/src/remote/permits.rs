@@ -13,12 +13,11 @@ use super::client::{Remote, Step, Waited, Waiter};
 use super::gateways::{Call, Fault};
 
 const ATTEMPT: &str = "get a permit for";
-/// The longest wait of one request, and the same if the limit opens during an outage.
+/// The maximum wait of one request: normally, and with `--when-unavailable open`.
 const POLL: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(1));
-/// Each gateway is treated as unavailable after this time, as the help text promises.
+/// Applies to each gateway, as the help text promises.
 const UNAVAILABLE: Duration = Duration::from_secs(4);
 
-/// A rate limit's decision.
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(crate) struct Permits {
     pub(crate) allowed: bool,
@@ -88,7 +87,6 @@ impl Remote {
     }
 }
 
-/// Applies the rate to this process alone.
 async fn alone(key: &Key, request: &RateRequest) -> Result<Permits> {
     let client = leasehold::Client::open("memory:")?;
     let limiter = request.limiter(&client, key.as_str(), Away::Open)?;

@@ -1,4 +1,5 @@
-//! Error responses from a gateway, or from a proxy in front of it, as the library's error kinds.
+//! Converts error responses from a gateway, or from a proxy in front of it, to the library's error
+//! kinds.
 
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use serde_json::Value;
 
 use super::address::TOKEN_VARIABLE;
 
-/// The problems that end a request. Any other one may be specific to a gateway, or temporary.
+/// These problems end a request. Any other may be specific to one gateway, or temporary.
 const FINAL: [(Kind, ErrorKind); 11] = [
     (Kind::Invalid, ErrorKind::Invalid),
     (Kind::Unsupported, ErrorKind::Unsupported),

@@ -37,7 +37,6 @@ struct JobResponse {
     times: Option<leasehold_json::Times>,
 }
 
-/// The gateway's decision about a job.
 pub(crate) enum JobStart {
     Turn(Box<RemoteTurn>),
     NoTurn { why: Box<Begin>, is_error: bool, times: Option<Times> },
@@ -47,7 +46,7 @@ pub(crate) enum JobStart {
 #[derive(Debug)]
 pub(crate) struct RemoteTurn {
     pub(crate) lease: Lease,
-    /// Tells the client if the run is recorded as failed.
+    /// Set if the run is recorded as failed. Shared with the client.
     has_failed: Arc<AtomicBool>,
 }
 
@@ -83,7 +82,7 @@ pub(crate) struct RemoteWork {
 }
 
 impl Remote {
-    /// Starts a job if it is due. The time since it was first `asked` for is not lateness.
+    /// Starts a job if it is due. Time since `asked` is not treated as lateness.
     pub(crate) async fn begin_job(
         &self,
         key: &Key,
@@ -186,7 +185,7 @@ impl Remote {
         Ok(step)
     }
 
-    /// `None` if the response makes no sense.
+    /// Returns `None` if the response is malformed.
     fn without_turn(&self, response: JobResponse, sent: Moment) -> Option<Step<JobStart>> {
         let JobResponse { action, reason, run, pause, holder, times, .. } = response;
         let (reason, is_error, ahead) = (reason?, action != "skip", ahead(None, holder));

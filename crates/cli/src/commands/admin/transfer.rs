@@ -182,7 +182,6 @@ fn table(rows: &[TransferRow]) -> String {
     let mut text = String::new();
     let mut line = |kind: &str, cells: [String; 6], prefix: &str| {
         let cells = cells.map(|cell| format!("{cell:>10}")).concat();
-        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{}", format!("{kind:<12}{cells}  {prefix}").trim_end());
     };
     line("KIND", COLUMNS.map(str::to_uppercase), "PREFIX");

@@ -7,7 +7,6 @@ use super::worker::{NodeOrder, NodeReport};
 use super::{Stage, WORK, millis, unexpected};
 
 const ADDRESSES: [&str; 2] = ["10.0.0.1:8080", "10.0.0.2:8080"];
-/// The new address that the first leader announces.
 const MOVED: &str = "10.0.0.1:9090";
 
 const BEGIN: &str = "start the migration to v42";
@@ -69,7 +68,6 @@ impl Stage<'_> {
         }
     }
 
-    /// Deletes what these scenes stored.
     pub(super) fn clean_up(&mut self) -> io::Result<()> {
         self.does(1, &NodeOrder::CleanUp)
     }

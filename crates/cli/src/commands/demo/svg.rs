@@ -19,7 +19,6 @@ pub(super) fn draw(scenes: &[Scene], store: &str) -> String {
     let events: usize = scenes.iter().map(|scene| scene.events.len()).sum();
     let height = TOP + TITLE * coordinate(scenes.len()) + ROW * coordinate(events) + 20.0;
     let mut svg = String::new();
-    // Writing to a `String` cannot fail.
     let _ = write!(
         svg,
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" \

@@ -32,13 +32,9 @@ impl Actor {
 /// The kind of event, which determines its colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tone {
-    /// A request or an ordinary step.
     Plain,
-    /// A grant or an accepted write.
     Good,
-    /// An expected rejection.
     Refused,
-    /// A crash, a pause or a stale write.
     Bad,
 }
 

@@ -124,7 +124,6 @@ impl Drop for Node {
     }
 }
 
-/// Runs the node if this process was started as one.
 pub(crate) fn main() -> Option<ExitCode> {
     let mut arguments = std::env::args_os().skip(1);
     arguments.next().filter(|first| first == ARGUMENT)?;

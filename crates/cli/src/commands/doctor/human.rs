@@ -30,7 +30,6 @@ pub(super) fn human(
     columns: usize,
 ) -> String {
     let mut text = verdict(found);
-    // Writing to a `String` cannot fail.
     let _ = writeln!(text, "{FAINT}{}, for a TTL of {}{FAINT:#}", printable(store), show(ttl));
     let several = found.servers.len() > 1;
     let topics = found.findings.iter().map(|finding| finding.topic.len());

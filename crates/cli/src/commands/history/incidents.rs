@@ -15,7 +15,7 @@ use crate::output::{FAINT, Output, STRONG, printable};
 pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) -> exit::Result {
     let since = args.since.map(|since| move |now| since.span(now).0);
     let incidents = backend.incidents(since).await?;
-    // Turning history off for a job is a choice, so it only fails a request for a complete answer.
+    // A job whose history was turned off on purpose is only treated as a gap with `--since`.
     let is_complete = if args.since.is_some() {
         incidents.gaps().is_empty()
     } else {
@@ -54,7 +54,6 @@ fn human(incidents: &Incidents, store: &str) -> String {
         ),
         _ => "incomplete for the whole period".to_owned(),
     };
-    // Writing to a `String` cannot fail.
     if !gaps.is_empty() {
         let _ = writeln!(text, "{STRONG}incomplete:{STRONG:#} {}", gaps.join("; "));
     }

@@ -16,7 +16,6 @@ pub(super) fn local(time: Duration, format: &str) -> String {
     stamp.unwrap_or(Timestamp::MAX).to_zoned(TimeZone::system()).strftime(format).to_string()
 }
 
-/// Describes a broken hold.
 pub(super) fn broken(by: Option<&str>, reason: Option<&str>) -> String {
     let by = by.map(|by| format!(" by {}", printable(by)));
     let reason = reason.map(|reason| format!(": {}", printable(reason)));

@@ -10,7 +10,7 @@ use crate::output::{FAINT, printable};
 /// The widths of a lane and of its name, in characters.
 const WIDTH: usize = 56;
 const NAME: usize = 20;
-/// The maximum number of lanes. With more holders, they are grouped by host, or else into one lane.
+/// With more holders than this, they are grouped by host, or else into one lane.
 const LANES: usize = 8;
 
 const LEGEND: [(char, &str); 5] = [
@@ -21,7 +21,6 @@ const LEGEND: [(char, &str); 5] = [
     ('.', "missed"),
 ];
 
-/// A segment of a lane.
 struct Bar<'a> {
     owner: &'a str,
     from: Duration,
@@ -70,7 +69,6 @@ pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> S
     let mut text = String::new();
     for (name, cells) in &lanes {
         let (name, cells) = (printable(name), cells.iter().collect::<String>());
-        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{name:NAME$.NAME$} |{cells}|");
     }
     let used = LEGEND.iter().filter(|(sign, _)| lanes.iter().any(|(_, it)| it.contains(sign)));

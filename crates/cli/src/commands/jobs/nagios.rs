@@ -6,7 +6,6 @@ use leasehold::{JobHealth, JobStatus, JobVerdict, Listing};
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
-/// How many jobs are named per health state.
 const NAMED: usize = 3;
 
 /// Prints the status line. `nothing` is the message for an empty list.
@@ -32,7 +31,6 @@ pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) 
     print(jobs.verdict(), &parts.join(", "), &format!(" | {}", data.join(" ")), output)
 }
 
-/// Prints the status line for a check that could not run.
 pub(super) fn unknown(why: &str, output: Output) -> Outcome {
     print(JobVerdict::Unknown, why, "", output)
 }

@@ -53,7 +53,6 @@ pub(crate) async fn partitions(
     outcome
 }
 
-/// Runs one partition's command and reports the result.
 async fn own(
     partition: Partition,
     command: &CommandArgs,

@@ -20,7 +20,6 @@ const WORKER_STORE: &str = "LEASEHOLD_TORTURE_STORE";
 /// Set for the engines and gateways of a test, which must not outlive it even if it is killed.
 pub(super) const CHILD: &str = "LEASEHOLD_TORTURE_CHILD";
 
-/// Runs the worker if this process was started as one.
 pub(crate) fn worker_main() -> Option<ExitCode> {
     if std::env::var_os(CHILD).is_some() {
         leasehold_system::control::end_with_parent();
@@ -165,7 +164,6 @@ fn with_prefix(url: &str, prefix: &str) -> String {
     };
     let (of_theirs, others): (Vec<_>, Vec<_>) =
         options.split('&').partition(|option| option.starts_with("prefix="));
-    // Nest the test's prefix inside the user's.
     let ours = format!("{}{prefix}", of_theirs.first().unwrap_or(&"prefix="));
     format!("{before}?{}", [&others[..], &[&ours]].concat().join("&"))
 }

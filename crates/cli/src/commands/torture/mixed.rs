@@ -16,7 +16,6 @@ use crate::args::{TortureArgs, Workload};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-/// How many records are deleted concurrently.
 const CONCURRENCY: usize = 16;
 
 /// The binaries of the mixed workload, or `None` for locks only. The file is their configuration.
@@ -34,7 +33,8 @@ pub(super) fn programs(
         }
         return Ok(None);
     }
-    // Each request to a gateway has its own connection. The default limit suits the default size.
+    // Each request to a gateway has its own connection. If this fails, the default limit is enough
+    // for a test of the default size.
     let _ = allow_many_files();
     let program = match &args.program {
         Some(program) => checked("--program", program)?,

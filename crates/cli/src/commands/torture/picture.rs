@@ -9,17 +9,15 @@ use crate::drawing::{coordinate, escape};
 use crate::duration::show;
 
 const WIDTH: f64 = 1000.0;
-/// The width of the column of process names.
 const LEFT: f64 = 110.0;
 const TOP: f64 = 92.0;
 const ROW: f64 = 56.0;
 /// The height of a bar. Each process runs two attempts at a time, drawn one above the other.
 const BAR: f64 = 14.0;
 const LANES: u64 = 2;
-/// The approximate width of a label character, in pixels.
+/// Approximate, in pixels.
 const LETTER: f64 = 6.5;
 
-/// Maps times to x coordinates.
 struct Scale {
     from: Moment,
     nanos: f64,
@@ -38,7 +36,6 @@ pub(super) fn draw(scene: &Scene) -> String {
     let scale = Scale { from: scene.from, nanos: span.as_secs_f64().max(1e-9) * 1e9 };
     let bottom = TOP + coordinate(scene.rows.len()) * ROW;
     let mut svg = String::new();
-    // Writing to a `String` cannot fail.
     let _ = write!(
         svg,
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" width=\"{WIDTH}\" \
@@ -75,7 +72,6 @@ pub(super) fn draw(scene: &Scene) -> String {
     svg
 }
 
-/// Highlights the period of interest.
 fn about(svg: &mut String, scene: &Scene, scale: &Scale, bottom: f64) {
     let (from, to) = (scale.x(scene.about.0), scale.x(scene.about.1));
     let class = if scene.is_overlap { "overlap" } else { "about" };

@@ -56,7 +56,6 @@ pub(super) struct TortureOutput<'a> {
 pub(super) struct Summary<'a> {
     pub(super) report: &'a Report,
     pub(super) coverage: &'a Coverage,
-    /// What the store guarantees.
     pub(super) properties: Properties,
     pub(super) quarantine: Duration,
     pub(super) failed_disturbances: u32,

@@ -7,7 +7,6 @@ use leasehold_system::signal::Signal;
 
 pub(super) const LEN: usize = 17;
 
-/// A message from `leasehold` to the guardian.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum GuardianOrder {
     /// Send TERM at `term`, if set, and KILL at `kill`.
@@ -23,7 +22,6 @@ pub(super) enum GuardianOrder {
     SendAll { signal: Signal },
 }
 
-/// A message from the guardian to `leasehold`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum GuardianReport {
     /// The guardian now ignores signals.
@@ -61,7 +59,7 @@ fn numbers(message: &[u8; LEN]) -> (u8, u64, u64) {
     (message[0], number(1), number(9))
 }
 
-/// Encodes a signal, an `errno` or an exit code. Windows exit codes may be negative.
+/// Used for signals, `errno` values and exit codes. Windows exit codes may be negative.
 fn wide(number: i32) -> u64 {
     number.cast_unsigned().into()
 }

@@ -11,11 +11,10 @@ use leasehold_system::tree::{Attached, Change, Tree};
 
 use super::message::{GuardianOrder, GuardianReport};
 
-/// How long to wait for killed processes. One that is stuck in the kernel for longer does not
-/// continue the command's work.
+/// A killed process that is stuck in the kernel for longer than this does not continue the
+/// command's work.
 const LAST_WAIT: Duration = Duration::from_mins(1);
 
-/// How often KILL is repeated while no process exits.
 const AGAIN: Duration = Duration::from_millis(5);
 
 /// Runs the guardian until its channel closes.
@@ -35,7 +34,6 @@ pub(crate) fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// The command's process tree, and when to signal it.
 struct Guarded {
     tree: Tree,
     /// The command was started, and we have not yet reported that all its processes are gone.
@@ -118,7 +116,6 @@ impl Guarded {
         Ok(())
     }
 
-    /// Sends the signals that are due.
     fn act(&mut self) {
         let now = clock::now();
         if self.kill.is_some_and(|at| at <= now) {
@@ -141,8 +138,7 @@ impl Guarded {
         self.killing && self.has_processes
     }
 
-    /// Kills all processes and waits up to [`LAST_WAIT`] for them to exit, which can be slow during
-    /// a disk write, for example.
+    /// Waits up to [`LAST_WAIT`], because a process can be slow to exit during a disk write.
     fn end_all(&mut self) {
         let until = clock::now() + LAST_WAIT;
         while clock::now() < until {

@@ -16,15 +16,15 @@ use crate::output::{Output, columns, printable};
 
 const REDRAW: Duration = Duration::from_secs(1);
 
-/// Without a terminal, shorter waits are not reported.
+/// Only applies without a terminal.
 const SHORT: Duration = Duration::from_secs(1);
 
 /// The initial and maximum interval between progress messages without a terminal. CI services
 /// cancel a job that prints nothing for ten minutes.
 const SIGNS: (Duration, Duration) = (Duration::from_secs(30), Duration::from_mins(5));
 
-/// Store failures that last this long are reported even with `--quiet`. Otherwise, a cron job with
-/// a mistyped address would wait forever in silence.
+/// An outage this long is reported even with `--quiet`. Otherwise, a cron job with a mistyped
+/// address would wait forever in silence.
 const LONG: Duration = Duration::from_mins(1);
 
 /// Reports the progress of a wait. On a terminal, it redraws one line. Otherwise, it logs the start
@@ -35,7 +35,7 @@ pub(super) struct WaitingLine {
     output: Output,
     since: Moment,
     state: watch::Sender<WaitState>,
-    /// The wait was logged, so its end must be logged too.
+    /// If the start was logged, the end must be logged too.
     told: AtomicBool,
 }
 
@@ -60,7 +60,7 @@ struct WaitTrouble {
 }
 
 impl WaitState {
-    /// Returns a warning, once, when the failure has lasted for [`LONG`].
+    /// Returns a warning, once, when the outage has lasted for [`LONG`].
     fn lasting_trouble(&mut self, now: Moment) -> Option<String> {
         let trouble = self.trouble.as_mut()?;
         let lasts = now.since(trouble.since) >= LONG;
@@ -94,7 +94,6 @@ impl WaitingLine {
                 let is_told = old.is_some_and(|old| old.is_told);
                 state.trouble = Some(WaitTrouble { key, since, error, is_told });
             }
-            // The library may add variants.
             _ => {}
         });
     }
@@ -108,13 +107,11 @@ impl WaitingLine {
         if failure.code == exit::TIMEOUT
             && let Some((key, Ahead { holder: Some(holder), .. })) = &self.state.borrow().waits
         {
-            // Writing to a `String` cannot fail.
             let _ = write!(failure.message, "; {key:?} is held by {}", describe(holder));
         }
         failure
     }
 
-    /// Returns the awaited key, once there is one.
     pub(super) async fn awaited(&self) -> Key {
         let mut changes = self.state.subscribe();
         loop {
@@ -157,7 +154,6 @@ impl WaitingLine {
         }
     }
 
-    /// Logs the wait and the current holder once.
     fn tell_begin(&self) {
         let state = self.state.borrow();
         // The library already logs store failures.
@@ -185,7 +181,6 @@ impl WaitingLine {
     }
 }
 
-/// The total wait time at which the next progress message is due.
 fn next_sign(waited: Duration) -> Duration {
     waited + waited.min(SIGNS.1)
 }
@@ -193,7 +188,6 @@ fn next_sign(waited: Duration) -> Duration {
 /// Describes the wait. The holder comes last, because long lines are truncated.
 fn describe_wait(state: &WaitState, waited: Duration) -> String {
     let mut text = "waiting".to_owned();
-    // Writing to a `String` cannot fail.
     if !waited.is_zero() {
         let _ = write!(text, " {}", show(waited));
     }
