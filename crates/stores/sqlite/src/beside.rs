@@ -31,33 +31,29 @@ pub struct FileIdentity {
 }
 
 impl FileIdentity {
-    /// Identifies the database at `path` and its current auxiliary files.
     #[must_use]
     pub fn at(path: &Path) -> Self {
         let [log, shared] = [LOG, SHARED].map(|suffix| inode_beside(path, suffix));
         Self { file: Facts::at(path).map(|found| found.id).unwrap_or_default(), log, shared }
     }
 
-    /// Whether any of `others` is the same database with different auxiliary files.
     fn replace_any_of(self, others: &[Self]) -> bool {
         let is_same = |other: &&Self| other.file == self.file;
         others.iter().filter(is_same).any(|other| *other != self)
     }
 
-    /// Whether `found` is this database, ignoring the auxiliary files.
     pub(super) fn is_of(self, found: FileId) -> bool {
         self.file == found
     }
 }
 
-/// The files that this process's connections use.
 static IN_USE: Mutex<Vec<FileIdentity>> = Mutex::new(Vec::new());
 
 /// Registers the files that a connection uses. It must be dropped after the connection.
 ///
-/// All connections to a database within a process use the same shared memory, which SQLite looks up
-/// by the database's inode (`unixShmNode`). If that file is replaced while a connection is open, a
-/// new connection still gets the old one and would not see other processes' locks.
+/// All of a process's connections to a database use the same shared memory, which SQLite looks up
+/// by inode (`unixShmNode`). If that file is replaced while a connection is open, a new connection
+/// still gets the old one and would not see other processes' locks.
 #[derive(Debug)]
 pub struct FilesInUse(FileIdentity);
 
@@ -72,14 +68,12 @@ impl FilesInUse {
         Some(Self(files))
     }
 
-    /// Whether a connection uses the database at `path` with outdated auxiliary files.
     pub(super) fn are_replaced_at(path: &Path) -> bool {
         let all = IN_USE.lock();
         // Check under the lock, because another thread may be creating the files.
         FileIdentity::at(path).replace_any_of(&all)
     }
 
-    /// Whether the database at `path` and its auxiliary files are still these files.
     #[must_use]
     pub fn are_still_at(&self, path: &Path) -> bool {
         FileIdentity::at(path) == self.0
@@ -99,7 +93,6 @@ fn inode_beside(path: &Path, suffix: &str) -> u64 {
     Facts::of_name(&with_suffix(path, suffix)).map_or(0, |found| found.id.number)
 }
 
-/// Formats the suffix of a peer's name.
 impl fmt::Display for FileIdentity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "-{:x}-{:x}-{:x}", self.file.number, self.log, self.shared)
@@ -119,9 +112,9 @@ pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
 /// An auxiliary file older than this has its final owner and mode.
 const FINAL: Duration = Duration::from_secs(10);
 
-/// Whether a permission error may be temporary. SQLite creates the log and the shared memory for
-/// their creator only, who then grants access to the other users. The database itself is created
-/// with its final owner and mode.
+/// Whether a permission error may be temporary. SQLite creates the log and the shared memory as
+/// private files, and their creator then grants access to other users. The database itself is
+/// created with its final owner and mode.
 pub(super) fn are_being_made(path: &Path) -> bool {
     files::HAVE_MODES
         && !files::is_write_denied(path)
@@ -148,8 +141,8 @@ pub(super) fn hand_over_log(path: &Path, users: Users) {
 /// The space that the log may need before it restarts, including one large transaction.
 const ROOM: u64 = 512 << 10;
 
-/// Preallocates the log, so that a full disk cannot block renewals and releases. Only some Linux
-/// filesystems support this. Elsewhere, they fail on a full disk like any other write.
+/// Keeps a full disk from blocking renewals and releases. Only some Linux filesystems support this.
+/// Elsewhere, they fail on a full disk like any other write.
 pub(super) fn keep_room(path: &Path) {
     let log = with_suffix(path, LOG);
     // SQLite holds no locks on its log, so closing another descriptor for it is safe.

@@ -36,7 +36,6 @@ impl Boot {
         nanos(clock::now()).saturating_sub(self.ahead)
     }
 
-    /// The machine's clock in microseconds, the unit of fencing tokens.
     pub(super) fn micros(&self) -> i64 {
         self.now() / 1_000
     }
@@ -50,7 +49,6 @@ pub(super) fn nanos(moment: Moment) -> i64 {
 fn boot_id() -> Result<String, Failure> {
     let id = match boot::id() {
         Ok(id) => id,
-        // Retrying would not help.
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let detail = format!(
                 "{} is missing, so a lease from an earlier boot could be mistaken for a current \

@@ -21,12 +21,10 @@ impl Manner {
     pub(super) const LASTING: Self = Self { first: false, brief: false, on_disk: OnDisk::All };
     pub(super) const RELEASE: Self = Self { first: true, brief: true, on_disk: OnDisk::Fences };
     pub(super) const RENEWAL: Self = Self { first: true, brief: true, on_disk: OnDisk::Nothing };
-    /// For commands that grant nothing.
     pub(super) const LOOK: Self = Self { first: false, brief: true, on_disk: OnDisk::Nothing };
 
-    /// Whether the command releases a hold, and must therefore run even if its caller has given up.
-    /// Other abandoned commands are skipped, including renewals: callers retry them, and a busy
-    /// file must not run each one several times.
+    /// A release must run even if its caller has given up. Other abandoned commands are skipped,
+    /// including renewals: callers retry them, and a busy file must not run each one several times.
     fn ends_a_hold(self) -> bool {
         self.first && self.on_disk != OnDisk::Nothing
     }
@@ -35,7 +33,7 @@ impl Manner {
 /// Work that runs in a transaction and responds after the commit.
 pub(super) trait Command: Send {
     fn manner(&self) -> Manner;
-    /// Whether the command can be skipped, because its caller has given up.
+    /// Whether the caller has given up and the command can be skipped.
     fn is_abandoned(&self) -> bool;
     /// Does the work. Called again if another command caused a rollback.
     fn run(&mut self, wire: &mut Wire, now: i64) -> Result<(), Failure>;
@@ -74,7 +72,6 @@ where
             (Ok(()), None) => return,
             (Ok(()), Some(outcome)) => Ok(outcome),
         };
-        // The caller may have given up.
         let _ = self.reply.send(answer);
     }
 }

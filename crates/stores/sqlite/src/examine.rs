@@ -16,7 +16,6 @@ use super::{POLL, Sqlite, config};
 
 /// With less free space, the log may be unable to grow while a process is reading.
 const ROOM: u64 = 16 << 20;
-/// A file that only contains locks stays below this size.
 const LARGE: u64 = 256 << 20;
 
 #[async_trait]
@@ -35,7 +34,6 @@ impl Examine for Sqlite {
     }
 }
 
-/// `told` says whether a socket for wake-ups could be bound.
 fn judge(path: &Path, file: Examined, facts: &FileFacts, told: bool) -> Examination {
     let mut found = Examination::default();
     found.servers.push(file);

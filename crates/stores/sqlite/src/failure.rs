@@ -8,7 +8,6 @@ use leasehold_store::error::ErrorKind;
 /// A failure that can be reported to every command of a batch.
 pub(super) type Failure = leasehold_store::failure::Failure;
 
-/// The advice for a corrupt file.
 pub(super) const REPAIR: &str = "Do not delete it, because it records which jobs are done and \
                                  which keys are held. Stop all processes that use it, and follow \
                                  \"A damaged file\" on leasehold's SQLite page";

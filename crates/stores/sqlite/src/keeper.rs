@@ -1,5 +1,5 @@
-//! Owns a store handle's connection and runs commands in transactions. It reopens the file if the
-//! file was replaced or the connection broke.
+//! Owns a store handle's connection and runs commands in transactions. It reopens a replaced file
+//! or a broken connection.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -18,10 +18,8 @@ use super::failure::Failure;
 use super::place::DatabaseFile;
 use super::wire::{OnDisk, Part, Wire};
 
-/// The number of commits after which the log is checkpointed.
 const COMMITS: u32 = 256;
 
-/// The minimum time between checkpoints.
 pub(super) const REST: Duration = Duration::from_millis(100);
 
 /// The number of retries after a permission error, and the delay before each.
@@ -45,7 +43,7 @@ pub fn refuse_fork() -> Result<(), Failure> {
     ))
 }
 
-/// Opens the database, and retries permission errors only while another user may be creating it.
+/// Retries permission errors only while another user may be creating the database.
 fn once_made<T>(path: &Path, mut open: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     for _ in 0..DENIED.0 {
         match open() {
@@ -62,11 +60,10 @@ fn once_made<T>(path: &Path, mut open: impl FnMut() -> Result<T, Failure>) -> Re
 pub(super) struct Keeper {
     path: PathBuf,
     mailbox: Arc<Mailbox>,
-    /// Opened by the first command, and reopened by the next one if it becomes unusable.
+    /// Opened lazily, and reopened if it becomes unusable.
     wire: Option<Wire>,
-    /// This handle's peer and sessions, while there is no connection.
+    /// Keeps the handle's state while there is no connection.
     part: Part,
-    /// The number of commits since the last checkpoint.
     commits: u32,
     /// Until then, no command runs on its caller's thread.
     pub(super) slow_until: Moment,
@@ -85,13 +82,13 @@ impl Keeper {
         Self { path, mailbox, wire: None, part: Part::default(), commits: 0, slow_until }
     }
 
-    /// Begins a transaction if that is possible without blocking. Returns whether it did.
+    /// Begins a transaction if that is possible without blocking.
     pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
         self.wire.as_mut().is_some_and(|wire| wire.begin_at_once(on_disk))
     }
 
-    /// Runs a batch in one transaction. A command that hits a corrupt row fails alone, and the rest
-    /// are retried together, because one transaction each would delay renewals for too long.
+    /// A command that hits a corrupt row fails alone, and the rest are retried together, because
+    /// one transaction each would delay renewals for too long.
     pub(super) fn carry_out_batch(&mut self, batch: Vec<Box<dyn Command>>) -> Vec<Done> {
         let (mut ended, mut rest) = (Vec::new(), batch);
         loop {
@@ -109,8 +106,8 @@ impl Keeper {
         }
     }
 
-    /// Runs commands in one transaction, which may already have `begun`. If one fails, they all
-    /// fail, since a cause such as a full disk would usually affect the others too.
+    /// The transaction may already have `begun`. If one command fails, they all fail, since a cause
+    /// such as a full disk would usually affect the others too.
     pub(super) fn carry_out(&mut self, commands: Vec<Box<dyn Command>>, begun: bool) -> Done {
         let carried_out = catch_unwind(AssertUnwindSafe(|| {
             let (mut commands, mut failed) = (commands, None);
@@ -207,21 +204,18 @@ impl Keeper {
         Ok(wire)
     }
 
-    /// Drops a connection that is no longer reliable.
     fn give_up(&mut self) {
         if let Some(wire) = self.wire.take() {
             self.part = wire.into_part();
         }
     }
 
-    /// Whether a checkpoint is due.
     pub(super) fn log_is_long(&self) -> bool {
         self.commits >= COMMITS
     }
 
-    /// Resets the commit count and returns the path to checkpoint. Returns `None` if the files were
-    /// replaced, because a new connection would then read the new log through the old shared memory
-    /// and copy the wrong pages.
+    /// Returns the path to checkpoint, or `None` if the files were replaced. A new connection would
+    /// then read the new log through the old shared memory and copy the wrong pages.
     pub(super) fn count_anew(&mut self) -> Option<PathBuf> {
         self.commits = 0;
         let wire = self.wire.as_ref().filter(|wire| wire.place.is_still_there());

@@ -80,7 +80,6 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// How often the first waiter polls if it cannot receive wake-ups.
 const POLL: Duration = Duration::from_millis(50);
 
 /// A lock store in a SQLite file, shared by the processes on one machine.
@@ -104,14 +103,13 @@ pub struct Sqlite {
     file: Arc<LockFile>,
 }
 
-/// The state shared by a handle's clones.
 struct LockFile {
     path: PathBuf,
     writer: Writer,
     mailbox: Arc<Mailbox>,
     watches: PeerWatches,
-    /// The sessions that this handle opened, each with the descriptor that proves to other
-    /// processes that it is alive. The descriptor is gone once they see the session as dead.
+    /// This handle's sessions, each with the descriptor that proves to other processes that it is
+    /// alive. The descriptor is gone once they see the session as dead.
     lifelines: Mutex<HashMap<SessionId, Weak<Lifeline>>>,
     sole: Mutex<SoleSessions>,
     /// Until then, single-claim sessions skip cleaning up after other processes.
@@ -137,7 +135,6 @@ impl LockFile {
         self.mailbox.forget(claim);
     }
 
-    /// Whether other processes see one of this handle's sessions as dead.
     fn is_over(&self, session: &SessionId) -> bool {
         self.lifelines.lock().get(session).is_some_and(|lifeline| lifeline.strong_count() == 0)
     }

@@ -27,7 +27,7 @@ use super::failure::{Failure, FailureExt as _};
 use super::place::DatabaseFile;
 use super::wake::WakeListener;
 
-/// The most files that one sweep checks, which keeps opening fast.
+/// Keeps opening a session fast.
 const SWEEP: usize = 32;
 
 #[derive(Debug)]
@@ -38,7 +38,6 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Opens the database's peer directory, creating it if necessary.
     pub(super) fn open(database: &DatabaseFile) -> Result<Arc<Self>, Failure> {
         let path = beside::peers(&database.path);
         match Folder::create(&path, database.users) {
@@ -114,8 +113,8 @@ impl Directory {
         self.folder.is_dead(peer).unwrap_or(false)
     }
 
-    /// Whether a peer has a file and is not known to be dead. Its state can be unknown if, for
-    /// example, this process has too many open files.
+    /// A peer's state can be unknown if, for example, this process has too many open files. A peer
+    /// without a file is not counted as alive.
     fn may_live(&self, peer: &str) -> bool {
         match self.folder.is_dead(peer) {
             Ok(is_dead) => !is_dead,
@@ -130,7 +129,6 @@ impl Directory {
         Ok(living.map(|peer| self.path.join(format!("{peer}{LOCK}"))))
     }
 
-    /// Lists all peers that have a file, dead or alive.
     fn peers(&self) -> Result<Vec<String>, Failure> {
         let entries = std::fs::read_dir(&self.path)
             .map_err(|error| Failure::io("list the directory", &self.path, error))?;
@@ -138,8 +136,8 @@ impl Directory {
         Ok(entries.flatten().filter_map(|entry| peer(entry.file_name())).collect())
     }
 
-    /// Returns a handle for awaiting a peer's exit, or `None` if its file is gone. In that case, it
-    /// either shut down cleanly and notified everyone concerned, or its state is unknown.
+    /// Returns `None` if the peer's file is gone. In that case, it either shut down cleanly and
+    /// notified everyone concerned, or its state is unknown.
     pub(super) fn end_of(&self, peer: &str) -> Option<PeerEnd> {
         self.folder.end_of(peer)
     }
@@ -164,14 +162,12 @@ impl Directory {
         self.folder.address(peer)
     }
 
-    /// Removes a peer's files. Its sessions must already be closed. If this fails, a later sweep
-    /// removes the files.
+    /// The peer's sessions must already be closed. If this fails, a later sweep removes the files.
     pub(super) fn remove(&self, peer: &str) {
         self.folder.remove(peer);
     }
 }
 
-/// A dead peer whose file still exists.
 #[derive(Debug)]
 pub(super) struct Dead {
     pub(super) peer: String,
@@ -190,11 +186,10 @@ pub(super) struct OwnPeer {
 }
 
 impl OwnPeer {
-    /// Creates and locks a new peer file.
     pub(super) fn new(directory: &Arc<Directory>) -> Result<Self, Failure> {
         let failed = |error| Failure::io("create a file in", &directory.path, error);
-        // Another process may remove the file as a leftover before it is locked. Retry with a new
-        // name, which will rarely be needed twice.
+        // Another process may remove the file as a leftover before it is locked, so retry with a
+        // new name.
         for _ in 0..100 {
             let name = format!("{:016x}{}", random::seed(), directory.identity);
             if let Some(lock) = directory.folder.join(&name).map_err(failed)? {
@@ -212,17 +207,16 @@ impl OwnPeer {
         &self.name
     }
 
-    /// Whether this peer was created for the files that are now at `place`.
     pub(super) fn fits(&self, place: &DatabaseFile) -> bool {
         self.directory.identity == place.identity
     }
 
-    /// The lock's descriptor. Other processes see this handle as alive while any copy is open.
+    /// Other processes see this handle as alive while any copy of this descriptor is open.
     pub(super) fn lifeline(&self) -> Weak<Lifeline> {
         Arc::downgrade(&self.lock)
     }
 
-    /// Starts receiving wake-ups, unless already started. Without them, waiters poll.
+    /// Starts receiving wake-ups, unless already started.
     pub(super) fn listen(&mut self, mailbox: &Arc<Mailbox>) -> io::Result<()> {
         if self.announcement.is_none() {
             self.announcement = self.directory.folder.announce(&self.name);

@@ -73,7 +73,7 @@ impl DatabaseFile {
     }
 }
 
-/// Rejects a dangling symlink. Its target is not created, because a mount may just be missing.
+/// The target is not created, because a mount may just be missing.
 fn refuse_dangling(path: &Path) -> Result<(), Failure> {
     if !path.is_symlink() {
         return Ok(());
@@ -84,7 +84,6 @@ fn refuse_dangling(path: &Path) -> Result<(), Failure> {
     ))
 }
 
-/// Creates an empty file, unless another process gets there first.
 fn create(path: &Path) -> Result<(), Failure> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     prepare_directory(path)?;
@@ -121,8 +120,8 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Prevents root from creating the default directory in another user's home, as under `sudo -E`.
-/// Only root could access it, which would lock that user out.
+/// Under `sudo -E`, root could create the default directory in another user's home. Only root could
+/// access it, which would lock that user out.
 fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
     // In a container, root's home is often mounted from outside, and no other user takes locks.
     let Some(owner) = files::owner_under_sudo(directory) else {
@@ -139,7 +138,7 @@ fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
     ))
 }
 
-/// Classifies an error from creating a file or directory. procfs, for example, reports "not found".
+/// procfs, for example, reports "not found" for a path where no file can be created.
 fn cannot_make(doing: &str, path: &Path, error: io::Error) -> Failure {
     // "Already exists" means that a dangling symlink is in the way.
     if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::AlreadyExists) {
@@ -198,7 +197,7 @@ pub fn refuse_share(path: &Path) -> Result<(), Failure> {
     filesystem::named_by(path).map_or(Ok(()), |share| accept(path, share))
 }
 
-/// Rejects a file that other programs cannot see, because its locks would not exclude them.
+/// The locks of a file that other programs cannot see would not exclude them.
 pub(super) fn refuse_private_copy(path: &Path) -> Result<(), Failure> {
     let Some(real) = filesystem::private_copy(path) else { return Ok(()) };
     let message = format!(

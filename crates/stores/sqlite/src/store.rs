@@ -26,24 +26,20 @@ use super::{GUARANTEES, POLL, Sqlite};
 /// How old a session must be before it binds a socket for messages about its holds.
 const SETTLED: Duration = Duration::from_millis(100);
 
-/// How often the first waiter checks anyway, in case a wake-up was lost.
 const RECHECK: Duration = Duration::from_secs(1);
-/// The same interval for the other waiters.
 const SELDOM: Duration = Duration::from_secs(10);
 
 /// How often a single-claim session is opened the regular way, which also cleans up after dead
 /// processes but is too slow for the caller's thread.
 const TIDY: Duration = Duration::from_secs(1);
 
-/// The most claims in a request that runs on its caller's thread.
 const FEW: usize = 8;
 
 const ENTER: &str = "request the lock on";
 
-/// The longest that a waiter waits for a wake-up before checking again.
-///
-/// Only the first waiter watches the holders, and every other waiter watches the claim ahead of it.
-/// The others can therefore check rarely, so the load barely grows with the number of waiters.
+/// The first waiter rechecks in case a wake-up was lost. Only it watches the holders, and every
+/// other waiter watches the claim ahead. Those can recheck rarely, so the load barely grows with
+/// the number of waiters.
 const fn longest_wait(is_first: bool, told: bool) -> Duration {
     match (is_first, told) {
         (true, false) => POLL,

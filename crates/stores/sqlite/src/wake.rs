@@ -49,7 +49,6 @@ pub(super) struct Letter {
 }
 
 impl Letter {
-    /// Whether the message is a grant or a position change for this claim.
     pub(super) fn is_about(&self, id: ClaimId) -> bool {
         match self.news {
             WakeMessage::Granted(claim, _) | WakeMessage::Moved(claim) => claim == id,
@@ -58,7 +57,7 @@ impl Letter {
     }
 }
 
-/// Sends a committed transaction's messages. `own` is this handle's peer name.
+/// Call this after the commit. `own` is this handle's peer name.
 pub(super) fn send(
     letters: Vec<Letter>,
     own: Option<&str>,
@@ -86,7 +85,7 @@ pub(super) fn send(
     }
 }
 
-/// The read buffer's size, which exceeds both a datagram and a FIFO's capacity.
+/// Exceeds both a datagram's size and a FIFO's capacity.
 const BUFFER: usize = 64 * 1024;
 
 /// Replaces messages that do not fit in a datagram. It does not parse, so it wakes every waiter.
@@ -114,7 +113,6 @@ fn decode(datagram: &[u8]) -> Option<Vec<WakeMessage>> {
         ("disturbed", session) => Some(WakeMessage::Disturbed(SessionId::new(session))),
         _ => None,
     };
-    // The last line must be complete.
     std::str::from_utf8(datagram).ok()?.strip_suffix('\n')?.split('\n').map(read).collect()
 }
 

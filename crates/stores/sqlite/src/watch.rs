@@ -15,12 +15,11 @@ use parking_lot::Mutex;
 use super::keeper::refuse_fork;
 use super::peers::Directory;
 
-/// The most processes to watch. Waiters for any others fall back to periodic checks.
+/// Waiters for additional processes fall back to periodic checks.
 const MOST: usize = 64;
 
-/// The backoff range for polling a process that does not signal its exit, because it just started,
-/// runs an older release, or its guardian is still killing its command. Only Linux has such
-/// signals.
+/// Used for a process that does not signal its exit, because it just started, runs an older
+/// release, or its guardian is still killing its command. Only Linux has such signals.
 const PAUSES: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
 
 /// The claims waiting for each process to exit.
@@ -34,7 +33,6 @@ pub(super) struct PeerWatches {
 }
 
 impl PeerWatches {
-    /// Wakes `claim` when one of `peers` exits.
     pub(super) fn watch(
         &self,
         claim: ClaimId,
@@ -101,7 +99,6 @@ struct PeerWatch {
 }
 
 impl PeerWatch {
-    /// Waits for the peer to exit, and returns the claims to wake.
     fn run(self) -> HashSet<ClaimId> {
         let mut pause = PAUSES.0;
         loop {

@@ -31,17 +31,17 @@ use super::failure::Failure;
 use super::keeper::{Done, Keeper, REST, refuse_fork};
 use super::wire::Wire;
 
-/// The most commands per transaction, which blocks other processes while it runs.
+/// A transaction blocks other processes while it runs.
 const BATCH: usize = 64;
 
-/// If a transaction on the caller's thread blocks and takes longer than this, the disk is
-/// considered slow, and all commands use the worker thread for the next second.
+/// If a transaction on the caller's thread blocks and takes longer than this, all commands use the
+/// worker thread for the next second.
 const SLOW: Duration = Duration::from_millis(5);
 const SLOW_FOR: Duration = Duration::from_secs(1);
 
-/// How long commands may postpone a checkpoint that is due, since a busy program may never pause.
-/// The checkpoint syncs the whole log and blocks all commands, including renewals. After a second
-/// of commits, that takes 0.4 s, or several seconds on a busy disk.
+/// A busy program may never become idle. The checkpoint syncs the whole log and blocks all
+/// commands, including renewals. After a second of commits, that takes 0.4 s, or several seconds on
+/// a busy disk.
 const LOG_WAITS: Duration = Duration::from_millis(100);
 
 /// Runs commands against the file. The worker thread starts on demand. When this is dropped, the
@@ -51,7 +51,6 @@ pub(super) struct Writer {
     desk: Arc<Desk>,
 }
 
-/// The state that callers share with the worker thread.
 struct Desk {
     queue: Mutex<CommandQueue>,
     called: Condvar,
@@ -62,9 +61,7 @@ struct Desk {
 struct CommandQueue {
     first: VecDeque<Box<dyn Command>>,
     others: VecDeque<Box<dyn Command>>,
-    /// When a checkpoint became due.
     log_is_long_since: Option<Moment>,
-    /// Whether no more commands will arrive.
     ended: bool,
 }
 
@@ -139,7 +136,7 @@ impl Drop for Writer {
 }
 
 impl Desk {
-    /// Runs a short command on this thread if the file is idle. Otherwise returns the command.
+    /// Returns the command unless it is short and the file is idle.
     fn carry_out_here(&self, command: Box<dyn Command>) -> Option<Box<dyn Command>> {
         let Manner { first, brief, on_disk } = command.manner();
         if !brief || !self.queue.lock().lets_pass(first) {
@@ -163,8 +160,7 @@ impl Desk {
         None
     }
 
-    /// Unlocks the keeper before responding, because a caller may send its next command
-    /// immediately.
+    /// Unlocks the executor first, because a caller may send its next command immediately.
     fn answer(&self, keeper: MutexGuard<'_, Keeper>, done: impl IntoIterator<Item = Done>) {
         let log_is_long = keeper.log_is_long();
         drop(keeper);

@@ -9,7 +9,6 @@ use crate::failure::{Failure, REPAIR};
 
 pub(super) const NO_SPACE: &str = "no space is left on the file's filesystem. Free some disk space";
 
-/// The shared memory, which is a file on disk, could not grow.
 const NO_ROOM_FOR_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMSIZE;
 
 const NO_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMMAP;
@@ -17,13 +16,11 @@ const NO_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMMAP;
 /// The shared memory lists a page that is not in the log.
 const MISSING_IN_THE_LOG: i32 = rusqlite::ffi::SQLITE_IOERR_SHORT_READ;
 
-/// Reports a corrupt file. Replacing it would rerun finished jobs and grant keys that are held.
+/// Replacing a corrupt file would rerun finished jobs and grant keys that are held.
 pub(super) fn damaged(how: &str) -> Failure {
     Failure::new(ErrorKind::Corrupt, format!("the file is corrupt: {how}. {REPAIR}"))
 }
 
-/// Classifies an error from opening the file.
-///
 /// Some FUSE filesystems cannot map shared memory, so retrying would not help. Once the file is
 /// open, the same error means a shortage of memory, which may be temporary.
 pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
@@ -88,7 +85,6 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     failure.because(error)
 }
 
-/// The error when another connection in this process still uses the database's old files.
 pub(super) fn kept_open(path: &Path) -> Failure {
     Failure::new(
         ErrorKind::Unavailable,

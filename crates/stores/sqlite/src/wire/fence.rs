@@ -22,15 +22,15 @@ use leasehold_store::error::ErrorKind;
 use super::failure::damaged;
 use crate::failure::Failure;
 
-/// A reservation covers four seconds, in microseconds. A busy file is thus synced for tokens at
-/// most every two seconds, and processes that open it together share one sync.
+/// A busy file is synced for tokens at most every two seconds, and processes that open it together
+/// share one sync.
 pub(super) const BLOCK: i64 = 4_000_000;
 
-/// Tokens catch up with the wall clock once it is this many microseconds ahead.
+/// Tokens catch up with the wall clock once they are this far behind it.
 const SLACK: i64 = 500_000;
 
-/// How many microseconds a hold's spare tokens may be ahead of the clock. A new file starts at the
-/// clock, and creating one takes longer than this.
+/// How far a hold's spare tokens may be ahead of the clock. A new file starts at the clock, and
+/// creating one takes longer than this.
 const AHEAD: i64 = 4096;
 
 /// The stored row that maps the clock to fencing tokens. Times are microseconds since boot.
@@ -66,7 +66,7 @@ impl Counter {
             && self.reserved.saturating_sub(self.reached(now)) >= block / 2
     }
 
-    /// Reserves a block. The caller must commit and sync this before calling [`Counter::next`].
+    /// The caller must commit and sync the reservation before calling [`Counter::next`].
     pub(super) fn reserve(
         &mut self,
         now: i64,
@@ -106,8 +106,7 @@ impl Counter {
         Ok(reached + 1)
     }
 
-    /// How many of the `wanted` spare tokens a hold may take. It gets at most half of those that
-    /// remain, to leave some for other holds.
+    /// A hold gets at most half of the remaining spare tokens, to leave some for other holds.
     pub(super) fn spare(&self, now: i64, wanted: NonZeroU32) -> Option<NonZeroU32> {
         let left = self.clock(now).saturating_add(AHEAD).saturating_sub(self.reached(now));
         NonZeroU32::new(u32::try_from(left).ok()?.div_ceil(2).min(wanted.get()))

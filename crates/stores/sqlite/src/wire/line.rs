@@ -15,10 +15,9 @@ use super::{LongLines, Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::{Letter, WakeMessage};
 
-/// The cap on counting the waiters ahead of a claim.
 const MOST_COUNTED: u32 = 1000;
 
-/// How long a count that hit the cap is cached, in nanoseconds.
+/// Only a count that reached the maximum is cached.
 const COUNTED_FOR: i64 = 1_000_000_000;
 
 /// A queued claim, joined with its session.
@@ -40,11 +39,9 @@ pub(super) struct ClaimRow {
     pub(super) detached: bool,
 }
 
-/// The front of a queue.
 #[derive(Debug)]
 pub(super) struct Head {
     pub(super) holders: Vec<ClaimRow>,
-    /// The first waiter.
     pub(super) next: Option<ClaimRow>,
 }
 
@@ -53,18 +50,16 @@ impl Head {
         self.holders.iter().find(|entry| entry.id == id)
     }
 
-    /// Returns the queue's limit if it conflicts with the new claim's. Checking the holders is
-    /// enough, because a claim with a conflicting limit never enters the queue.
+    /// Checking the holders is enough, because a claim with a conflicting limit never enters the
+    /// queue.
     pub(super) fn other_limit(&self, claim: &Claim) -> Option<u32> {
         disagreement(self.holders.iter().map(|entry| entry.share), claim.limit())
     }
 
-    /// Whether a new claim would be granted immediately.
     pub(super) fn has_room(&self, claim: &Claim) -> bool {
         self.next.is_none() && self.fits(claim)
     }
 
-    /// Whether a claim would be granted immediately if there were no waiters.
     fn fits(&self, claim: &Claim) -> bool {
         let shares = self.holders.iter().map(|entry| entry.share);
         holders(shares.chain([Share::from(claim)])) > self.holders.len()
@@ -181,8 +176,7 @@ impl Wire {
         Ok((Head { holders: living, next }, lapsed))
     }
 
-    /// Deletes the expired claims from a whole queue. The claim behind a deleted waiter is woken,
-    /// because it was watching that waiter.
+    /// Also wakes the claim behind each deleted waiter, because it was watching that waiter.
     pub(super) fn comb(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
         let mut moved_up = false;
         for entry in self.rows(LINE, [key.as_str()], entry)? {
@@ -246,7 +240,6 @@ impl Wire {
         Ok((living, read))
     }
 
-    /// Finds the nearest live claim on one side of `ticket` that `wanted` accepts.
     pub(super) fn nearest(
         &self,
         now: i64,
@@ -267,8 +260,8 @@ impl Wire {
             .map_err(failure_of)
     }
 
-    /// Counts the waiters ahead of `ticket`, up to 1,000. For claims further back, the result is
-    /// cached for a second, or 10,000 simultaneous checks would keep the file busy for a minute.
+    /// For claims with 1,000 or more waiters ahead, the result is cached for a second. Otherwise
+    /// 10,000 simultaneous checks would keep the file busy for a minute.
     pub(super) fn waiters_ahead(
         &mut self,
         now: i64,
@@ -312,7 +305,7 @@ impl Wire {
         self.run("DELETE FROM claims WHERE key = ?1 AND ticket = ?2", row)
     }
 
-    /// Inserts a claim, which is already granted if it has a fencing token.
+    /// A claim with a fencing token is inserted as granted.
     pub(super) fn append(
         &mut self,
         now: i64,
@@ -360,7 +353,6 @@ impl Wire {
 }
 
 impl ClaimRow {
-    /// The claim as other clients see it.
     pub(super) fn party(&self, now: i64) -> Party {
         let mut party = Party::new(self.share.units, self.share.limit);
         party.claim = Some(self.id);
@@ -383,7 +375,6 @@ pub(super) fn span(from: i64, to: i64) -> Duration {
 }
 
 fn entry(row: &Row<'_>) -> rusqlite::Result<ClaimRow> {
-    // Borrow from the row, so that most strings are copied only once.
     let text = |column: usize| row.get_ref(column)?.as_str().map_err(rusqlite::Error::from);
     // An invalid note or owner must not make the queue unusable.
     let note = |column: usize| text(column).ok().and_then(|text| Note::new(text).ok());

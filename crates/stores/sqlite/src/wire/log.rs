@@ -15,7 +15,6 @@ use rusqlite::{Connection, OpenFlags};
 use super::failure::failure_of;
 use crate::failure::Failure;
 
-/// How long a writer waits for the write lock.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Applied to every connection. Only checkpoints sync. The connection that restarts the log also
@@ -39,8 +38,7 @@ COMMIT;
 /// it waits, and someone may have left a transaction open in a shell.
 const READERS: Duration = Duration::from_millis(20);
 
-/// The number of log pages that triggers a checkpoint on open. A process that opens an otherwise
-/// unused file reads the whole log.
+/// A process that opens an otherwise unused file has to read the whole log.
 const LONG: i64 = 256;
 
 /// Opens a connection without reading anything yet.
@@ -51,7 +49,6 @@ pub(super) fn connect(path: &Path) -> Result<Connection, Failure> {
     Ok(conn)
 }
 
-/// Runs a checkpoint if many pages are still only in the log.
 pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
     let (_, pages, done) = checkpoint(conn, "NOOP")?;
     if pages - done >= LONG {
@@ -60,10 +57,8 @@ pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Checkpoints and restarts the log, so that it stays within its preallocated space.
-///
-/// Other processes are only blocked while the last pages are copied. SQLite only allows the restart
-/// once the whole log is in the database.
+/// Keeps the log within its preallocated space. Other processes are only blocked while the last
+/// pages are copied. SQLite only allows the restart once the whole log is in the database.
 pub(in super::super) fn bring_in(path: &Path) -> Result<(), Failure> {
     let conn = connect(path)?;
     conn.busy_timeout(READERS).map_err(failure_of)?;

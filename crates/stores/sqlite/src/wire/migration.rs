@@ -14,10 +14,10 @@
 
 use rusqlite::Transaction;
 
-/// The layout whose processes derive fencing tokens only from `last`.
+/// The processes of this layout derive fencing tokens only from `last`.
 const COUNTING: i32 = 2;
 
-/// Migrates from the `earlier` layout. `counter` is the SQL that creates the current table.
+/// `counter` is the SQL that creates the current table.
 pub(super) fn migrate(
     transaction: &Transaction<'_>,
     earlier: i32,

@@ -41,7 +41,6 @@ use super::wake::Letter;
 
 #[derive(Debug, Clone)]
 pub(super) struct FileFacts {
-    /// The journal mode, which should be `wal`.
     pub(super) journal: String,
     /// `ok`, or the first corruption found.
     pub(super) integrity: String,
@@ -49,13 +48,13 @@ pub(super) struct FileFacts {
     pub(super) page_size: u64,
 }
 
-/// The longest delay between attempts to take the write lock, in microseconds. Renewals and
-/// releases use the short one, which gives them priority over other processes too.
+/// The maximum delay between attempts to take the write lock. Renewals and releases use the shorter
+/// one, which gives them priority over other processes too.
 const PAUSE: u64 = 3200;
 const SHORT_PAUSE: u64 = 200;
 
-/// The bytes that must remain free when the database grows, because other programs may write before
-/// it reaches its new size.
+/// Must remain free when the database grows, because other programs may write before it reaches its
+/// new size.
 const SPARE: u64 = 128 << 10;
 
 const SYNCED: &str = "PRAGMA synchronous = FULL";
@@ -74,13 +73,12 @@ pub(super) enum OnDisk {
     All,
 }
 
-/// An open database and this handle's state in it.
 #[derive(Debug)]
 pub(super) struct Wire {
     conn: Connection,
     _files: FilesInUse,
-    /// The longest delay between attempts to take the write lock, in microseconds. 0 spins briefly
-    /// instead of sleeping.
+    /// In microseconds. With 0, the connection spins briefly for the write lock instead of
+    /// sleeping.
     pause: Arc<AtomicU64>,
     pub(super) place: DatabaseFile,
     boot: Boot,
@@ -88,16 +86,12 @@ pub(super) struct Wire {
     origin: i64,
     /// How many fencing tokens one synced commit reserves.
     block: i64,
-    /// Whether the file is known to belong to this boot.
     adopted: bool,
-    /// Whether this transaction's commit must be synced.
     lasting: bool,
     /// When this transaction began, in microseconds since boot.
     began: i64,
     counter: Counter,
-    /// The last fencing token stored in the file.
     written: i64,
-    /// Whether this transaction may grant claims.
     grants: bool,
     pub(super) directory: Arc<Directory>,
     pub(super) part: Part,
@@ -130,7 +124,7 @@ struct AfterCommit {
 }
 
 impl Wire {
-    /// Opens the file at `place`. `wall` is the wall clock time in microseconds.
+    /// `wall` is the wall clock time in microseconds.
     pub(super) fn open(
         mut place: DatabaseFile,
         boot: Boot,
@@ -176,8 +170,8 @@ impl Wire {
         })
     }
 
-    /// Closes the connection. Keeps the part unless the file was replaced, because this handle must
-    /// appear alive for as long as it may believe that it holds a lock.
+    /// Closes the connection. Keeps the state unless the file was replaced, because this handle
+    /// must appear alive for as long as it may believe that it holds a lock.
     pub(super) fn into_part(self) -> Part {
         if self.place.is_still_there() { self.part } else { Part::default() }
     }
@@ -186,7 +180,6 @@ impl Wire {
         self.boot.now()
     }
 
-    /// Sets whether the next transactions get the priority of renewals and releases.
     pub(super) fn hurry(&self, first: bool) {
         self.pause.store(if first { SHORT_PAUSE } else { PAUSE }, Ordering::Relaxed);
     }
@@ -202,7 +195,7 @@ impl Wire {
     }
 
     /// Takes the write lock if it becomes free almost immediately and nothing needs syncing first.
-    /// Returns whether it did. Errors are left for [`Wire::begin`] to report.
+    /// Errors are left for [`Wire::begin`] to report.
     pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
         self.pause.store(0, Ordering::Relaxed);
         let ready = self
@@ -310,7 +303,6 @@ impl Wire {
         self.conn.is_autocommit() && self.place.is_still_there()
     }
 
-    /// Registers this handle as a live peer if necessary, and returns the peer's name.
     pub(super) fn be_seen(&mut self) -> Result<String, Failure> {
         if let Some(peer) = &self.part.peer {
             return Ok(peer.name().to_owned());
@@ -352,7 +344,6 @@ impl Wire {
         self.change(sql, params).map(drop)
     }
 
-    /// Runs a cached statement and returns the number of changed rows.
     fn change(&self, sql: &str, params: impl Params) -> Result<usize, Failure> {
         self.conn
             .prepare_cached(sql)

@@ -15,7 +15,7 @@ use super::{Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::WakeMessage;
 
-/// The most detached waiters to skip when choosing the claim to watch.
+/// Limits the search for the claim that a waiter watches.
 const MOST_PASSED: u32 = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +38,6 @@ pub(super) struct FoundClaim {
     pub(super) held: bool,
 }
 
-/// A claim's position and, for a waiter, what it must watch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) struct Entered {
     pub(in super::super) place: Place,
@@ -172,8 +171,8 @@ impl Wire {
         Ok((peers, span(now, lapse)))
     }
 
-    /// Grants all claims or none. If one is rejected, the earlier grants are released in the same
-    /// transaction and never become visible.
+    /// If one claim is rejected, the earlier grants are released in the same transaction and never
+    /// become visible.
     pub(in super::super) fn enter_all(
         &mut self,
         now: i64,
@@ -218,7 +217,6 @@ impl Wire {
         self.end_claim(now, id, &claim.key, claim.id)
     }
 
-    /// Removes one of the session's claims, if it exists.
     pub(super) fn end_claim(
         &mut self,
         now: i64,
@@ -262,8 +260,7 @@ impl Wire {
         Ok(true)
     }
 
-    /// Reserves up to `count` fencing tokens for a hold. Returns `None` if the claim is not held,
-    /// or if the tokens are too far ahead of the clock.
+    /// Returns `None` if the claim is not held, or if the tokens are too far ahead of the clock.
     pub(in super::super) fn reserve(
         &mut self,
         now: i64,

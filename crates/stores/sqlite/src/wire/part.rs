@@ -10,7 +10,6 @@ use leasehold_system::Lifeline;
 use crate::peers::OwnPeer;
 use crate::place::DatabaseFile;
 
-/// This handle's peer and its open sessions.
 #[derive(Debug, Default)]
 pub(in super::super) struct Part {
     pub(super) peer: Option<OwnPeer>,
@@ -26,7 +25,6 @@ struct SessionPart {
 }
 
 impl Part {
-    /// Whether this state belongs to the file that is now at `place`.
     pub(in super::super) fn fits(&self, place: &DatabaseFile) -> bool {
         self.peer.as_ref().is_none_or(|peer| peer.fits(place))
     }
@@ -80,8 +78,8 @@ impl Part {
         own.claims.get(&claim).map(|(_, tickets)| tickets.clone())
     }
 
-    /// The session's claims that may be in the file. Returns `None` if there are more than `most`,
-    /// or if another handle opened the session.
+    /// The session's claims that may be in the file, or `None` if there are more than `most` or
+    /// another handle opened the session.
     pub(super) fn few_claims(
         &self,
         session: &SessionId,
@@ -95,12 +93,11 @@ impl Part {
         self.peer.as_ref().map(OwnPeer::name)
     }
 
-    /// The descriptor that shows other processes that this handle is alive.
     pub(in super::super) fn lifeline(&self) -> Weak<Lifeline> {
         self.peer.as_ref().map(OwnPeer::lifeline).unwrap_or_default()
     }
 
-    /// Removes the peer. All sessions that are not detached must already be closed.
+    /// All sessions that are not detached must already be closed.
     pub(in super::super) fn remove_peer(&mut self) {
         if let Some(peer) = self.peer.take() {
             peer.remove();

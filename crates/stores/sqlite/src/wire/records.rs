@@ -9,7 +9,7 @@ use super::Wire;
 use super::line::key_of;
 use crate::failure::Failure;
 
-/// How many expired records each insert deletes. More than one makes the backlog shrink.
+/// Deleting more than one makes the backlog shrink.
 const FEW: i64 = 4;
 
 impl Wire {
@@ -39,8 +39,7 @@ impl Wire {
             .collect()
     }
 
-    /// Writes the record if the `provided` condition holds, and returns whether it did. `wall` is
-    /// the Unix time.
+    /// Returns whether the `provided` condition held. `wall` is the Unix time.
     pub(in super::super) fn write(
         &mut self,
         now: i64,
@@ -61,7 +60,6 @@ impl Wire {
         Ok(stands)
     }
 
-    /// Takes permits from the rate limiter stored in the key's record.
     pub(in super::super) fn take(
         &mut self,
         now: i64,

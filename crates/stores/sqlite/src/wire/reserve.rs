@@ -8,7 +8,6 @@ use super::{OnDisk, Wire, schema};
 use crate::failure::Failure;
 
 impl Wire {
-    /// Reads the counter, and reserves fencing tokens if this transaction needs them.
     pub(super) fn check_in(&mut self, on_disk: OnDisk) -> Result<(), Failure> {
         if !self.look_at_counter(on_disk)? {
             self.run("ROLLBACK", [])?;
@@ -20,7 +19,7 @@ impl Wire {
         Ok(())
     }
 
-    /// Reads the counter. Returns whether this transaction can proceed without a new reservation.
+    /// Returns whether this transaction can proceed without a new reservation.
     pub(super) fn look_at_counter(&mut self, on_disk: OnDisk) -> Result<bool, Failure> {
         self.began = self.boot.micros();
         self.counter = self.read_counter()?;
@@ -91,13 +90,11 @@ impl Wire {
         self.batch("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)")
     }
 
-    /// Takes the next fencing token. If the reservation is used up, this transaction fails and a
-    /// later one reserves more.
+    /// If the reservation is used up, this transaction fails and a later one reserves more.
     pub(super) fn next_fence(&mut self) -> Result<i64, Failure> {
         self.next_fences(1)
     }
 
-    /// Takes `count` fencing tokens and returns the first.
     pub(super) fn next_fences(&mut self, count: u32) -> Result<i64, Failure> {
         let next = self.counter.next(self.began, count);
         if next.is_err() {

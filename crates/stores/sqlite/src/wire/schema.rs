@@ -21,14 +21,14 @@ use crate::boot::Boot;
 use crate::failure::Failure;
 use crate::place::DatabaseFile;
 
-/// The page size in bytes. Rows are small, and a commit writes whole pages.
+/// Rows are small, and a commit writes whole pages.
 pub(super) const PAGE: u64 = 1024;
 
 /// How long a transaction that must not sleep spins for the lock. Another process's transaction
 /// finishes faster than a switch to a thread that can sleep.
 const SPIN: Duration = Duration::from_micros(250);
 
-/// The `application_id` of a leasehold database: "lhld" in ASCII.
+/// "lhld" in ASCII.
 const APPLICATION: i32 = 0x6c68_6c64;
 
 /// The current layout version. Numbers are never reused. See `migration.rs` for earlier ones.
@@ -85,8 +85,7 @@ CREATE INDEX records_until ON records (until);
 INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 ";
 
-/// Opens the database, creating or migrating its tables if necessary. `pause` is the longest delay
-/// between attempts to take a lock, in microseconds. 0 spins for [`SPIN`] instead.
+/// Opens the database, creating or migrating its tables if necessary. See `Wire` for `pause`.
 pub(super) fn open(
     place: &DatabaseFile,
     boot: &Boot,

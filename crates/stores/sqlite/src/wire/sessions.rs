@@ -9,13 +9,12 @@ use super::line::key_of;
 use super::operations::{Entered, Refusal};
 use crate::failure::Failure;
 
-/// The most dead sessions, and the most expired records, that opening a session deletes.
 const SWEEP: i64 = 64;
 
-/// The time between sweeps in nanoseconds. A sweep reads all sessions.
+/// A sweep reads all sessions.
 const SWEPT_FOR: i64 = 1_000_000_000;
 
-/// Closing a session with more claims than this scans the claims table instead.
+/// A session with more claims is closed by scanning the claims table.
 const FEW: usize = 16;
 
 impl Wire {
@@ -58,7 +57,6 @@ impl Wire {
         Ok(entered)
     }
 
-    /// Releases a session's only claim and closes the session.
     pub(in super::super) fn leave_sole(
         &mut self,
         now: i64,
@@ -122,8 +120,8 @@ impl Wire {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Shortens the lease of a waiter's session. Checking the session for holds scans all claims,
-    /// but only the first heartbeat after a renewal needs that.
+    /// Checking the session for holds scans all claims, but only the first heartbeat after a
+    /// renewal needs that.
     pub(in super::super) fn shorten(
         &self,
         now: i64,
@@ -173,7 +171,6 @@ impl Wire {
         self.run("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)", [])
     }
 
-    /// The keys that have claims from both deleted and existing sessions.
     fn keys_to_hand_over(&self) -> Result<Vec<Key>, Failure> {
         let keys: Vec<String> = self.rows(
             "SELECT DISTINCT key FROM claims AS gone
@@ -187,7 +184,6 @@ impl Wire {
         keys.iter().map(|key| key_of(key)).collect()
     }
 
-    /// Expires the sessions of every process that is known to be dead.
     pub(super) fn condemn_orphans(&self, now: i64) -> Result<(), Failure> {
         let sql = "SELECT DISTINCT peer FROM sessions WHERE detached = 0 AND expires > ?1";
         let peers: Vec<String> = self.rows(sql, [now], |row| row.get(0))?;
@@ -200,7 +196,7 @@ impl Wire {
         Ok(())
     }
 
-    /// Expires a dead process's sessions. This is final, because they can no longer be renewed.
+    /// This is final, because expired sessions cannot be renewed.
     pub(super) fn condemn(&self, peer: &str) -> Result<(), Failure> {
         self.run("UPDATE sessions SET expires = 0 WHERE peer = ?1 AND detached = 0", [peer])
     }
