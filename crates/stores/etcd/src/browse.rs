@@ -14,20 +14,17 @@ use super::procedure::{RANGE, TIME_TO_LIVE};
 use super::proto::{KeyValue, LeaseRequest, RangeRequest};
 use super::{line, txn};
 
-/// The page size for listings.
 const KEYS: i64 = 1000;
-/// How many keys the check for waiters reads. A holder runs it once per quantum.
+/// A holder runs the check for waiters once per quantum.
 const FEW: i64 = 8;
-/// The most concurrent lease lookups.
 const AT_ONCE: usize = 8;
 
 const INSPECT: &str = "inspect";
 
 impl EtcdCluster {
-    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest.
-    ///
-    /// This reads the whole queue, which the server would have to sort anyway. It only looks up the
-    /// returned claims' leases, because each costs a request.
+    /// Reads the whole queue, which the server would have to sort anyway. Only the first `most`
+    /// holders and waiters are returned and have their leases looked up, because each costs a
+    /// request.
     pub(super) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         let line = line::read(&self.wire, INSPECT, key).await?;
         let (held, waiting) = line.split_at(holders(line.iter().map(Contender::share)));
@@ -78,8 +75,8 @@ impl EtcdCluster {
         }
     }
 
-    /// Lists the keys with `prefix` that have a leasehold claim and `at_least` this many
-    /// contenders. Unrelated data under the prefix is skipped, but the server still has to list it.
+    /// Lists the keys that have a leasehold claim and `at_least` this many contenders. Unrelated
+    /// data under the prefix is skipped, but the server still has to list it.
     pub(super) async fn keys(&self, prefix: &str, at_least: usize) -> Result<Vec<Key>> {
         let (mut first, end) = layout::beginning_with(prefix);
         let (mut keys, mut in_line) = (BTreeSet::new(), HashMap::<Vec<u8>, usize>::new());
@@ -105,7 +102,6 @@ impl EtcdCluster {
         Ok(keys.into_iter().filter(|key| all(key) >= at_least).collect())
     }
 
-    /// Lists the keys with `prefix` that have a record, with each lease's remaining time.
     pub(super) async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let found =
             self.all_with_prefix("list the records", &layout::record_name(prefix), false).await?;
@@ -119,7 +115,6 @@ impl EtcdCluster {
             .collect())
     }
 
-    /// Reads all etcd keys with `prefix`, page by page.
     pub(super) async fn all_with_prefix(
         &self,
         attempt: &'static str,
@@ -140,9 +135,9 @@ impl EtcdCluster {
     }
 }
 
-/// Interprets a lease's remaining seconds, which are negative if it is gone. A new leader starts
-/// the countdown shortly after its election, and until then reports Go's maximum duration
-/// (`Lease.Remaining` in etcd's `lessor.go`).
+/// `seconds` is negative if the lease is gone. A new leader starts the countdown shortly after its
+/// election, and until then reports Go's maximum duration (`Lease.Remaining` in etcd's
+/// `lessor.go`).
 fn counted(seconds: i64) -> Option<Duration> {
     const UNCOUNTED: i64 = i64::MAX / 1_000_000_000;
     let left = Duration::from_secs(u64::try_from(seconds).unwrap_or_default());

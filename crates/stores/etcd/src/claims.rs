@@ -12,8 +12,8 @@ use super::layout::LeaseId;
 use super::line::InTheWay;
 use super::watch::WatchHandle;
 
-/// The result for claims that were rejected together: the blocked claim's index and what is ahead
-/// of it, or an error for a conflicting limit.
+/// Why claims were rejected together: the blocked claim's index and what is ahead of it, or an
+/// error for a conflicting limit.
 pub(super) type Refusal = Result<(usize, Ahead)>;
 
 #[derive(Debug)]
@@ -22,7 +22,6 @@ struct RememberedClaim {
     /// Whether a copy of an `enter` request may still arrive.
     doubtful: bool,
     waiting: Option<WaitingClaim>,
-    /// See [`Claims::refuse`]. Boxed because it is large and rare.
     refusal: Option<Box<Refusal>>,
     /// Whether the grant's spare fencing tokens were handed to this process's tasks.
     passed: bool,
@@ -48,23 +47,21 @@ pub(super) struct Claims(Mutex<HashMap<ClaimId, RememberedClaim>>);
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Ending {
-    /// See [`Claims::sending`].
     pub(super) doubtful: bool,
-    /// The revision that created a waiting claim's key.
     pub(super) created: Option<i64>,
     pub(super) fence: Option<Fence>,
 }
 
 impl Claims {
-    /// Call this before sending an `enter`. It marks the claim as doubtful until
-    /// [`Claims::answered`], and returns whether it already was.
+    /// Must be called before sending an `enter`. The claim stays in doubt until
+    /// [`Claims::answered`]. Returns whether it already was.
     pub(super) fn sending(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
         std::mem::replace(&mut memory.doubtful, true)
     }
 
-    /// Records that the `enter` got a response and that no copy can still arrive.
+    /// Call this once the `enter` got a response and no copy can still arrive.
     pub(super) fn answered(&self, claim: ClaimId) {
         let mut claims = self.0.lock();
         if let Some(memory) = claims.get_mut(&claim) {
@@ -75,12 +72,10 @@ impl Claims {
         }
     }
 
-    /// The revision that created the claim's key, if the claim is or was waiting.
     pub(super) fn created(&self, claim: ClaimId) -> Option<i64> {
         self.0.lock().get(&claim)?.waiting.as_ref().map(|waiting| waiting.created)
     }
 
-    /// Records that a claim is waiting, or was until now.
     pub(super) fn waits(&self, claim: ClaimId, lease: LeaseId, created: i64) {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
@@ -90,15 +85,14 @@ impl Claims {
         }
     }
 
-    /// Forgets the wait of a claim whose key was deleted or recreated.
     pub(super) fn forget_wait(&self, claim: ClaimId) {
         if let Some(memory) = self.0.lock().get_mut(&claim) {
             memory.waiting = None;
         }
     }
 
-    /// Grants a waiting claim unless it was already granted. Returns its fencing token and whether
-    /// this call set it, or `None` if the claim is no longer waiting or its key was recreated.
+    /// Returns the waiter's fencing token and whether this call set it, or `None` if the claim is
+    /// no longer waiting or its key was recreated.
     pub(super) fn grant(
         &self,
         claim: ClaimId,
@@ -114,8 +108,8 @@ impl Claims {
         Some((*waiting.fence.get_or_insert(fence), first))
     }
 
-    /// Remembers the rejection of a claim that etcd has or may still receive, until the claim is
-    /// certainly gone.
+    /// Keeps the rejection of a claim that etcd has or may still receive, until it is certainly
+    /// gone.
     pub(super) fn refuse(&self, claim: ClaimId, lease: LeaseId, refusal: Refusal) {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
@@ -132,19 +126,17 @@ impl Claims {
         claims.get(&claim).is_some_and(|memory| memory.doubtful || memory.refusal.is_some())
     }
 
-    /// The fencing token of a claim that was granted after waiting.
     pub(super) fn fence(&self, claim: ClaimId, created: i64) -> Option<Fence> {
         let claims = self.0.lock();
         let waiting = claims.get(&claim)?.waiting.as_ref()?;
         waiting.fence.filter(|_| waiting.created == created)
     }
 
-    /// Whether the grant's spare fencing tokens were already handed out.
     pub(super) fn has_passed(&self, claim: ClaimId) -> bool {
         self.0.lock().get(&claim).is_some_and(|memory| memory.passed)
     }
 
-    /// Marks the grant's spare fencing tokens as handed out. Returns `false` if they already were.
+    /// Returns `false` if the spare fencing tokens were already taken.
     pub(super) fn pass(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));

@@ -1,5 +1,4 @@
-//! A store handle's shared state. Most of its methods are in files named after a step in a claim's
-//! life, such as `steps/enter.rs` and `steps/leave.rs`.
+//! A store handle's shared state. Most of its methods are in `steps/`.
 
 use std::sync::Arc;
 
@@ -44,7 +43,6 @@ impl EtcdCluster {
         })
     }
 
-    /// The value that this handle writes to a session key.
     pub(super) fn signature(&self) -> Vec<u8> {
         format!(r#"{{"leasehold":1,"by":"{}"}}"#, self.nonce).into_bytes()
     }
@@ -59,8 +57,8 @@ impl EtcdCluster {
         self.mailbox.forget(claim);
     }
 
-    /// Forgets a claim that etcd no longer has. If its request may still arrive, the claim is kept
-    /// until its release, which makes that request harmless.
+    /// If the lost claim's request may still arrive, the claim is kept until its release, which
+    /// makes that request harmless.
     pub(super) fn forget_lost(&self, claim: ClaimId) {
         if !self.claims.ending(claim).doubtful {
             self.forget(claim);

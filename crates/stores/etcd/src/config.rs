@@ -26,12 +26,11 @@ pub(super) struct Config {
 }
 
 impl Config {
-    /// Parses a URL without doing any I/O. Files are read on first use.
+    /// Does no I/O. Files are read on first use.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("etcds");
         if !matches!(url.scheme, "etcd" | "etcds") {

@@ -16,11 +16,8 @@ use super::session::version_numbers;
 use super::wire::{Failure, FailureExt as _, Wire};
 
 const EXAMINE: &str = "check the store";
-/// etcd's default database quota.
 const QUOTA: i64 = 2 << 30;
-/// Warn once this percentage of the quota is used.
 const NEAR: i64 = 80;
-/// Appended to the quota of a member that does not report one.
 const UNTOLD: &str = " (the default quota, because etcd before 3.6 does not report it)";
 
 struct MemberStatus {
@@ -126,8 +123,8 @@ fn judge_member(status: &StatusResponse) -> Vec<Finding> {
     found
 }
 
-/// Classifies an alarm from the status text. Listing alarms directly is a write, after which
-/// versions 3.5.0 to 3.5.4 may fail to restart (etcd#14429).
+/// Uses the status text, because listing alarms directly is a write, after which versions 3.5.0 to
+/// 3.5.4 may fail to restart (etcd#14429).
 fn judge_error(error: &str) -> Finding {
     if error.contains("NOSPACE") {
         let says = "The NOSPACE alarm is active because the database reached its quota, so no \

@@ -38,12 +38,10 @@ use serde::{Deserialize, Serialize};
 pub(super) enum FenceMark {
     /// The token of the revision that wrote this value.
     Here,
-    /// An explicit token.
     At(u64),
 }
 
 impl FenceMark {
-    /// Resolves the token for a value that was written at `revision`.
     pub(super) fn read(self, revision: i64) -> Fence {
         match self {
             Self::Here => of(revision),
@@ -52,7 +50,6 @@ impl FenceMark {
     }
 }
 
-/// The fencing token for a grant that `revision` proves.
 pub(super) fn of(revision: i64) -> Fence {
     block::first(revision)
 }

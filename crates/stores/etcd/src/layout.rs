@@ -45,8 +45,8 @@ impl LeaseId {
         SessionId::new(&format!("{:x}", self.0))
     }
 
-    /// Whether a server probably chose this id, as it did for release 2145e984. Later releases
-    /// choose random ids, of which 3% per year since 2026 are false positives.
+    /// Release 2145e984 let the server choose its ids. Later releases choose random ids, for which
+    /// the false positive rate grows by 3% a year from 2026.
     ///
     /// Five bytes of a server's id are its start time in milliseconds (etcd's `pkg/idutil`). A
     /// start time in or after that release's year is considered plausible.
@@ -71,7 +71,7 @@ impl LeaseId {
     }
 }
 
-/// The etcd key for a record. It is unique per key and has no slash, so it is never a contender.
+/// Unique per key. It has no slash, so it is never a contender.
 pub(super) fn record_key(key: &Key) -> Vec<u8> {
     record_name(key.as_str()).into_bytes()
 }
@@ -81,7 +81,6 @@ pub(super) fn record_name(key: &str) -> String {
     format!("{RECORDS}{}", key.replace('%', "%25").replace('/', "%2F"))
 }
 
-/// The inverse of [`record_key`].
 pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
     let own = str::from_utf8(name).ok().filter(|name| !name.starts_with(OFFSETS))?;
     Key::new(&own.strip_prefix(RECORDS)?.replace("%2F", "/").replace("%25", "%")).ok()
@@ -89,8 +88,8 @@ pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
 
 const RECORDS: &str = "leasehold:record:";
 
-/// The prefix of the keys that store fencing token offsets. It cannot collide with a record, but
-/// the permission for records covers it.
+/// The keys for fencing token offsets cannot collide with a record, but the permission for records
+/// covers them.
 pub(super) const OFFSETS: &str = "leasehold:record:%fences:";
 
 /// The range of all keys under `K/`.
@@ -98,7 +97,6 @@ pub(super) fn below(key: &Key) -> (Vec<u8>, Vec<u8>) {
     (format!("{key}/").into_bytes(), format!("{key}0").into_bytes())
 }
 
-/// The range of all keys that start with `prefix`.
 pub(super) fn beginning_with(prefix: &str) -> (Vec<u8>, Vec<u8>) {
     if prefix.is_empty() {
         // In etcd, this range means all keys.
@@ -113,7 +111,6 @@ pub(super) fn beginning_with(prefix: &str) -> (Vec<u8>, Vec<u8>) {
     (first, end)
 }
 
-/// Parses the lock's key and the claim id from a claim's etcd key.
 pub(super) fn read_claim_key(key: &[u8]) -> Option<(Key, ClaimId)> {
     let text = std::str::from_utf8(key).ok()?;
     let (key, segment) = text.rsplit_once('/')?;
@@ -176,7 +173,6 @@ impl Label {
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        // Serializing strings and numbers cannot fail.
         serde_json::to_vec(self).unwrap_or_default()
     }
 
@@ -209,7 +205,7 @@ pub(super) struct Contender {
 }
 
 impl Contender {
-    /// Parses a contender for `key`. Returns `None` for a nested key.
+    /// Returns `None` for a nested key.
     pub(super) fn read(key: &Key, kv: KeyValue) -> Option<Self> {
         if !is_contender(key, &kv.key) {
             return None;
@@ -237,7 +233,6 @@ impl Contender {
         })
     }
 
-    /// Empty if the value does not name an owner.
     pub(super) fn owner(&self) -> &str {
         self.label.as_ref().map_or("", |label| label.owner.as_str())
     }

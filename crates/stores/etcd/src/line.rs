@@ -10,16 +10,15 @@ use super::proto::{Header, KeyValue, Operation};
 use super::wire::Wire;
 use super::{fence, layout, txn};
 
-/// A claim that would need more watches than this watches the whole queue.
+/// A claim that would need more than this watches the whole queue instead.
 const WATCHED: usize = 16;
-/// The page size for listing key names, which makes a response of about a megabyte.
+/// Makes a response of about a megabyte.
 const NAMES: i64 = 10_000;
-/// The most contenders to fetch by name. By default, a transaction allows 128 operations.
+/// By default, a transaction allows 128 operations.
 const NAMED: usize = 100;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Judgement {
-    /// The units fit, so the claim holds or may hold the lock.
     Fits,
     Behind(Ahead, InTheWay),
 }
@@ -37,7 +36,6 @@ pub(super) enum InTheWay {
     Whole,
 }
 
-/// Reads the contenders for `key`, oldest first.
 pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Result<Vec<Contender>> {
     let page = wire.call(attempt, &RANGE, txn::glance(&layout::below(key))).await?.body;
     if !page.more {
@@ -117,7 +115,7 @@ async fn sift(
     Ok(Some((reply.ranges().flat_map(|found| found.kvs).collect(), revision)))
 }
 
-/// A response's revision, which is required because it may prove a grant.
+/// The revision is required, because it may prove a grant.
 pub(super) fn revision_of(
     wire: &Wire,
     attempt: &'static str,
@@ -128,7 +126,7 @@ pub(super) fn revision_of(
     header.map(|header| header.revision).ok_or_else(missing)
 }
 
-/// Determines whether a claim for `own` fits behind the contenders `ahead`, oldest first.
+/// `ahead` must be ordered oldest first.
 pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
     let shares = || ahead.iter().map(Contender::share);
     let holding = holders(shares().chain([own]));
@@ -143,7 +141,7 @@ pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
     Judgement::Behind(place, watch(ahead, own))
 }
 
-/// Returns a small subset of `ahead` that is enough to block `own`, or `None` if it is not blocked.
+/// Returns a small subset of `ahead` that is enough to block `own`, if it is blocked.
 pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender>> {
     // The nearest contenders stay longest, and a single exclusive one is enough.
     let mut candidates: Vec<_> = ahead.iter().rev().collect();
@@ -158,14 +156,13 @@ pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender
     Some(candidates)
 }
 
-/// Returns the queue's limit if it conflicts with `limit`. The first leasehold claim sets it,
-/// because other libraries have no limit and conflicting claims are about to withdraw.
+/// The first leasehold claim sets the queue's limit, because other libraries have no limit and
+/// conflicting claims are about to withdraw.
 pub(super) fn disagreement(ahead: &[Contender], limit: u32) -> Option<u32> {
     let first = ahead.iter().find(|contender| contender.label.is_some());
     line::disagreement(first.map(Contender::share), limit)
 }
 
-/// Whether an update changed a contender's share, rather than just its note.
 pub(super) fn amended(key: &Key, before: Option<KeyValue>, now: KeyValue) -> bool {
     let share = |kv| Contender::read(key, kv).map(|contender| contender.share());
     let new = now.create_revision == now.mod_revision;
@@ -208,7 +205,6 @@ pub(super) fn ended(
     (first || alone()).then(|| fence::of(revision))
 }
 
-/// Parses the contenders among the keys under `K/`, oldest first.
 pub(super) fn contenders(key: &Key, kvs: Vec<KeyValue>) -> Vec<Contender> {
     let mut line: Vec<Contender> =
         kvs.into_iter().filter_map(|kv| Contender::read(key, kv)).collect();

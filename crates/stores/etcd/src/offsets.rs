@@ -19,7 +19,6 @@ const READ: &str = "read the fencing token offsets";
 
 type Table = Arc<[(String, u64)]>;
 
-/// The cached offsets, or `None` until they are read.
 #[derive(Debug, Default)]
 pub(super) struct Offsets(Mutex<Option<Table>>);
 
@@ -40,7 +39,6 @@ impl Offsets {
         Ok(())
     }
 
-    /// Adds the offset for `key` to the fencing tokens in a response.
     pub(super) async fn add_to(
         &self,
         cluster: &EtcdCluster,
@@ -79,7 +77,6 @@ impl Offsets {
             .collect())
     }
 
-    /// Raises the offset for `prefix` to at least `above`.
     pub(super) async fn raise(
         &self,
         cluster: &EtcdCluster,

@@ -14,7 +14,6 @@ use super::proto::{
 #[derive(Debug)]
 pub(super) struct Procedure<Q, A> {
     pub(super) path: &'static str,
-    /// Whether it may modify data.
     pub(super) writes: bool,
     /// Extracts the header if the response needed the cluster's consensus.
     pub(super) revision: fn(&A) -> Option<Header>,

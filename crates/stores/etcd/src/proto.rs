@@ -308,7 +308,6 @@ pub(super) struct GrantResponse {
     pub(super) ttl: i64,
 }
 
-/// Identifies a lease to revoke, renew or query.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct LeaseRequest {
     #[prost(int64, tag = "1")]

@@ -18,7 +18,6 @@ use super::txn;
 use crate::steps::hold::ProvenHold;
 
 const READ: &str = "read the record of";
-/// How many times to request a new lease if granting it takes too long.
 const GRANTS: u32 = 4;
 const WRITE: &str = "write the record of";
 /// Marks a history's key, after the store's prefix. A short-lived process reads its history in the
@@ -156,7 +155,7 @@ impl EtcdCluster {
         }
     }
 
-    /// Returns a lease that is long enough for a record written now: a cached one, the current
+    /// Returns a lease that is long enough for a record written now: a pooled one, the current
     /// record's, or a new one. Reusing the record's lease saves creating one in every process that
     /// writes once.
     async fn shelf(&self, wanted: WantedLease, now: Option<LeaseId>) -> Result<LeaseId> {
@@ -190,8 +189,8 @@ impl EtcdCluster {
         self.wire.error(error.kind(), WRITE, detail).because(error)
     }
 
-    /// The requirements for a record's lease. The slack must cover the longest call, and allows for
-    /// one request to each member, one retry, and one more with a new auth token.
+    /// The slack must cover the longest call: one request to each member, one retry, and one more
+    /// with a new auth token.
     fn wanted_lease(&self, record: &Record) -> WantedLease {
         let config = self.wire.config();
         let members = u32::try_from(config.members.len()).unwrap_or(u32::MAX);

@@ -22,11 +22,10 @@ use super::txn;
 use super::watch::{Registration, WatchPurpose};
 use super::wire::{Reply, Sign};
 
-/// The oldest supported server. Older ones do not let the client choose watch ids.
+/// Older servers do not let the client choose watch ids.
 const OLDEST: (u32, u32) = (3, 4);
-/// The most claims per roll call transaction. By default, a server allows 128 operations.
+/// By default, a server allows 128 operations per transaction.
 const ROLL: usize = 100;
-/// The most concurrent roll call transactions.
 const AT_ONCE: usize = 8;
 /// Up to this many claims, every renewal has a roll call. With more, only every third does, unless
 /// another client touched the session or such an event may have been missed.
@@ -54,7 +53,7 @@ impl EtcdCluster {
         Ok(lease)
     }
 
-    /// Creates only the lease. The first claim creates the session key, in the epoch [`NO_KEY`].
+    /// Creates only the lease. The first claim creates the session key.
     pub(super) async fn open_without_key(&self, terms: &Terms) -> Result<LeaseId> {
         self.wire.hurry(terms.ttl);
         let checking = self.checked.get_or_try_init(|| self.check_version());
@@ -72,7 +71,6 @@ impl EtcdCluster {
         self.sessions.add(lease, terms, epoch, self.wire.history.seen().restores);
     }
 
-    /// Starts watching one of this handle's session keys, unless it already is.
     pub(super) fn watch_session(self: &Arc<Self>, lease: LeaseId) {
         let Some(epoch) = self.sessions.unwatched(lease) else { return };
         let registration = Registration {
@@ -108,10 +106,9 @@ impl EtcdCluster {
         Ok(header.map_or(0, |header| header.revision))
     }
 
-    /// Creates a lease for `ttl` seconds, with a random id.
-    ///
-    /// Server-chosen ids are sequential. A detached hold's token contains its lease id, which is
-    /// enough to renew the lease, so a gateway client could guess and renew other clients' leases.
+    /// Uses a random id, because server-chosen ids are sequential. A detached hold's token contains
+    /// its lease id, which is enough to renew the lease, so a gateway client could guess and renew
+    /// other clients' leases.
     pub(super) async fn new_lease(&self, attempt: &'static str, ttl: i64) -> Result<LeaseId> {
         Ok(self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await?.body)
     }
@@ -198,7 +195,7 @@ impl EtcdCluster {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Renews a lease. The leader responds without consulting the other members.
+    /// The leader responds without consulting the other members.
     async fn keep_alive(&self, lease: LeaseId) -> Result<KeptAlive> {
         let answer = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
         Ok(KeptAlive { seconds: answer.ttl, term: term_in(answer.header) })

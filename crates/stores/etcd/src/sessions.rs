@@ -22,8 +22,8 @@ struct OwnSessionState {
     restores: u32,
     /// A single-claim session is only watched if its claim waits.
     watch: Option<WatchHandle>,
-    /// How often another client touched the session. `allayed` counts how many of these events a
-    /// roll call has covered.
+    /// How often another client touched the session. `allayed` counts the changes that a roll call
+    /// has covered.
     suspicions: u64,
     allayed: u64,
     renewals: u32,
@@ -47,12 +47,10 @@ impl Sessions {
         self.0.lock().insert(lease, known);
     }
 
-    /// Returns the session's epoch if its key is not being watched.
     pub(super) fn unwatched(&self, lease: LeaseId) -> Option<i64> {
         self.0.lock().get(&lease).filter(|known| known.watch.is_none()).map(|known| known.epoch)
     }
 
-    /// Keeps the session key's watch until the session is forgotten.
     pub(super) fn watched(&self, lease: LeaseId, watch: WatchHandle) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.watch = Some(watch);
@@ -84,7 +82,6 @@ impl Sessions {
         self.0.lock().get(&lease).map(|known| known.epoch)
     }
 
-    /// Records a later change to the session key.
     pub(super) fn advance(&self, lease: LeaseId, epoch: i64) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.epoch = known.epoch.max(epoch);
@@ -98,13 +95,13 @@ impl Sessions {
         }
     }
 
-    /// Whether another client may have removed some of the session's claims. Always true for
-    /// another handle's session, which is not watched.
+    /// Always true for another handle's session, which is not watched.
     pub(super) fn is_suspect(&self, lease: LeaseId) -> bool {
         self.0.lock().get(&lease).is_none_or(|known| known.suspicions != known.allayed)
     }
 
-    /// Starts a renewal, and returns the number of suspicions so far and the renewal's number.
+    /// Starts a renewal, and returns the number of external changes so far and the renewal's
+    /// number.
     pub(super) fn renewal(&self, lease: LeaseId) -> (u64, u32) {
         let mut sessions = self.0.lock();
         let Some(known) = sessions.get_mut(&lease) else { return (0, 0) };
@@ -112,7 +109,7 @@ impl Sessions {
         (known.suspicions, known.renewals)
     }
 
-    /// Records a successful roll call that started after the first `suspicions` events.
+    /// Records a successful roll call that covers the first `suspicions` changes.
     pub(super) fn allay(&self, lease: LeaseId, suspicions: u64) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.allayed = known.allayed.max(suspicions);

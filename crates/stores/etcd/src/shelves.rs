@@ -1,9 +1,9 @@
-//! Shares leases between records.
+//! Pools leases so that records can share them.
 //!
 //! A lease per write would double the commits of a client that writes often. Records with a similar
-//! retention therefore share a lease, called a *shelf*, for as long as enough of it remains. Leases
-//! are never extended, so a record is kept for at least its retention, and at most five times as
-//! long plus the slack for a slow request.
+//! retention therefore share a lease for as long as enough of it remains. Leases are never
+//! extended, so a record is kept for at least its retention, and at most five times as long plus
+//! the slack for a slow request.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -14,7 +14,6 @@ use parking_lot::Mutex;
 
 use super::layout::LeaseId;
 
-/// One store handle's leases, by retention class.
 #[derive(Debug, Default)]
 pub(super) struct Shelves {
     by_class: Mutex<HashMap<u64, Shelf>>,
@@ -35,7 +34,6 @@ pub(super) struct WantedLease {
     /// The retention class. Its records are kept for at most this many seconds, and more than half
     /// as many.
     class: u64,
-    /// The minimum time that the lease must have left.
     pub(super) least: Duration,
     /// The TTL for a new lease, in whole seconds.
     pub(super) span: Duration,
@@ -50,14 +48,12 @@ impl WantedLease {
         Self { class, least: keep + slack, span }
     }
 
-    /// Whether a lease with this much time left is long enough, but not much too long.
     pub(super) fn is_met_by(self, left: Duration) -> bool {
         (self.least..=self.span).contains(&left)
     }
 }
 
 impl Shelves {
-    /// Returns a known lease that has enough time left.
     pub(super) fn find(&self, wanted: WantedLease) -> Option<LeaseId> {
         self.find_at(clock::now(), wanted)
     }
@@ -74,12 +70,11 @@ impl Shelves {
         self.seen.lock().is_none() && self.by_class.lock().is_empty()
     }
 
-    /// Remembers the lease of a record that was read, which lasts `span` after `from`.
+    /// The lease lasts at least `span` after `from`.
     pub(super) fn see(&self, lease: LeaseId, from: Moment, span: Duration) {
         *self.seen.lock() = Some(Shelf { lease, from, span });
     }
 
-    /// Remembers a lease that lasts `span` after `from`.
     pub(super) fn put(&self, wanted: WantedLease, lease: LeaseId, from: Moment, span: Duration) {
         self.by_class.lock().insert(wanted.class, Shelf { lease, from, span });
     }

@@ -20,7 +20,6 @@ fn about(key: &Key) -> impl FnOnce(Error) -> Error {
 }
 
 impl Etcd {
-    /// Adds the key's offset to a grant's fencing tokens.
     async fn granted(&self, key: &Key, fences: Vec<&mut Fence>) -> Result<()> {
         let added = self.offsets.add_to(&self.cluster, key, fences).await;
         added.map_err(|error| error.about(key).outcome_unknown())
@@ -36,8 +35,7 @@ impl Etcd {
         self.granted(key, fences).await.map(|()| place)
     }
 
-    /// Loads the offsets concurrently with the lease request, so that the first grant need not
-    /// wait.
+    /// Loading the offsets during the lease request means that the first grant need not wait.
     async fn with_offsets<T>(&self, opening: impl Future<Output = T>) -> T {
         futures::join!(opening, self.offsets.load(&self.cluster)).0
     }

@@ -6,13 +6,11 @@ use super::proto::{
     TxnRequest, TxnResponse,
 };
 
-/// The size of a queue's first page. Most queues are shorter.
+/// Most queues are shorter.
 pub(super) const PAGE: i64 = 128;
-/// The size of later pages, for each of which the server reads and sorts all keys under the lock's
-/// name.
+/// For each page, the server reads and sorts all keys under the lock's name.
 const LATER: i64 = 10_000;
 
-/// The most attempts for a transaction that conflicts with other clients' writes.
 pub(super) const ROUNDS: u32 = 32;
 
 impl From<Operation> for RequestOp {
@@ -44,7 +42,7 @@ pub(super) fn in_epoch(
     txn(compare, then, otherwise)
 }
 
-/// Compares a key's creation or modification revision. A missing key has revision 0.
+/// A missing key has revision 0.
 pub(super) fn compare(key: &[u8], relation: Relation, operand: Operand) -> Compare {
     let target = match operand {
         Operand::Create(_) => Target::Create,
@@ -75,13 +73,12 @@ pub(super) fn none_after(range: &(Vec<u8>, Vec<u8>), revision: i64) -> Compare {
     }
 }
 
-/// Reads one page of a range in key order, so that the server need not read the rest.
+/// Reads in key order, so that the server need not read the rest of the range.
 pub(super) fn glance(range: &(Vec<u8>, Vec<u8>)) -> RangeRequest {
     let (key, range_end) = range.clone();
     RangeRequest { key, range_end, limit: PAGE, by: By::Key.into(), ..RangeRequest::default() }
 }
 
-/// Lists the first `most` keys in a range, without their values.
 pub(super) fn names(first: Vec<u8>, end: Vec<u8>, most: i64) -> RangeRequest {
     RangeRequest {
         key: first,

@@ -28,21 +28,17 @@ const fn ids(id: i64) -> [i64; 2] {
     [2 * id, 2 * id + 1]
 }
 
-/// One of this handle's queued claims.
 #[derive(Debug, Clone)]
 pub(super) struct ClaimInLine {
     pub(super) lease: LeaseId,
     pub(super) claim: Arc<Claim>,
-    /// The revision that created the claim's key.
     pub(super) created: i64,
 }
 
-/// Who receives a watch's events.
 #[derive(Debug, Clone)]
 pub(super) enum WatchPurpose {
     /// A waiter that watches for the deletion of a contender ahead. `first` is as in
-    /// [`super::line::InTheWay::Next`]. If it is `None`, a deletion or a reduction in units is only
-    /// a hint.
+    /// `InTheWay::Next`. If it is `None`, a deletion or a reduction in units is only a hint.
     Turn { waiting: ClaimInLine, first: Option<bool> },
     /// A session that watches for any change to its key.
     Session(LeaseId),
@@ -170,7 +166,6 @@ impl Watches {
 enum StreamEnd {
     /// The handle was dropped.
     Closed,
-    /// The stream worked and then broke.
     Broken,
     /// The stream never worked.
     Failed,
@@ -199,7 +194,7 @@ impl<L: WatchListener> WatchTask<L> {
             loop {
                 tokio::select! {
                     () = &mut pause => break,
-                    // Orders can be discarded, because the table has the same information.
+                    // Commands can be discarded, because the table has the same information.
                     order = self.orders.next() => if order.is_none() { return },
                 }
             }
@@ -291,7 +286,7 @@ impl<L: WatchListener> WatchTask<L> {
         }
     }
 
-    /// Dispatches a message's events. Returns the reason if the stream must be closed.
+    /// Returns the reason if the stream must be closed.
     fn hear(&self, mut message: WatchResponse) -> Option<StreamEnd> {
         let (id, is_second) = (message.watch_id.div_euclid(2), message.watch_id % 2 == 1);
         let revision = message.header.map_or(0, |header| header.revision);
@@ -403,7 +398,7 @@ const fn starts_now(purpose: &WatchPurpose) -> bool {
 fn create(id: i64, registration: &Registration) -> Vec<WatchRequest> {
     let turn = starts_now(&registration.purpose);
     let is_new = turn && !registration.begun;
-    // Only a deletion can admit an exclusive claim, so other events are filtered out.
+    // Only a deletion can admit an exclusive claim.
     let deaf = matches!(registration.purpose, WatchPurpose::Turn { first: Some(_), .. });
     let order = |watch_id| {
         WatchOrder::Create(WatchCreate {

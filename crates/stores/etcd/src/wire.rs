@@ -43,15 +43,14 @@ pub(super) use failure::{Failure, FailureExt, Sign};
 
 pub(super) type Incoming = Streaming<WatchResponse>;
 
-/// The HTTP/2 keep-alive interval while a request is pending, and its timeout. A server closes
-/// connections that ping more often than every 5 s (`grpc-keepalive-min-time`).
+/// HTTP/2 pings are sent while a request is pending. A server closes connections that ping more
+/// often than every 5 s (`grpc-keepalive-min-time`).
 const PROBE: Duration = Duration::from_secs(6);
 const PROBE_ANSWER: Duration = Duration::from_secs(4);
 /// A member is considered slow if a caller drops a request after this long.
 const SLOW: Duration = Duration::from_millis(200);
-/// The most logins per request. Every change to a role or user invalidates all auth tokens.
+/// Per request. Every change to a role or user invalidates all auth tokens.
 const LOGINS: u32 = 8;
-/// The maximum response size. A queue page is much smaller.
 const ANSWER: usize = 64 << 20;
 
 /// A response, and whether an earlier copy of the request may still arrive.
@@ -79,7 +78,6 @@ pub(super) struct Wire {
     /// Since when each member has owed a response, in nanoseconds, or 0 if it owes none.
     silent_since: Vec<AtomicU64>,
     preferred: Mutex<Preferred>,
-    /// Notified when the client switches to another member or connection.
     turned: Notify,
     /// The timeout for one request to one member, in milliseconds.
     patience: AtomicU64,
@@ -121,13 +119,12 @@ impl Wire {
         &self.config
     }
 
-    /// Caps the request timeout at a third of `ttl`, so that a dead connection is replaced in time
-    /// for another renewal.
+    /// With a third of `ttl`, a dead connection is replaced in time for another renewal.
     pub(super) fn hurry(&self, ttl: Duration) {
         self.patience.fetch_min(millis(ttl / 3), Ordering::Relaxed);
     }
 
-    /// Shortens the reconnect backoff until the result is dropped, because a hold depends on it.
+    /// Lasts until the result is dropped. Use it for requests that a hold depends on.
     pub(super) fn for_a_hold(&self) -> Hurry<'_> {
         self.paces[0].hurry()
     }
@@ -224,7 +221,6 @@ impl Wire {
         }
     }
 
-    /// The failure to report when the last member tried is also unavailable.
     async fn unavailable(&self, at: usize, failure: Failure) -> Failure {
         if failure.kind != ErrorKind::Unavailable {
             return Failure { effect: Effect::None, ..failure };
@@ -389,8 +385,7 @@ impl Wire {
         *self.preferred.lock()
     }
 
-    /// Abandons the connection `at` and switches to the next member, unless another caller already
-    /// has.
+    /// Abandons the connection `at`, unless another caller already has.
     pub(super) fn turn_from(&self, at: Preferred) {
         let mut preferred = self.preferred.lock();
         if preferred.turn != at.turn {

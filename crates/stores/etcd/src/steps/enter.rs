@@ -19,15 +19,13 @@ use crate::sessions::NO_KEY;
 use crate::txn::{self, absent, none_after};
 use crate::watch::{ClaimInLine, Registration, WatchPurpose};
 
-/// The timeout for a request whose result is only informational.
 const HINT: Duration = Duration::from_secs(1);
-/// How often a waiter checks anyway, although watches lose no events. Each check makes the server
-/// read the whole queue.
+/// Watches lose no events, but a waiter still checks this often. Each check makes the server read
+/// the whole queue.
 const RECHECK: Duration = Duration::from_secs(30);
 pub(crate) const ATTEMPT: &str = "request the lock on";
 pub(crate) const SEVERAL: &str = "request several locks";
 
-/// One lock request in progress.
 pub(crate) struct Entering<'a> {
     pub(crate) cluster: &'a Arc<EtcdCluster>,
     pub(crate) lease: LeaseId,
@@ -35,7 +33,6 @@ pub(crate) struct Entering<'a> {
     pub(crate) enter: Enter,
 }
 
-/// A claim's position after reading its queue.
 pub(crate) enum FoundPlace {
     /// The claim has this position. If it is queued, `created` is its key's creation revision.
     At { place: Place, created: i64 },
@@ -55,9 +52,8 @@ impl EtcdCluster {
         Entering { cluster: self, lease, claim, enter }.run().await
     }
 
-    /// Sends a request that may create the claims' keys. The claims are doubtful until the response
-    /// arrives, and stay so if the request is dropped or may have taken effect. Releasing a
-    /// doubtful claim must also neutralize late requests.
+    /// The claims are in doubt until the response arrives, and stay so if the request is dropped or
+    /// may have taken effect. Releasing such a claim must also neutralize late requests.
     pub(crate) async fn send_entering(
         &self,
         lease: LeaseId,
@@ -80,8 +76,8 @@ impl EtcdCluster {
         Ok(answer?.body)
     }
 
-    /// Removes rejected claims, for which no caller calls `leave`. Such a claim may be queued, or a
-    /// late copy of its request could get a grant that is never released.
+    /// Callers do not call `leave` for a rejected claim, but it may be queued, or a late copy of
+    /// its request could get a grant that is never released.
     ///
     /// If the response is lost, the caller retries with the same claims and must get the same
     /// rejection. Otherwise a stalled member could execute the removal late and delete a new hold.
@@ -190,8 +186,8 @@ impl Entering<'_> {
         Err(self.overtaken())
     }
 
-    /// Rereads the position of a claim that this handle has seen queued. Returns `None` if it has
-    /// not, if the claim has since changed or been deleted, or for [`Enter::Try`].
+    /// Returns `None` if this handle has not seen the claim queued, if the claim has since changed
+    /// or been deleted, or for [`Enter::Try`].
     ///
     /// This uses a plain read, because a transaction that may write waits for the servers' disks
     /// and is rejected by a full database.
@@ -259,7 +255,6 @@ impl Entering<'_> {
         self.cluster.send_entering(self.lease, self.claims(), request).await
     }
 
-    /// Finds the claim's position at `revision`, given the queue's first `page`.
     pub(crate) async fn look(&self, page: RangeResponse, revision: i64) -> Result<FoundPlace> {
         let (kvs, last) = self.complete(page, revision).await?;
         let (ahead, own) = line::place(&self.claim.key, kvs, &self.own());
@@ -283,8 +278,8 @@ impl Entering<'_> {
         Ok(FoundPlace::At { place, created })
     }
 
-    /// Rejects a claim whose limit conflicts with the queue's. The claim is created before the
-    /// queue is read, so of two concurrent claims, one sees the other.
+    /// The claim is created before the queue is read, so of two concurrent claims with conflicting
+    /// limits, one sees the other.
     fn agree(&self, ahead: &[Contender], own: Option<&Contender>) -> Result<()> {
         let Some(limit) = line::disagreement(ahead, self.claim.limit()) else { return Ok(()) };
         if let Some(own) = own {
@@ -300,8 +295,7 @@ impl Entering<'_> {
         Err(refusal)
     }
 
-    /// Resolves a queued claim's position. The queue's first page was read at `revision`, and its
-    /// last page at `last`.
+    /// The queue's first page was read at `revision`, and its last page at `last`.
     async fn stand_at(
         &self,
         own: Contender,
@@ -335,8 +329,7 @@ impl Entering<'_> {
         }
     }
 
-    /// Adds the holder's remaining lease time. It is informational, so errors and slow responses
-    /// are ignored.
+    /// This is only informational, so errors and slow responses are ignored.
     async fn add_time_left(&self, ahead: &mut Ahead, holder: Option<LeaseId>) {
         if let (Some(party), Some(holder)) = (&mut ahead.holder, holder)
             && let Ok(Ok(left)) = tokio::time::timeout(HINT, self.cluster.time_left(holder)).await
@@ -345,7 +338,7 @@ impl Entering<'_> {
         }
     }
 
-    /// Grants an unblocked claim. If a watch event already gave it a fencing token, it keeps that.
+    /// If a watch event already gave the claim a fencing token, it keeps that.
     fn grant(&self, own: &Contender, fence: Fence) -> Fence {
         let claims = &self.cluster.claims;
         claims.waits(self.claim.id, self.lease, own.created);
@@ -419,7 +412,6 @@ impl Entering<'_> {
         claims.watch(self.claim.id, Some((watch, watches)));
     }
 
-    /// The revision that last modified the session key.
     pub(crate) async fn epoch(&self) -> Result<i64> {
         if let Some(epoch) = self.cluster.sessions.epoch(self.lease) {
             return Ok(epoch);
@@ -451,7 +443,7 @@ impl Entering<'_> {
     }
 }
 
-/// Marks an error's outcome as unknown because the claim may be queued, unless it was rejected.
+/// The outcome is unknown because the claim may be queued.
 pub(crate) fn unless_refused(error: Error) -> Error {
     if error.kind() == ErrorKind::Disagrees { error } else { error.outcome_unknown() }
 }

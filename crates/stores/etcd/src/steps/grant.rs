@@ -13,7 +13,6 @@ use crate::proto::{Operation, RangeResponse};
 use crate::watch::{ClaimInLine, WatchListener, WatchNews, WatchPurpose};
 use crate::{line, txn};
 
-/// The number of background attempts to record a grant, and the delay between them.
 const MARKS: u32 = 5;
 const MARK_PAUSE: Duration = Duration::from_millis(200);
 
@@ -43,8 +42,8 @@ impl EtcdCluster {
         }
     }
 
-    /// Stores a granted claim's fencing token in the background, so that others can see it and the
-    /// next waiter need not reread the queue.
+    /// Stores the fencing token, so that others can see it and the next waiter need not reread the
+    /// queue.
     pub(crate) fn mark_later(self: &Arc<Self>, granted: ClaimInLine, fence: Fence) {
         let cluster = Arc::clone(self);
         tokio::spawn(async move {
@@ -59,7 +58,7 @@ impl EtcdCluster {
         });
     }
 
-    /// Tries once to record the grant. Returns `false` if the outcome is unknown.
+    /// Returns `false` if the outcome is unknown.
     async fn mark(&self, granted: &ClaimInLine, fence: Fence) -> bool {
         let ClaimInLine { lease, claim, created } = granted;
         let own = lease.claim_key(&claim.key, &claim.id);

@@ -68,7 +68,6 @@ impl EtcdCluster {
         Err(self.wire.error(ErrorKind::Unavailable, AMEND, detail).outcome_unknown())
     }
 
-    /// Hands all of a grant's spare fencing tokens to this process's tasks at once.
     pub(crate) async fn reserve(&self, lease: LeaseId, claim: &Claim) -> Result<Option<Fences>> {
         // Several handles may use a session, but only the one that opened it hands these out.
         if !self.sessions.is_known(lease) || self.claims.has_passed(claim.id) {
@@ -84,7 +83,6 @@ impl EtcdCluster {
         Ok(spare.filter(|_| self.claims.pass(claim.id, lease)))
     }
 
-    /// Returns the claim's hold, or `None` if it is not held.
     pub(crate) async fn find_hold(
         &self,
         attempt: &'static str,

@@ -29,13 +29,11 @@ impl EtcdCluster {
         Ok(left.body)
     }
 
-    /// Removes a rejected claim, whatever its state.
     pub(crate) async fn withdraw(&self, lease: LeaseId, claim: &Claim) -> Result<()> {
         self.end_claim(lease, claim).await.map(drop)
     }
 
-    /// The error for a claim that is gone after a retry. The first response was lost or late, and
-    /// the first request probably removed the claim.
+    /// The first response was lost or late, and the first request probably removed the claim.
     fn ended_by_a_copy(&self, attempt: &'static str) -> Error {
         let detail = "the lock is gone, but the first response was lost or late. The first \
                       request probably released it";
@@ -56,8 +54,8 @@ impl EtcdCluster {
         Ok(left)
     }
 
-    /// Removes a claim that is held or already gone, and has no request in flight. The key is
-    /// unique to this claim, so deleting it cannot affect another.
+    /// The claim must be held or already gone, and have no request in flight. The key is unique to
+    /// this claim, so deleting it cannot affect another.
     async fn end_held(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
         let own = lease.claim_key(&claim.key, &claim.id);
         let Reply { body, copies } = self.wire.call(LEAVE, &DELETE, txn::delete(&own)).await?;
@@ -170,13 +168,11 @@ impl EtcdCluster {
     }
 }
 
-/// Whether the database is full. The server then rejects writes to a session key, but never
-/// deletions.
+/// A full database rejects writes to a session key, but never deletions.
 fn is_full(answer: &Result<Reply<TxnResponse>>) -> bool {
     answer.as_ref().is_err_and(|error| error.kind() == ErrorKind::Full)
 }
 
-/// Interprets the response to [`EtcdCluster::leaving`].
 fn found(claim: &Claim, own: &[u8], ending: Ending, reply: TxnResponse) -> Left {
     let (page, deletion) = reply.range_and_deletion();
     let Some(before) = deletion.prev_kvs.into_iter().next() else { return Left::Gone };

@@ -13,11 +13,10 @@ use crate::proto::{Operation, RangeResponse, Relation, TxnRequest};
 use crate::steps::enter::{Entering, FoundPlace, unless_refused};
 use crate::txn::{self, none_after};
 
-/// The most keys per transaction. Each key and the session need one comparison and one operation,
-/// and the server allows 128 by default.
+/// Each key and the session need one comparison and one operation, and the server allows 128 by
+/// default.
 const TOGETHER: usize = 100;
 
-/// A request for several claims, none of which waits.
 struct EnteringAll<'a> {
     cluster: &'a Arc<EtcdCluster>,
     lease: LeaseId,
@@ -100,8 +99,7 @@ impl<'a> EnteringAll<'a> {
         Err(first.overtaken())
     }
 
-    /// Builds the transaction that grants all claims if their queues are empty, and otherwise reads
-    /// the queues.
+    /// If any queue is not empty, the transaction reads the queues instead.
     fn if_alone(&self, epoch: i64) -> TxnRequest {
         let below: Vec<_> = self.claims.iter().map(|claim| layout::below(&claim.key)).collect();
         let puts = self.each.iter().map(Entering::put_granted).collect();
@@ -112,7 +110,6 @@ impl<'a> EnteringAll<'a> {
         txn::in_epoch(&session, epoch, alone, puts, look)
     }
 
-    /// Finds each claim's position at `revision`.
     async fn look(
         &self,
         mut pages: impl Iterator<Item = RangeResponse>,

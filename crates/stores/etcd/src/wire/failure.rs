@@ -7,7 +7,6 @@ use leasehold_store::failure;
 use leasehold_store::tls;
 use tonic::{Code, ConnectError, Status};
 
-/// Why one attempt on one member failed.
 pub(crate) type Failure = failure::Failure<Sign>;
 
 /// How to handle a failure.
@@ -33,7 +32,6 @@ impl failure::Sign for Sign {}
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    /// This member is unavailable, and the request had no effect.
     fn of_member(detail: impl Into<String>) -> Self {
         Self::new(ErrorKind::Unavailable, detail).with(Sign::Member)
     }
@@ -44,8 +42,8 @@ pub(crate) impl Failure {
     }
 }
 
-/// Classifies a gRPC status. etcd uses one code for several errors, so this also matches on the
-/// messages, which have not changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
+/// etcd uses one code for several errors, so this also matches on the messages, which have not
+/// changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
 pub(super) fn read(status: &Status) -> Failure {
     let text = status.message();
     let says = |part: &str| text.contains(part);
@@ -114,7 +112,6 @@ fn of_token(status: &Status) -> Failure {
     Failure::new(ErrorKind::Denied, detail).because(status.message()).with(Sign::Token)
 }
 
-/// The member is unavailable or unreachable.
 fn of_connection(status: &Status) -> Failure {
     let (mut first, mut connected) = (None, true);
     let mut source = status.source();

@@ -16,7 +16,6 @@ use crate::proto::AuthenticateRequest;
 const LOGIN: Duration = Duration::from_secs(10);
 
 impl Wire {
-    /// Returns the cached auth token, or logs in if there is none.
     pub(super) async fn token(&self, at: usize) -> Result<LoginToken, Failure> {
         let known = self.token.lock().clone();
         if !matches!(known, LoginToken::Unknown) {
@@ -36,7 +35,6 @@ impl Wire {
         Ok(token)
     }
 
-    /// Makes the next request authenticate again.
     pub(crate) fn forget_token(&self) {
         if self.config.login.has_password() {
             *self.token.lock() = LoginToken::Unknown;
