@@ -11,15 +11,13 @@ use super::nodes::{line_in, line_path, read_line, read_node};
 use super::paths::{key_of, text_of};
 use super::wire::{ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Sign, Stat};
 
-/// The most nodes that a listing reads. An ensemble may have millions that are not locks.
+/// An ensemble may have millions of nodes that are not locks.
 const NODES_MAX: usize = 200_000;
-/// The most children that the check for waiters lists. A holder runs it once per quantum.
+/// A holder runs the check for waiters once per quantum.
 const FEW: i32 = 16;
-/// The most concurrent requests.
 const BATCH: usize = 512;
 
-/// Returns a key's first `most` holders and first `most` waiters, and counts the rest. This lists
-/// all nodes, but only reads the data of the holders and the first waiters.
+/// Lists all nodes, but only reads the data of the holders and the first `most` waiters.
 pub(super) async fn head(
     link: &EnsembleLink,
     config: &Config,
@@ -148,8 +146,8 @@ pub(super) async fn keys(
     Ok(found)
 }
 
-/// Visits one node for [`keys`]. Returns its key if that should be listed, and the children that
-/// may lead to other matching keys.
+/// Returns the node's key if that should be listed, and the children that may lead to other
+/// matching keys.
 async fn look_at(
     link: &EnsembleLink,
     config: &Config,
@@ -195,7 +193,6 @@ async fn has_ours(
     Ok(false)
 }
 
-/// Whether this node or a descendant can belong to a key that starts with `prefix`.
 fn leads_to(path: &str, prefix: &str) -> bool {
     let Some(text) = text_of(path) else { return false };
     text.starts_with(prefix) || prefix.starts_with(&format!("{text}/"))

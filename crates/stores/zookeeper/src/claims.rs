@@ -10,11 +10,9 @@ use parking_lot::Mutex;
 use super::label;
 use super::wire::LinkEvent;
 
-/// The maximum total size of a session's node paths, in bytes.
-///
-/// Closing the session is one transaction that contains them all. If it exceeds 2,097,150 bytes
-/// (with the default `jute.maxbuffer`), the servers write it but cannot read it back, and can then
-/// neither continue nor restart (ZOOKEEPER-4306).
+/// Closing a session is one transaction that contains all of its node paths. If that exceeds
+/// 2,097,150 bytes (with the default `jute.maxbuffer`), the servers write it but cannot read it
+/// back, and can then neither continue nor restart (ZOOKEEPER-4306).
 const PATHS_MAX: usize = 2_000_000;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,12 +28,11 @@ pub(super) struct ClaimNode {
     pub(super) spare: Option<Fences>,
 }
 
-/// What is known about a claim's node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ClaimSeat {
     /// A node may exist, because one was requested or another handle may have created it.
     Doubtful,
-    /// The claim has this node. `holds` is true if it is known to be granted.
+    /// `holds` is true if the claim is known to be granted.
     Known { node: ClaimNode, holds: bool },
 }
 
@@ -59,7 +56,6 @@ struct ClaimsState {
     leaving: HashSet<ClaimId>,
     /// The claims that watch each path. A watch fires once, and is lost with its connection.
     watches: HashMap<String, HashMap<ClaimId, NodeWatch>>,
-    /// The watched paths of each claim.
     watching: HashMap<ClaimId, HashSet<String>>,
     /// For each waiter, the nodes whose deletion grants it the lock. Nothing else blocks it, and no
     /// new node can get ahead of it.
@@ -73,12 +69,10 @@ struct NodeWatch {
     units: u32,
 }
 
-/// The watch's state on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum WatchProgress {
-    /// The watch has been or is about to be requested.
     Asked,
-    /// The server reported new data, and the watch was requested again.
+    /// The server reported new data, which consumed the watch.
     Told,
     Watches,
 }
@@ -140,8 +134,8 @@ impl SessionClaims {
         self.state.lock().seats.get(&claim).cloned()
     }
 
-    /// Call this before requesting a node whose path has this `length`. Returns `false` and changes
-    /// nothing if the session has no room for another node.
+    /// Must be called before requesting a node whose path has this `length`. Returns `false` and
+    /// changes nothing if the session has no room for another node.
     pub(super) fn doubt(&self, claim: ClaimId, length: usize) -> bool {
         let mut state = self.state.lock();
         // Each path has a length prefix.
@@ -155,8 +149,7 @@ impl SessionClaims {
         true
     }
 
-    /// Records a claim's node. A known node keeps its spare fencing tokens, because tasks may
-    /// already have some of them.
+    /// A known node keeps its spare fencing tokens, because tasks may already have some of them.
     pub(super) fn seated(&self, claim: ClaimId, node: ClaimNode) {
         let mut state = self.state.lock();
         match state.seats.get(&claim) {
@@ -165,7 +158,6 @@ impl SessionClaims {
         }
     }
 
-    /// Takes a hold's spare fencing tokens.
     pub(super) fn reserve(&self, claim: ClaimId) -> Option<Fences> {
         match self.state.lock().seats.get_mut(&claim)? {
             ClaimSeat::Known { node, holds: true } => node.spare.take(),
@@ -192,12 +184,11 @@ impl SessionClaims {
         self.state.lock().seats.contains_key(&claim)
     }
 
-    /// Whether another handle opened the session and this one knows of no claims in it.
     pub(super) fn is_idle_guest(&self) -> bool {
         self.is_resumed && self.state.lock().seats.is_empty()
     }
 
-    /// Marks the claim's node as doubtful if it has to be looked up before entering.
+    /// Marks the claim's node as in doubt if it has to be looked up before entering.
     ///
     /// After a release without a response, the node may be gone although a lagging member still
     /// lists it. In a resumed session, another handle may have created a node, and a second one
@@ -228,8 +219,7 @@ impl SessionClaims {
         claims.entry(claim).or_default().server != WatchProgress::Watches
     }
 
-    /// Like [`Self::watch`], for a request whose response is not read. The watch is treated as set
-    /// as soon as it is requested.
+    /// Like [`Self::watch`], for a request whose response is not read.
     pub(super) fn watch_unheard(&self, path: &str, claim: ClaimId) -> bool {
         let news = self.watch(path, claim);
         self.watched(path, claim, u32::MAX);
@@ -265,8 +255,7 @@ impl SessionClaims {
         }
     }
 
-    /// Records that deleting any of these nodes grants the claim, as long as they and its own node
-    /// are watched.
+    /// Deleting any of these nodes grants the claim, as long as they and its own node are watched.
     pub(super) fn decided_by(&self, claim: ClaimId, paths: HashSet<String>) {
         let mut state = self.state.lock();
         let Some(ClaimSeat::Known { node, .. }) = state.seats.get(&claim) else { return };
@@ -277,8 +266,8 @@ impl SessionClaims {
         }
     }
 
-    /// Handles a link event. Events arrive in transaction order, so the deletion of our own node is
-    /// reported before any later change.
+    /// Events arrive in transaction order, so the deletion of our own node is reported before any
+    /// later change.
     pub(super) fn told(&self, event: LinkEvent) {
         match event {
             LinkEvent::Deleted(path) => self.deleted(&path),
@@ -327,7 +316,6 @@ impl SessionClaims {
         }
     }
 
-    /// Makes the claims that needed this watch check again.
     fn refused(&self, path: &str) {
         let mut state = self.state.lock();
         for claim in state.watches.remove(path).unwrap_or_default().into_keys() {

@@ -32,12 +32,10 @@ pub(super) struct Config {
 }
 
 impl Config {
-    /// Parses a URL without doing any I/O.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("zookeepers");
         let port = match url.scheme {
@@ -70,7 +68,6 @@ impl Config {
         if self.tls.is_some() { "zookeepers" } else { "zookeeper" }
     }
 
-    /// The credentials for digest authentication.
     pub(super) fn digest(&self, account: &Account) -> Option<String> {
         let user = account.user.as_ref()?;
         // The server accepts any password, and treats a wrong one as a different identity.

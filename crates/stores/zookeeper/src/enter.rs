@@ -19,14 +19,13 @@ use super::nodes::{
 use super::session::Session;
 use super::wire::{ANY, Code, Failure, FailureExt as _, Request, Sign};
 
-/// How often a waiter checks anyway, although watches lose no events.
+/// Watches lose no events, but a waiter still checks this often.
 const RECHECK: Duration = Duration::from_secs(30);
-/// The length of the sequence number that the servers append to a path.
 const NUMBER: usize = 10;
 
 pub(super) enum Entered {
     At(Place),
-    /// The claim was rejected, because the queue has this different limit.
+    /// The queue has this different limit.
     Disagrees {
         limit: u32,
     },
@@ -60,7 +59,6 @@ impl Session {
                 if enter == Enter::Stay {
                     return Ok(Entered::Gone);
                 }
-                // The node is gone, so start over.
                 continue;
             };
             let Some(position) = lineup.position(name_of(&node.path)) else { continue };
@@ -117,8 +115,7 @@ impl Session {
         Ok(left)
     }
 
-    /// Resets a queue's sequence numbers by deleting the key's node. This only works if the node
-    /// has no children and no application data.
+    /// Deletes the key's node, which only works if it has no children and no application data.
     async fn count_anew(&self, claim: &Claim) -> LinkResult<()> {
         let path = line_path(&self.config, &claim.key);
         let Some((data, _)) = read_node(&self.link, path.clone()).await? else { return Ok(()) };
@@ -163,7 +160,7 @@ impl Session {
         Ok(Joined::There(node, lineup))
     }
 
-    /// Cleans up after a failed create, so that an error that claims to have no effect has none.
+    /// An error that claims to have no effect must leave no node behind.
     async fn not_created(&self, claim: &Claim, failure: Failure) -> Failure {
         if failure.sign == Sign::Cut {
             return failure;
@@ -196,7 +193,7 @@ impl Session {
         }
     }
 
-    /// Creates the node and lists the queue, in one round trip unless a parent was deleted.
+    /// Also lists the queue, in one round trip unless a parent was deleted.
     async fn create(&self, claim: &Claim, parent: &str) -> LinkResult<(ClaimNode, Vec<String>)> {
         let path = format!("{parent}/{}", self.config.dialect.prefix(claim));
         if !self.claims.doubt(claim.id, path.len() + NUMBER) {
@@ -227,7 +224,6 @@ impl Session {
         with_parents(&self.link, missing, parents, join).await
     }
 
-    /// Lists the queue, and returns it if the node is still there.
     async fn look(
         &self,
         claim: &Claim,
@@ -309,7 +305,6 @@ impl Session {
         ahead.map(Some)
     }
 
-    /// Describes what is ahead of the claim at `position`.
     async fn ahead(&self, claim: &Claim, lineup: &Lineup, position: usize) -> LinkResult<Ahead> {
         let rank = u32::try_from(position.saturating_sub(lineup.holders)).ok();
         let Some(head) = lineup.contenders.first() else {
@@ -498,7 +493,6 @@ pub(super) mod tests {
         let server = leasehold_testbed::ZooKeeper::start();
         let (_store, session) = session(&server.url()).await;
         let [other, twice] = [claim(1), claim(2)];
-        // This creates the key's node.
         enters(&session, &other).await;
         session.leave(&other).await.unwrap();
         let path = format!("/k/{}", session.config.dialect.prefix(&twice));

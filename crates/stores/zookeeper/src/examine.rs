@@ -15,9 +15,7 @@ use super::config::Config;
 use super::wire::{self, Code, EnsembleLink, Failure, LinkTimes, Request, Sign};
 use super::{TICKS_MIN, VISIT, ZooKeeper, patience};
 
-/// The node that lists the ensemble's members.
 const CONFIGURATION: &str = "/zookeeper/config";
-/// The server setting that these checks need.
 const WHITELIST: &str = "4lw.commands.whitelist=srvr, conf   # in zoo.cfg, on each member";
 
 #[async_trait]
@@ -117,7 +115,7 @@ async fn visit(config: &Config, member: &Member, examined: Examined) -> Result<E
     measured
 }
 
-/// Sends a four-letter command. Returns `None` if it fails or is not allowed.
+/// Returns `None` if the command fails or is not allowed.
 async fn say(config: &Config, member: &Member, word: &str) -> Option<String> {
     let answer = tokio::time::timeout(patience(VISIT), wire::say(config, member, word)).await;
     let answer = answer.ok()?.ok()?;
@@ -195,7 +193,6 @@ fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Find
     }
 }
 
-/// Checks whether the servers grant sessions with this TTL.
 fn judge_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Finding> {
     let mut found = vec![judge_timeout(ttl, granted, tick)];
     let least = tick * TICKS_MIN;
@@ -247,7 +244,6 @@ fn judge_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
     }
 }
 
-/// `members` are the lines of the ensemble's member list.
 fn judge_ensemble(
     members: Option<&[String]>,
     modes: &[Option<String>],

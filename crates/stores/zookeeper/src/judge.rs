@@ -76,9 +76,8 @@ impl Session {
         units
     }
 
-    /// Returns the queue's limit if it conflicts with the new claim at `position`. The first
-    /// leasehold claim sets it, because other libraries have no limit and conflicting claims are
-    /// about to withdraw.
+    /// The first leasehold claim sets the queue's limit, because other libraries have no limit and
+    /// conflicting claims are about to withdraw.
     pub(super) async fn disagreement(
         &self,
         claim: &Claim,

@@ -14,10 +14,9 @@ use leasehold_store::clock;
 use super::names::Contender;
 use super::wire::Stat;
 
-/// The format that this version writes.
 const FORMAT: u32 = 2;
 
-/// The prefix of the default note from `leasehold acquire` in 22aa289d, but not in 2145e984.
+/// Starts the default note from `leasehold acquire` in 22aa289d, but not in 2145e984.
 const ACQUIRE: &str = "acquire for process ";
 
 pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
@@ -32,8 +31,8 @@ pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     label.finish().into_bytes()
 }
 
-/// Returns a node's data after an amendment. `named` is the number of units in its name, which
-/// cannot change, so the data records any lower number.
+/// `named` is the number of units in the node's name, which cannot change, so the data records any
+/// lower number.
 pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<u8> {
     let units = units(data).min(wanted);
     let mut label = form_urlencoded::Serializer::new(String::new());
@@ -79,7 +78,6 @@ pub(super) fn refusal(data: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// Describes a holder, including its fencing token.
 pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = party(contender, data, stat);
     let (fence, plain) = (Some(block::first(stat.created)), Some(block::plain(stat.created)));
@@ -94,8 +92,8 @@ pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     party
 }
 
-/// Describes a contender without its fencing token. The remaining time is unknown, because the
-/// servers do not report when a session was last renewed.
+/// Omits the fencing token. The remaining time is unknown, because the servers do not report when a
+/// session was last renewed.
 pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = Party::new(contender.share.units, contender.share.limit);
     party.age = age(stat.created_at);

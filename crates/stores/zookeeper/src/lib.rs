@@ -58,7 +58,6 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// ZooKeeper's default `tickTime`.
 const USUAL_TICK: Duration = Duration::from_secs(2);
 
 const GUARANTEES: Guarantees = {
@@ -88,7 +87,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// The minimum TTL in ticks. A renewal waits for half a tick, and there must be time to retry it.
+/// A renewal waits for half a tick, and there must be time to retry it.
 const TICKS_MIN: u32 = 5;
 
 /// A lock store backed by a ZooKeeper ensemble. Clones share the same sessions.
@@ -196,7 +195,7 @@ impl ZooKeeper {
         Ok(id)
     }
 
-    /// Returns the session, and resumes it from its id if this handle does not have it.
+    /// Resumes the session from its id if this handle does not have it.
     async fn session(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
         if let Some(session) = self.carried(id) {
             return Ok(session);
@@ -326,7 +325,6 @@ impl ZooKeeper {
     }
 }
 
-/// Returns an error message if the TTL is too short for servers with this `tick`.
 fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
     let min = tick * TICKS_MIN;
     (ttl < min).then(|| {
@@ -337,7 +335,6 @@ fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
     })
 }
 
-/// The timeout of a temporary session for one request.
 const VISIT: Duration = Duration::from_secs(30);
 
 /// How long to wait for one member before trying another. Several attempts must fit in a TTL, but a

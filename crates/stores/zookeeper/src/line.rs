@@ -6,7 +6,6 @@ use leasehold_core::line::{Share, holders};
 
 use super::names::{Contender, Recipe};
 
-/// The most obstacles to evaluate individually.
 const FEW: usize = 32;
 
 /// A key's holders and waiters, called *contenders*, in arrival order.
@@ -18,7 +17,6 @@ pub(super) struct Lineup {
 }
 
 impl Lineup {
-    /// Builds the queue from the names of a key's child nodes.
     pub(super) fn of(children: &[String]) -> Self {
         let mut contenders: Vec<Contender> =
             children.iter().filter_map(|name| Contender::parse(name)).collect();
@@ -47,7 +45,6 @@ impl Lineup {
         self
     }
 
-    /// Lowers the units of the contenders at these positions.
     pub(super) fn amend(&mut self, units: impl IntoIterator<Item = (usize, u32)>) {
         for (position, units) in units {
             let share = &mut self.contenders[position].share;
@@ -94,11 +91,11 @@ impl Lineup {
         position - near.count()..position
     }
 
-    /// The [obstacles](Self::obstacles) whose deletion alone grants `position`. No claim can get
+    /// The [blockers](Self::obstacles) whose deletion alone grants `position`. No claim can get
     /// ahead of it, and other deletions only make more room. Curator's writers are excluded,
     /// because a reader may take their place.
     pub(super) fn deciding(&self, position: usize) -> impl Iterator<Item = &Contender> {
-        // With more obstacles, it is cheaper to query the server again.
+        // With more blockers, it is cheaper to query the server again.
         let few = Some(self.obstacles(position)).filter(|some| some.len() <= FEW);
         few.unwrap_or_default().iter().filter(move |one| {
             let line = self.contenders[..=position].iter().filter(|other| other != one);
@@ -121,7 +118,6 @@ fn shares<'a>(line: impl IntoIterator<Item = &'a Contender>) -> impl Iterator<It
     })
 }
 
-/// Whether `one` alone blocks our `waiter`.
 fn blocks(one: &Contender, waiter: &Contender) -> bool {
     let units = u64::from(one.share.units) + u64::from(waiter.share.units);
     units > u64::from(one.share.limit.min(waiter.share.limit))

@@ -13,11 +13,10 @@ pub(super) enum Dialect {
     Kazoo,
 }
 
-/// The markers that precede a contender's sequence number. They come from Curator's mutex (and the
-/// recipe in ZooKeeper's documentation), its read-write lock, its leader latch, and kazoo's locks.
+/// These come from Curator's mutex (and the recipe in ZooKeeper's documentation), its read-write
+/// lock, its leader latch, and kazoo's locks.
 const MARKS: [&str; 6] = ["lock-", "__READ__", "__WRIT__", "latch-", "__lock__", "__rlock__"];
 
-/// A holder or waiter, as its node name describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contender {
     pub(super) name: String,
@@ -32,7 +31,6 @@ pub(super) struct Contender {
     pub(super) recipe: Option<Recipe>,
 }
 
-/// Another library's recipe that differs from a mutex.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Recipe {
     /// A Curator or kazoo reader, which only shares the lock with other readers.
@@ -79,14 +77,13 @@ impl Contender {
         self.claim.is_some() && self.share.units > 1
     }
 
-    /// Whether the sequence number is unique. Since ZooKeeper 3.6, the counter stops at its maximum
-    /// (`DataTree.createNode`). Later nodes repeat that number, or get negative ones if several are
-    /// created at once, so their order is unknown.
+    /// Since ZooKeeper 3.6, the counter stops at its maximum (`DataTree.createNode`). Later nodes
+    /// repeat that number, or get negative ones if several are created at once, so their order is
+    /// unknown.
     pub(super) fn is_numbered(&self) -> bool {
         (0..i32::MAX).contains(&self.sequence)
     }
 
-    /// Parses a child node's name. Returns `None` if it is not a contender.
     pub(super) fn parse(name: &str) -> Option<Self> {
         let (front, sequence) = split_sequence(name)?;
         let marked = MARKS.iter().find_map(|mark| front.strip_suffix(mark).map(|who| (who, *mark)));
@@ -117,15 +114,15 @@ impl Contender {
         Some(contender)
     }
 
-    /// Another library's contender, which is treated as exclusive unless it is certainly a reader.
+    /// Another library's contender is treated as exclusive unless it is certainly a reader.
     fn foreign(name: &str, sequence: i32, recipe: Option<Recipe>) -> Self {
         let share = if recipe == Some(Recipe::Reader) { Share::READER } else { Share::MUTEX };
         Self { name: name.to_owned(), sequence, claim: None, share, recipe }
     }
 }
 
-/// Splits the sequence number off a name. Java formats it with `%010d`, which gives ten characters
-/// including any sign, or a sign and ten digits for the lowest numbers.
+/// Java formats the sequence number with `%010d`, which gives ten characters including any sign, or
+/// a sign and ten digits for the lowest numbers.
 fn split_sequence(name: &str) -> Option<(&str, i32)> {
     let bytes = name.as_bytes();
     let begin = bytes.len().checked_sub(10)?;
@@ -146,7 +143,6 @@ fn split_sequence(name: &str) -> Option<(&str, i32)> {
     Some((front, format!("-{tail}").parse().ok()?))
 }
 
-/// The part of a name that identifies its client.
 struct Who {
     claim: ClaimId,
     /// `None` for a mutex.

@@ -15,11 +15,10 @@ use super::line::Lineup;
 use super::paths::path_of;
 use super::wire::{Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TypedRequest};
 
-/// The most attempts for a write that conflicts with other clients' writes.
 pub(super) const LOOKS: u32 = 16;
-/// How many times to recreate parents that the server deleted because they were empty.
+/// The server may delete a new parent while it is still empty.
 const PARENTS: u32 = 5;
-/// How often the servers delete empty containers (`znode.container.checkIntervalMs`).
+/// The servers' `znode.container.checkIntervalMs`.
 const SWEEP: Duration = Duration::from_mins(1);
 
 pub(super) type LinkResult<T> = Result<T, Failure>;
@@ -45,7 +44,7 @@ impl UsedParents {
     }
 }
 
-/// Reads an up-to-date queue. The member may lag behind the leader, so it is synced first.
+/// The member may lag behind the leader, so it is synced first.
 pub(super) async fn read_line(link: &EnsembleLink, parent: &str) -> LinkResult<Lineup> {
     let synced = link.ask(Request::sync(parent.to_owned()));
     let children = link.ask(Request::children(parent.to_owned()));
@@ -53,7 +52,7 @@ pub(super) async fn read_line(link: &EnsembleLink, parent: &str) -> LinkResult<L
     line_in(children.await)
 }
 
-/// Parses a listing as a queue, which is empty if the parent does not exist.
+/// The queue is empty if the parent does not exist.
 pub(super) fn line_in(answer: LinkResult<Vec<String>>) -> LinkResult<Lineup> {
     match answer {
         Ok(children) => Ok(Lineup::of(&children)),
@@ -91,7 +90,6 @@ pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
     Err(refusal)
 }
 
-/// Reads a node, or returns `None` if it does not exist.
 pub(super) async fn read_node(
     link: &EnsembleLink,
     path: String,
@@ -136,7 +134,6 @@ pub(super) fn ancestors(path: &str) -> impl Iterator<Item = String> {
         .chain([path.to_owned()])
 }
 
-/// Extracts the upper bound on a node's units, or `None` if the node is gone.
 pub(super) fn units_in(answer: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<u32>> {
     Ok(node_in(answer)?.map(|(data, _)| label::units(&data)))
 }

@@ -65,7 +65,6 @@ fn encode(segment: &str, first: bool, path: &mut String) {
         if matches!(character, '%' | '/') || is_refused(character) || (mistaken && at == 0) {
             let mut buffer = [0; 4];
             for byte in character.encode_utf8(&mut buffer).bytes() {
-                // Writing to a `String` cannot fail.
                 let _ = write!(path, "%{byte:02X}");
             }
         } else {
@@ -74,13 +73,12 @@ fn encode(segment: &str, first: bool, path: &mut String) {
     }
 }
 
-/// The characters that ZooKeeper's `PathUtils.validatePath` rejects. It checks UTF-16 units and
-/// rejects surrogates, which rules out everything above U+FFFF.
+/// See ZooKeeper's `PathUtils.validatePath`. It checks UTF-16 units and rejects surrogates, which
+/// rules out everything above U+FFFF.
 const fn is_refused(character: char) -> bool {
     matches!(character, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..)
 }
 
-/// Whether ZooKeeper accepts this path segment.
 pub(super) fn is_plain_segment(segment: &str) -> bool {
     !matches!(segment, "" | "." | "..") && !segment.contains(is_refused)
 }

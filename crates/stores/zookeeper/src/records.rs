@@ -30,10 +30,8 @@ use super::wire::{
     ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TogetherOutcome, TypedRequest,
 };
 
-/// How long an expired record is kept, which is longer than any request from before its expiry can
-/// be in flight.
+/// Longer than any request from before a record's expiry can be in flight.
 const AFTER: Duration = Duration::from_mins(10);
-/// One in `EACH` new records triggers a sweep, which checks at most `SWEPT` records.
 const EACH: u64 = 16;
 const SWEPT: usize = 64;
 
@@ -104,7 +102,6 @@ fn latest(nodes: &RecordNodes) -> Option<&FoundRecord> {
     nodes.iter().flatten().max_by_key(|found| found.stat.written)
 }
 
-/// The record, unless it has expired by `now`.
 fn present(nodes: &RecordNodes, now: Duration) -> Option<&FoundRecord> {
     latest(nodes).filter(|found| now < found.ends())
 }
@@ -113,8 +110,7 @@ fn parent_of(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(parent, _)| parent)
 }
 
-/// The requests that write a record. `versions` has each node's expected version, or `None` if the
-/// node must not exist.
+/// `versions` has each node's expected version, or `None` if the node must not exist.
 fn writes(
     paths: &[String],
     versions: impl IntoIterator<Item = Option<i32>>,
@@ -135,7 +131,6 @@ impl Records<'_> {
         Ok(Reading { written, at: Some(at) })
     }
 
-    /// Lists the keys with `prefix` that have a record, with each record's remaining time.
     pub(super) async fn list(&self, prefix: &str) -> LinkResult<Vec<(Key, Duration)>> {
         let (now, mut found) = (self.now().await?, BTreeMap::new());
         for parent in 0..=u8::MAX {
@@ -205,8 +200,8 @@ impl Records<'_> {
         Ok(try_join_all(parents.into_iter().map(guard)).await?.into_iter().flatten().collect())
     }
 
-    /// Reads the leader's time and the nodes. Both are up to date, because the first request is a
-    /// write that a majority accepts.
+    /// The leader's time and the nodes are both up to date, because the first request is a write
+    /// that a majority accepts.
     async fn look(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
         let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY));
         match futures::join!(ticked, self.nodes(paths)) {
@@ -258,7 +253,6 @@ impl Records<'_> {
         with_parents(self.link, Vec::new(), parents, commit).await
     }
 
-    /// The requests that create all ancestors of `path`, root first.
     fn parents(&self, path: &str) -> Vec<TypedRequest<()>> {
         // The chroot's nodes are containers, as they are for queues. Our own nodes are persistent.
         let create = |path: String| {
@@ -336,7 +330,7 @@ impl Session {
     }
 }
 
-/// Whether the transaction succeeded. Any failure other than a write conflict is an error.
+/// Any failure other than a write conflict is an error.
 fn is_done(outcome: TogetherOutcome) -> LinkResult<bool> {
     match outcome {
         TogetherOutcome::Done => Ok(true),

@@ -13,7 +13,6 @@ use super::names::Contender;
 use super::nodes::{LinkResult, UsedParents, name_of};
 use super::wire::{Code, Credentials, EnsembleLink, Failure, NO_VERSION, Request, Sign};
 
-/// A leasehold session, which maps to one ZooKeeper session.
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) config: Arc<Config>,
@@ -30,18 +29,16 @@ pub(super) struct Session {
     pub(super) relay: Duration,
 }
 
-/// Encodes a session id, with which another process can resume the session.
+/// Another process can resume the session with this id.
 pub(super) fn session_id(credentials: &Credentials, ttl: Duration) -> SessionId {
     use std::fmt::Write as _;
     let mut text = format!("{:016x}", credentials.id);
     for byte in &credentials.password {
-        // Writing to a `String` cannot fail.
         let _ = write!(text, "{byte:02x}");
     }
     SessionId::new(&format!("{text}-{}", ttl.as_millis()))
 }
 
-/// The inverse of [`session_id`].
 pub(super) fn credentials(session: &SessionId) -> Option<(Credentials, Duration)> {
     let (hex, ttl) = session.as_str().split_once('-')?;
     if hex.len() != 48 || !hex.bytes().all(|digit| digit.is_ascii_hexdigit()) {

@@ -24,7 +24,6 @@ impl ZooKeeper {
     }
 }
 
-/// Replaces a "session expired" failure with `otherwise`.
 fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
     match answer {
         Err(Failure { sign: Sign::Ended, .. }) => Ok(otherwise),

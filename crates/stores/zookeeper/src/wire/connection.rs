@@ -12,13 +12,13 @@ use tokio::sync::oneshot;
 use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request};
 
-/// The maximum response size, which fits the names of a million nodes.
+/// Fits the names of a million nodes.
 const ANSWER_MAX: usize = 256 << 20;
 
-/// The read buffer's size. A short response is about 100 bytes.
+/// A short response is about 100 bytes.
 const READ: usize = 4096;
 
-/// The most requests in flight. The server handles them in order, so a renewal waits for them all.
+/// The server handles requests in order, so a renewal waits for all that are in flight.
 const AT_ONCE: usize = 512;
 
 /// Where to send a response, or `None` if no caller is waiting.
@@ -74,7 +74,6 @@ impl LinkConnection {
         }
     }
 
-    /// When the oldest pending request times out.
     pub(super) fn overdue_at(&self, patience: Duration) -> Option<Moment> {
         self.sent.front().map(|sent| sent.at + patience)
     }
@@ -83,9 +82,9 @@ impl LinkConnection {
         self.overdue_at(patience).is_some_and(|overdue| overdue <= clock::now())
     }
 
-    /// Queues a request. If there is a backlog, a renewal skips ahead, because it would be too late
-    /// behind thousands of claims. A renewal's own requests stay in order, because its node listing
-    /// must follow its write.
+    /// If there is a backlog, a renewal skips ahead, because it would be too late behind thousands
+    /// of claims. A renewal's own requests stay in order, because its node listing must follow its
+    /// write.
     pub(super) fn line_up(&self, outgoing: Outgoing, unsent: &mut VecDeque<Outgoing>) {
         let overtakes = self.sent.len() + unsent.len() >= AT_ONCE && outgoing.request.renews();
         let at = if overtakes {
@@ -96,7 +95,6 @@ impl LinkConnection {
         unsent.insert(at, outgoing);
     }
 
-    /// Sends queued requests, up to the in-flight limit.
     pub(super) fn send(&mut self, unsent: &mut VecDeque<Outgoing>, next_xid: &mut i32) {
         while self.sent.len() < AT_ONCE
             && let Some(outgoing) = unsent.pop_front()
@@ -139,7 +137,6 @@ impl LinkInput {
     }
 }
 
-/// The first frame of `input`, if it is complete.
 pub(super) fn frame(input: &[u8]) -> Result<Option<&[u8]>, Failure> {
     let Some((length, rest)) = input.split_first_chunk::<4>() else {
         return Ok(None);

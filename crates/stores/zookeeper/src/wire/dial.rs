@@ -13,10 +13,9 @@ use super::failure::{Failure, FailureExt as _};
 use super::message::{self, Credentials};
 use crate::config::Config;
 
-/// The maximum size of a handshake response. ZooKeeper's is about 40 bytes.
+/// ZooKeeper's handshake response is about 40 bytes.
 const HANDSHAKE_MAX: u32 = 1024;
 
-/// The maximum size of a response to a four-letter command.
 const WORD_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Clone)]
@@ -34,7 +33,6 @@ pub(super) struct Connected {
     pub(super) sent: Moment,
 }
 
-/// Connects to one member, and opens or resumes a session.
 pub(super) async fn dial(
     config: &Config,
     member: &Member,
@@ -75,7 +73,7 @@ async fn handshake(
     }
 }
 
-/// Sends a four-letter command, which bypasses the normal protocol, and returns the response.
+/// Four-letter commands bypass the normal protocol.
 pub(in super::super) async fn say(
     config: &Config,
     member: &Member,
@@ -92,7 +90,7 @@ fn cut(error: io::Error) -> Failure {
     dial::unreachable(error).into()
 }
 
-/// Adds a hint, because a server silently closes a new connection if the address has too many.
+/// A server silently closes a new connection if the address has too many.
 fn hung_up(failure: Failure) -> Failure {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
     let error = failure.source.as_deref().and_then(|source| source.downcast_ref::<io::Error>());

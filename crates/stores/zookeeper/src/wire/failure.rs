@@ -25,12 +25,10 @@ impl failure::Sign for Sign {}
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    /// No member responds.
     fn unreachable(detail: impl Into<String>) -> Self {
         Self::new(ErrorKind::Unavailable, detail)
     }
 
-    /// The response is not from a ZooKeeper server.
     fn foreign() -> Self {
         Self::unreachable("the server at this address does not speak the ZooKeeper protocol")
     }
@@ -45,7 +43,6 @@ pub(crate) impl Failure {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown().with(Sign::Cut)
     }
 
-    /// The response belongs to a different kind of request.
     fn strange_answer() -> Self {
         let detail = "the server's response does not match the request";
         Self::new(ErrorKind::Corrupt, detail).outcome_unknown().with(Sign::Cut)

@@ -1,10 +1,8 @@
 //! Jute, ZooKeeper's serialization format: big-endian numbers and length-prefixed byte strings.
 
-/// The bytes do not follow the protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Garbled;
 
-/// Builds a length-prefixed frame.
 #[derive(Debug)]
 pub(super) struct FrameWriter(Vec<u8>);
 

@@ -28,14 +28,14 @@ use crate::config::Config;
 /// The backoff range between rounds of trying all members.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// The minimum timeout for the first connection, when no lease is at stake yet.
+/// No lease is at stake yet during the first connection.
 const OPENING: Duration = Duration::from_secs(3);
 
 /// Most holds are released within this time. They skip the watch, which would add a tenth to the
 /// cost of acquiring and releasing.
 const BRIEF: Duration = Duration::from_millis(50);
 
-/// How long a waiter waits before checking again, after another process took over its session.
+/// How long a waiter waits after another process took over its session.
 const TAKEN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy)]
@@ -50,10 +50,8 @@ pub(in super::super) struct LinkTimes {
     pub(in super::super) detached: bool,
 }
 
-/// A watch event or a change in the link's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) enum LinkEvent {
-    /// A watched node was deleted.
     Deleted(String),
     /// A watched node's data changed, which consumed the watch. The link watches it again, and the
     /// node's next event is `Seen` or `Deleted`.
@@ -100,7 +98,6 @@ impl fmt::Debug for EnsembleLink {
 #[derive(Debug, Default)]
 struct LinkState {
     ended: AtomicBool,
-    /// Whether the link is disconnected.
     broken: AtomicBool,
     /// When the latest handshake was sent, in nanoseconds.
     connected: AtomicU64,
@@ -185,7 +182,7 @@ impl EnsembleLink {
         let _ = self.outgoing.send(Outgoing { request, reply: None });
     }
 
-    /// Deletes a node without waiting for the response, which may be behind thousands of others.
+    /// Does not wait for the response, which may be behind thousands of others.
     pub(in super::super) fn delete(&self, path: String) {
         let request = Request::Delete { path, version: message::ANY };
         let _ = self.outgoing.send(Outgoing { request, reply: None });
@@ -227,7 +224,6 @@ struct LinkTask {
     unsent: VecDeque<Outgoing>,
     listener: LinkListener,
     pace: LinkTimes,
-    /// When the server last responded.
     heard: Moment,
     next_xid: i32,
     backoff: Backoff,
@@ -278,7 +274,6 @@ impl LinkTask {
         }
     }
 
-    /// Sends requests and reads responses until the connection breaks.
     async fn serve(&mut self, connection: &mut LinkConnection) -> Failure {
         loop {
             connection.send(&mut self.unsent, &mut self.next_xid);
@@ -300,7 +295,6 @@ impl LinkTask {
                 }
                 Some(outgoing) = self.requests.recv() => {
                     connection.line_up(outgoing, &mut self.unsent);
-                    // Batch the requests that are already queued.
                     while let Ok(outgoing) = self.requests.try_recv() {
                         connection.line_up(outgoing, &mut self.unsent);
                     }
@@ -346,7 +340,7 @@ impl LinkTask {
         Ok(())
     }
 
-    /// Delivers a response. Returns an error if the connection must be closed.
+    /// Returns an error if the connection must be closed.
     fn answered(&self, sent: SentRequest, code: Code, body: &[u8]) -> Result<(), Failure> {
         let SentRequest { request, reply, .. } = sent;
         let (answer, end) = match code {
@@ -408,7 +402,6 @@ impl LinkTask {
         }
     }
 
-    /// Tells all callers that the session is gone.
     async fn end(&mut self) {
         self.shared.ended.store(true, Ordering::Release);
         self.requests.close();
@@ -422,8 +415,8 @@ impl LinkTask {
     }
 }
 
-/// Whether the member received the request. A permission error also proves that: ZooKeeper 3.8.4,
-/// 3.9.2 and later reject a `Touch` unless the user may read the root.
+/// A permission error also proves that the member received the request: ZooKeeper 3.8.4, 3.9.2 and
+/// later reject a `Touch` unless the user may read the root.
 fn heard(answer: Result<(), Failure>) -> Result<(), Failure> {
     match answer {
         Ok(()) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => Ok(()),

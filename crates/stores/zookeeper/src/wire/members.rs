@@ -40,7 +40,7 @@ impl Preferred {
         Self { first, members: (0..members).map(member).collect() }
     }
 
-    /// Shortens the reconnect backoff until the result is dropped, because a hold depends on it.
+    /// Lasts until the result is dropped. Use it for requests that a hold depends on.
     pub(in super::super) fn for_a_hold(&self) -> Hurry<'_> {
         self.members[0].pace.hurry()
     }
@@ -92,7 +92,6 @@ impl MemberDialer {
         }
     }
 
-    /// The members, starting with the preferred one.
     fn order(&self) -> impl Iterator<Item = usize> + use<> {
         let members = self.config.members.len();
         let first = self.preferred.first.load(Ordering::Relaxed);

@@ -30,7 +30,6 @@ pub(in super::super) enum Request {
     Container {
         path: String,
     },
-    /// Creates a persistent node.
     Create {
         path: String,
         data: Vec<u8>,
@@ -168,8 +167,8 @@ impl Request {
         matches!(self, Self::Touch | Self::Ephemerals | Self::Delete { version: NO_VERSION, .. })
     }
 
-    /// Encodes this request. With `private`, created nodes are restricted to this user. Otherwise
-    /// anyone has full access, as with Curator and kazoo.
+    /// With `private`, created nodes are restricted to this user. Otherwise anyone has full access,
+    /// as with Curator and kazoo.
     pub(super) fn frame(&self, xid: i32, private: bool) -> Vec<u8> {
         let mut frame = FrameWriter::new();
         frame.int(xid).int(self.opcode());
@@ -245,8 +244,7 @@ fn create(frame: &mut FrameWriter, path: &str, data: &[u8], private: bool, flags
     frame.text(path).bytes(data).int(1).int(ALL_PERMISSIONS).text(scheme).text(id).int(flags);
 }
 
-/// Decodes a `multi` response. If one step failed, all have an error code, which is 0 for the steps
-/// before it.
+/// If one step of a `multi` failed, all have an error code, which is 0 for the steps before it.
 fn together(requests: &[Request], body: &mut FrameReader<'_>) -> Result<TogetherOutcome, Garbled> {
     for step in 0..requests.len() {
         let (kind, _done, _error) = (body.int()?, body.bool()?, body.int()?);
@@ -276,7 +274,6 @@ pub(super) fn auth_frame(secret: &[u8]) -> Vec<u8> {
     frame.finish()
 }
 
-/// Decodes a frame's header and determines its kind.
 pub(super) fn read(frame: &[u8]) -> Result<Frame<'_>, Garbled> {
     let mut reader = FrameReader::new(frame);
     let (xid, zxid, code) = (reader.int()?, reader.long()?, reader.int()?);
@@ -308,7 +305,6 @@ impl std::fmt::Debug for Credentials {
     }
 }
 
-/// Encodes the handshake that opens or resumes a session.
 pub(super) fn connect_frame(
     resumed: Option<&Credentials>,
     timeout_ms: i32,

@@ -3,7 +3,6 @@
 use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request, Stat, TogetherOutcome};
 
-/// A request whose response is an `A`.
 #[derive(Debug, Clone)]
 pub(in super::super) struct TypedRequest<A> {
     request: Request,
@@ -24,7 +23,6 @@ impl TypedRequest<Stat> {
     }
 }
 
-/// Typed constructors for the variants.
 impl Request {
     /// The response is the node's path and the transaction that created it.
     pub(in super::super) fn join(path: String, data: Vec<u8>) -> TypedRequest<(String, i64)> {
