@@ -12,15 +12,14 @@ use parking_lot::Mutex;
 use crate::sql::{self, RowPart};
 use crate::wire::{Answer, Refusal, Row, Trouble, Wire};
 
-/// The most rows per statement.
 const MOST: usize = 64;
 /// Longer values are sent individually, which keeps a statement below 1 MB.
 const LONGEST_VALUE: usize = 8192;
 /// How long the next batch waits for the previous one, whose connection may hang.
 const TURN: Duration = Duration::from_millis(100);
-/// How long batching pauses after a rejected batch, as on a server without `SKIP LOCKED`.
+/// A server without `SKIP LOCKED` would reject every batch.
 const AFTER_REFUSAL: Duration = Duration::from_mins(1);
-/// How long batching pauses after a failure that the batch may not have caused.
+/// Shorter, because the batch may not have caused the failure.
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,7 +35,7 @@ pub(crate) enum Verb {
 /// individually.
 type RowOutcome = Result<Option<Row>, Trouble>;
 
-/// A statement in flight, which may outlast its batch's turn.
+/// A statement in flight, which may outlast `TURN`.
 type SentBatch = Shared<BoxFuture<'static, Arc<[RowOutcome]>>>;
 
 pub(crate) struct Batcher {

@@ -80,7 +80,7 @@ const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
     ]
 };
 
-/// The option that allows a cleartext login, as named by the `mysql` CLI and the Go driver.
+/// As named by the `mysql` CLI and the Go driver.
 const CLEARTEXT: [&str; 2] = ["enable-cleartext-plugin", "allowCleartextPasswords"];
 
 const SOCKET: [&str; 3] = ["socket", "unix_socket", "socketPath"];
@@ -90,7 +90,7 @@ const KEY_STORES: &str = "clientCertificateKeyStorePassword clientCertificateKey
     keyStorePassword sslidentity sslpassword trustCertificateKeyStorePassword \
     trustCertificateKeyStoreUrl trustStore trustStorePassword";
 
-/// Other clients' options that have no effect, because the store configures its own sessions.
+/// Other clients' options. The store configures its own sessions.
 const IGNORED: &str = "advisory_locks allowMultiQueries allowNativePasswords allowOldPasswords \
     allowPublicKeyRetrieval auth_plugin autocommit autoReconnect binary_prefix cachePrepStmts \
     cacheResultSetMetadata cacheServerConfiguration characterEncoding characterSetResults charset \
@@ -313,7 +313,6 @@ fn allows_cleartext(mode: SslMode, options: &mut Options) -> Result<bool> {
     Ok(allows)
 }
 
-/// Displays the URL without its password or any option other than the table.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let server = url::show("mysql", self.login.user(), [&self.address]);

@@ -50,7 +50,7 @@ impl Table {
         Ok(found)
     }
 
-    /// Checks the table, which an administrator may have created. `None` if the user cannot see it.
+    /// An administrator may have created the table. Returns `None` if the user cannot see it.
     async fn shape(&self) -> Result<Option<Finding>, Trouble> {
         let database = literal(self.wire.config.database());
         let table = &self.wire.config.table;
@@ -79,7 +79,6 @@ impl Table {
         }))
     }
 
-    /// Notes whether the locks share their database with an application's tables.
     async fn neighbours(&self) -> Option<Finding> {
         let sql = format!(
             "SELECT 1 FROM information_schema.tables WHERE table_schema = CONVERT({} USING utf8mb4) \

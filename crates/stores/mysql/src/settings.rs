@@ -38,7 +38,6 @@ impl Settings {
         self.is_on("read_only") || self.is_on("innodb_read_only")
     }
 
-    /// The server's name in its Galera cluster, if it is in one.
     fn galera_member(&self) -> Option<&str> {
         let is_member = self.is_on("wsrep_on") && self.get("wsrep_provider") != "none";
         is_member.then(|| self.get("wsrep_node_name"))
@@ -86,7 +85,6 @@ impl Settings {
         self.is_on("log_bin") && self.get("binlog_format") == "STATEMENT"
     }
 
-    /// The properties that these settings rule out.
     pub(crate) fn lacking(&self) -> Properties {
         // Crash recovery rolls back any transaction that is missing from the binary log.
         let syncs_binlog = !self.is_on("log_bin") || self.get("sync_binlog") == "1";

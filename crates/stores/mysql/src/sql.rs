@@ -6,11 +6,10 @@
 /// The statement's start as Unix time in microseconds, independent of the time zone.
 pub(crate) const NOW: &str = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
 
-/// One row's part of a statement.
 #[derive(Default)]
 pub(crate) struct RowPart {
     pub(crate) key: String,
-    /// The condition for an update or a deletion.
+    /// Only used by updates and deletions.
     pub(crate) condition: String,
     /// The new version in hexadecimal.
     pub(crate) version: String,
@@ -20,7 +19,7 @@ pub(crate) struct RowPart {
 }
 
 /// Selects the time, version, value and name of the matching rows. If none matches, it returns one
-/// row with only the time. The time is NULL unless the server `may` grant locks.
+/// row with only the time. The time is NULL unless the condition `may` is true.
 pub(crate) fn select(table: &str, may: &str, condition: &str) -> String {
     format!(
         "SELECT IF({may}, {NOW}, NULL), LOWER(HEX(version)), value, name \

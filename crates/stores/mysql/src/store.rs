@@ -42,7 +42,6 @@ const WRITABLE: &str = "(CONCAT(@@global.read_only) IN ('0', 'OFF') \
 /// The table that stores the locks, and the backend of [`Mysql`](crate::Mysql).
 pub struct Table {
     pub(crate) wire: Arc<Wire>,
-    /// The quoted table name.
     name: String,
     /// The SQL condition that the server may grant locks.
     writable: String,
@@ -94,7 +93,6 @@ impl Table {
         }
     }
 
-    /// Reads the primary's clock.
     async fn time(&self) -> Result<ServerTime, Trouble> {
         let sql = format!("SELECT IF({}, {NOW}, NULL)", self.writable);
         let rows = self.wire.read_at_primary(&sql).await?;
@@ -136,7 +134,7 @@ impl Table {
         batcher.ask(part).await.map_err(plain)
     }
 
-    /// Runs an insert, and creates the table if it is missing.
+    /// Creates the table if it is missing.
     async fn insert(&self, sql: &str) -> Result<Answer, Trouble> {
         match self.wire.write(sql).await {
             Err(trouble) if trouble.sign == Refusal::NoTable => {}
@@ -324,13 +322,12 @@ pub(crate) fn plain(Failure { kind, effect, detail, source, .. }: Trouble) -> Fa
     Failure { kind, effect, detail, source, sign: () }
 }
 
-/// A key's row, conditional on the `expected` version.
 fn part(key: &Key, expected: Option<&String>) -> RowPart {
     let condition = expected.map_or_else(String::new, |old| format!("version = X'{old}'"));
     RowPart { key: key.as_str().to_owned(), condition, ..RowPart::default() }
 }
 
-/// Like [`part`], with a new value and a new version.
+/// Like [`part`], with a new value and a random version.
 fn change(key: &Key, expected: Option<&String>, value: &Value<'_>) -> Result<RowPart, Failure> {
     let mut row = part(key, expected);
     if let Some((from, to)) = value.between {

@@ -27,7 +27,6 @@ pub(super) enum Encryption {
 }
 
 impl Encryption {
-    /// The first choice for an unknown server.
     pub(super) fn first(config: &Config) -> Self {
         match config.ssl_mode {
             SslMode::Disabled => Self::None,

@@ -87,7 +87,6 @@ pub(super) async fn of_statement(
     failure.because(said)
 }
 
-/// Whether the server rejects the statement itself, so that retrying cannot help.
 fn will_repeat(said: &ServerError) -> bool {
     match said.code {
         // Connection and statement limits, which share the SQLSTATE class of syntax errors.

@@ -23,7 +23,6 @@ pub(crate) use self::connection::Row;
 pub(crate) use self::failure::{Refusal, Trouble};
 use crate::config::Config;
 
-/// The most connections per handle. Each runs one statement at a time.
 const CONNECTIONS: usize = 8;
 
 /// A firewall may have dropped a connection that was idle for longer.
@@ -41,7 +40,6 @@ enum Access {
 pub(crate) struct Answer {
     rows: Vec<Row>,
     pub(crate) changed_rows: u64,
-    /// The statement's argument to `LAST_INSERT_ID`.
     pub(crate) noted: Option<u64>,
 }
 
@@ -50,8 +48,7 @@ pub(crate) struct Wire {
     /// Idle connections with their last use, most recent last.
     idle: Mutex<Vec<(Connection, Moment)>>,
     permits: Semaphore,
-    /// The last connection's choice. It is cleared after a failure, since the server may have
-    /// changed.
+    /// What worked for the last connection. A failure clears it, since the server may have changed.
     encryption: Mutex<Option<Encryption>>,
 }
 
@@ -61,7 +58,6 @@ impl Wire {
         Self { config, idle: Mutex::default(), permits, encryption: Mutex::default() }
     }
 
-    /// Runs a read-only statement and returns its rows.
     pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, Trouble> {
         Ok(self.run(sql, Access::Read).await?.rows)
     }

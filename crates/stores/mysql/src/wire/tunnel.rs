@@ -24,14 +24,14 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-/// The `CLIENT_SSL` flag in the second capability byte.
+/// The flag's bit in the second capability byte.
 const HAS_TLS: u8 = 0x08;
 /// The TLS request consists of this many leading bytes of the login packet.
 const TLS_REQUEST: usize = 32;
 /// The first byte of each packet that completes a login.
 const OK: u8 = 0x00;
 const ERR: u8 = 0xFF;
-/// The `perform_full_authentication` and `fast_auth_success` packets of `caching_sha2_password`.
+/// Packets of `caching_sha2_password`.
 const SEND_PASSWORD: [u8; 2] = [1, 4];
 const AWAIT_VERDICT: [u8; 2] = [1, 3];
 const QUIT: [u8; 5] = [1, 0, 0, 0, 1];
@@ -66,7 +66,6 @@ impl Tunnel {
         futures::future::try_join(connecting, carrying).await
     }
 
-    /// Forwards the greeting, starts TLS and sends the first login packet.
     async fn secure(
         entrance: &Entrance,
         secret: &str,
@@ -181,7 +180,6 @@ fn offers_tls(greeting: &[u8]) -> bool {
     nul.and_then(|nul| greeting.get(nul + 15)).is_some_and(|byte| byte & HAS_TLS != 0)
 }
 
-/// Reads a packet's sequence number and payload.
 async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<(u8, Vec<u8>)> {
     let mut header = [0; 4];
     from.read_exact(&mut header).await?;
