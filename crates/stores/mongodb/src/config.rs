@@ -25,8 +25,7 @@ const OPTIONS: &[&str] = &[
     "skew",
 ];
 
-/// Driver options that have no effect, because the store chooses its own read and write concerns,
-/// server and limits.
+/// Driver options. The store chooses its own read and write concerns, server and limits.
 const IGNORED: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal localThresholdMS \
     maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize readConcernLevel \
     readPreference readPreferenceTags retryReads retryWrites serverSelectionTimeoutMS \
@@ -81,7 +80,6 @@ impl Config {
         Self::parse_with(text, None)
     }
 
-    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(crate) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         let servers = match (url.scheme, url.members(27017)?) {
@@ -183,7 +181,6 @@ fn tls(options: &mut Options, by_default: bool) -> Result<Option<TlsFiles>> {
     Ok((chosen.unwrap_or(by_default) || files != TlsFiles::default()).then_some(files))
 }
 
-/// Displays the URL without its password or options.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme =

@@ -15,7 +15,6 @@ use leasehold_store::{ErrorKind, random};
 use crate::config::Config;
 use crate::wire::{Bson, COLLECTION, Concern, DateTime, Document, Wire, doc};
 
-/// The README explains the conditions for these properties.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -60,7 +59,7 @@ impl Collection {
         Self { wire: Wire::new(config), has_index: false.into() }
     }
 
-    /// Reads the matching documents from the primary, each with the server's time.
+    /// Each returned document includes the server's time.
     async fn find(&self, filter: Document) -> Result<Vec<Document>, Failure> {
         let fields = doc! { "version": 1, "value": 1, "now": "$$NOW" };
         let command = doc! { "find": COLLECTION, "filter": filter, "projection": fields };

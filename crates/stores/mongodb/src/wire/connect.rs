@@ -30,7 +30,6 @@ pub(super) struct ReplicaSet {
 }
 
 impl ReplicaSet {
-    /// Returns `None` if the `hello` response is not from a replica set member.
     fn of(hello: &Document) -> Option<Self> {
         let lists = ["hosts", "passives"].into_iter().filter_map(|list| hello.get_array(list).ok());
         let members = lists.flatten().filter_map(|host| ServerAddress::parse(host.as_str()?).ok());
@@ -44,11 +43,11 @@ pub(super) type KnownSet = Arc<Mutex<Option<ReplicaSet>>>;
 pub(super) struct Link {
     pub(super) database: Database,
     pub(super) account: Arc<Account>,
-    /// Whether the server reported that it is not in a replica set.
+    /// The server reported that it is not in a replica set.
     pub(super) is_alone: Arc<AtomicBool>,
-    /// Whether the server reported that it is a member or router, and has been reachable since.
+    /// The server reported that it is a member or router, and has been reachable since.
     is_in_company: Arc<AtomicBool>,
-    /// The last heartbeat failure. A server selection error only buries it in a long message.
+    /// A server selection error only includes this error as part of a long message.
     failed: Arc<Mutex<Option<Error>>>,
 }
 
@@ -113,7 +112,6 @@ impl Link {
         Ok(self.is_alone.load(Ordering::Relaxed))
     }
 
-    /// The error from the last connection to a member, if that failed.
     pub(super) fn last_failure(&self) -> Option<Error> {
         self.failed.lock().clone()
     }

@@ -11,18 +11,16 @@ use crate::config::{Config, Mechanism};
 
 pub(crate) const COLLECTION: &str = "leasehold_locks";
 
-/// The codes for commands that retrying cannot fix: a bad value, type, option or name; an unknown
-/// command, operator, field or variable; a validator; a view; or a missing feature. 303 is
-/// DocumentDB's.
+/// A bad value, type, option or name; an unknown command, operator, field or variable; a validator;
+/// a view; or a missing feature. 303 is DocumentDB's.
 const WILL_REPEAT: [i32; 16] =
     [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 
-/// The server's error code, if it rejected the command.
 pub(super) fn code(error: &Error) -> Option<i32> {
     if let Kind::Command(said) = &*error.kind { Some(said.code) } else { None }
 }
 
-/// Classifies an error. `last` is the error from the last connection to a member.
+/// `last` is the error from the last connection to a member.
 pub(super) fn explain(
     error: &Error,
     last: Option<Error>,

@@ -19,18 +19,16 @@ use self::connect::{KnownSet, Link};
 pub(crate) use self::failure::COLLECTION;
 use crate::config::Config;
 
-/// The error code for a duplicate `_id`.
 const DUPLICATE_KEY: i32 = 11000;
 
 /// A standalone server's error code for a linearizable read. All of its reads are up to date.
 const NO_REPLICA_SET: i32 = 123;
 
-/// What a read must guarantee.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Concern {
-    /// It includes all acknowledged writes. A deposed primary cannot serve it.
+    /// The read includes all acknowledged writes. A deposed primary cannot serve it.
     Latest,
-    /// It only includes writes that no failover can undo.
+    /// The read only includes writes that no failover can undo.
     Committed,
 }
 
@@ -112,7 +110,7 @@ impl Wire {
         }
     }
 
-    /// The `maxTimeMS` that makes the server give up when the client does.
+    /// Makes the server give up when the client does.
     fn millis(&self) -> i64 {
         i64::try_from(self.config.timeout.as_millis()).unwrap_or(i64::MAX)
     }
