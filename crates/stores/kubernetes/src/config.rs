@@ -15,14 +15,12 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(12);
 const SKEW: Duration = Duration::from_secs(5);
 pub(crate) const OPTIONS: &[&str] = &["kubeconfig", "context", "timeout", "skew"];
 
-/// The namespace, and how to reach its cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Config {
     /// `None` uses the pod's or the context's namespace.
     pub(crate) namespace: Option<String>,
     pub(crate) kubeconfig: Option<String>,
     pub(crate) context: Option<String>,
-    /// The timeout for reads.
     pub(crate) timeout: Duration,
     pub(crate) write_timeout: Duration,
     /// The maximum clock difference between the API servers and their proxies.
@@ -30,7 +28,6 @@ pub(crate) struct Config {
 }
 
 impl Config {
-    /// Parses a URL without doing any I/O. Files are read on first use.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         if !matches!(url.scheme, "kubernetes" | "k8s") {

@@ -91,7 +91,7 @@ fn judge_connection(connection: &Connection) -> [Finding; 2] {
     [Finding::fine("namespace", place), tls]
 }
 
-/// Checks the user's verbs on one Lease or on all of them. Any user may query this.
+/// `lease` limits the check to one Lease. Any user may query their own permissions.
 async fn rights(wire: &Wire, namespace: &str, lease: Option<&Key>) -> Result<Finding, Failure> {
     let mut missing = Vec::new();
     for verb in Verb::ON_LEASES {

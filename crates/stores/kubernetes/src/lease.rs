@@ -10,14 +10,13 @@ use serde_json::{Value as Json, json};
 
 use crate::names;
 
-/// The annotation that stores the register's value.
 const STATE: &str = "leasehold/state";
-/// The annotation that stores the key, which cannot be recovered from a hashed name.
+/// The key cannot be recovered from a hashed name.
 const KEY: &str = "leasehold/key";
-/// The label with the Unix time at which the last claim and the record have expired. Only Leases
-/// that leasehold created have it, so cleanup never finds others.
+/// The Unix time at which the last claim and the record have expired. Only Leases that leasehold
+/// created have this label, so cleanup never finds others.
 pub(crate) const NEEDED: &str = "leasehold/needed-until";
-/// The duration of a Lease that does not specify one, as in Kubernetes' own components.
+/// Kubernetes' own components use the same default.
 const DURATION: u64 = 15;
 pub(crate) const MICROS: u64 = 1_000_000;
 
@@ -45,7 +44,6 @@ impl Lease {
         self.0["metadata"]["resourceVersion"].as_str()?.parse().ok()
     }
 
-    /// The key that maps to this Lease, if any.
     pub(crate) fn key(&self) -> Option<Key> {
         let metadata = &self.0["metadata"];
         let name = metadata["name"].as_str()?;
@@ -94,7 +92,7 @@ fn shown(spec: &Json) -> Option<Foreign> {
     })
 }
 
-/// Writes the holder to `spec` as client-go expects it.
+/// Follows client-go's conventions.
 fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
     match leading {
         Leading::Untouched => {}

@@ -5,11 +5,8 @@ use std::fmt::Write as _;
 use leasehold_core::Key;
 use sha2::{Digest as _, Sha256};
 
-/// The prefix of hashed names.
 const MARK: &str = "lh-";
-/// The number of hash bytes in a hashed name.
 const HASH: usize = 16;
-/// The most characters from the key in a hashed name.
 const SLUG: usize = 40;
 
 /// A key that is a valid name is used as is, because client-go must find the same Lease. Other keys
@@ -24,7 +21,6 @@ pub(crate) fn of(key: &Key) -> String {
     slug.truncate(SLUG);
     let mut name = format!("{MARK}{slug}").trim_end_matches('-').to_owned() + "-";
     for byte in &Sha256::digest(key)[..HASH] {
-        // Writing to a `String` cannot fail.
         let _ = write!(name, "{byte:02x}");
     }
     name

@@ -19,7 +19,6 @@ use crate::names;
 use crate::wire::watch::Watches;
 use crate::wire::{Answer, Verb, Wire, failure};
 
-/// The README explains the conditions for these properties.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -38,7 +37,6 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
 
 /// The `Date` header only has whole seconds.
 const RESOLUTION: Duration = Duration::from_secs(1);
-/// The page size for listing Leases.
 const PAGE: usize = 200;
 
 /// The Leases in one namespace, and the backend of [`Kubernetes`](crate::Kubernetes).

@@ -27,13 +27,12 @@ use self::login::Login;
 pub(crate) use self::verb::Verb;
 use crate::config::Config;
 
-/// The maximum response size, which fits a page of the largest Leases.
+/// Fits a page of the largest Leases.
 const LONGEST: usize = 128 << 20;
 const LONGEST_PAUSE: Duration = Duration::from_mins(1);
 /// A connection that has not responded for this long may be dead.
 const SILENT: Duration = Duration::from_secs(1);
 
-/// One handle's access to its cluster.
 pub(crate) struct Wire {
     pub(crate) config: Config,
     login: Login,
@@ -42,7 +41,6 @@ pub(crate) struct Wire {
     not_before: Mutex<HashMap<Verb, Moment>>,
 }
 
-/// A response with any status.
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     /// Null if the body is not JSON.
@@ -74,7 +72,6 @@ impl Wire {
         Self { login: Login::new(config.clone()), config, not_before: Mutex::default() }
     }
 
-    /// Returns the current connection, and logs in if there is none.
     pub(crate) async fn connection(&self) -> Result<Arc<Connection>, Failure> {
         self.login.connection().await
     }
@@ -190,7 +187,6 @@ impl Wire {
         })
     }
 
-    /// Turns an unsuccessful response into a failure.
     pub(crate) async fn accepted(&self, verb: Verb, answer: Answer) -> Result<Answer, Failure> {
         if answer.status.is_success() { Ok(answer) } else { Err(self.refusal(verb, &answer).await) }
     }

@@ -12,7 +12,6 @@ use leasehold_store::input::{quoted, shown};
 use crate::config::Config;
 use crate::names;
 
-/// A server, a namespace and a user's settings.
 #[derive(Clone)]
 pub(super) struct Cluster {
     /// `None` for the pod's service account.

@@ -1,5 +1,5 @@
-//! Loads a user's token and certificate. The driver would run a plugin several times with the
-//! process's stdin, and it rejects tokens and certificates that kubectl accepts.
+//! Loads a user's token and certificate, because the driver runs a plugin several times with the
+//! process's stdin, and rejects tokens and certificates that kubectl accepts.
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -29,7 +29,6 @@ const REFRESH: Duration = Duration::from_mins(1);
 pub(super) struct Credentials {
     pub(super) token: Option<Token>,
     pub(super) certificate: Option<CertifiedKey>,
-    /// When to run the plugin again.
     pub(super) due: Option<Moment>,
 }
 
@@ -172,7 +171,6 @@ fn run(plugin: &ExecConfig, is_first: bool) -> Result<Json, Failure> {
     Ok(serde_saphyr::from_slice::<Json>(&output.stdout).unwrap_or_default()["status"].clone())
 }
 
-/// When to refresh credentials that expire at this timestamp.
 fn due(expiry: &str) -> Option<Moment> {
     let expiry = u64::try_from(expiry.parse::<Timestamp>().ok()?.as_second()).ok()?;
     let left = Duration::from_secs(expiry).saturating_sub(clock::wall());

@@ -14,7 +14,6 @@ use super::credentials;
 use super::login::Connection;
 use super::verb::Verb;
 
-/// The commands that grant `user` everything that leasehold needs in the namespace.
 pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
     // The command will be pasted into a shell.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "@:._-/".contains(c);
@@ -31,7 +30,6 @@ pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
     ]
 }
 
-/// Classifies the error for a request that got no response.
 pub(super) fn unsent(error: kube::Error, connection: &Connection) -> Failure {
     let (server, outdated) = (&connection.server, outdated(connection));
     let kube::Error::Service(error) = error else { return broken(error) };
@@ -66,7 +64,7 @@ pub(super) fn broken(error: impl Into<Box<dyn StdError + Send + Sync>>) -> Failu
     Failure::new(ErrorKind::Unavailable, detail).because(error).outcome_unknown()
 }
 
-/// A suffix for errors that the current kubeconfig would not explain.
+/// A suffix for error messages if the kubeconfig has switched to another cluster.
 fn outdated(connection: &Connection) -> &'static str {
     if !connection.is_outdated {
         return "";
@@ -92,14 +90,12 @@ pub(super) fn throttled(verb: Verb, pause: Duration) -> Failure {
     leasehold_register::throttled(Failure::new(ErrorKind::Unavailable, detail), Some(pause))
 }
 
-/// A successful response that is not from an API server.
 pub(crate) fn no_lease() -> Failure {
     let detail = "the response is not a Lease. Check that the server in the kubeconfig is an API \
                   server";
     Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
 }
 
-/// Classifies an error response from its HTTP status and `Status` object.
 pub(super) fn refused(verb: Verb, status: StatusCode, body: &Json, to: &Connection) -> Failure {
     let Connection { namespace, server, source, .. } = to;
     let message = body["message"].as_str().unwrap_or_default();

@@ -24,9 +24,9 @@ use super::cluster::Cluster;
 use super::credentials::{self, Credentials, Token};
 use crate::config::Config;
 
-/// The login timeout. A plugin may have to fetch a token from a cloud provider.
+/// A plugin may have to fetch a token from a cloud provider.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// The minimum time between background logins.
+/// Only applies to background logins.
 const PAUSE: Duration = Duration::from_secs(10);
 
 type Https = HttpsConnector<HttpConnector>;
@@ -34,7 +34,7 @@ type Pool = hyper_util::client::legacy::Client<Https, Body>;
 
 pub(crate) struct Connection {
     client: kube::Client,
-    /// The client's connection pool, which `reconnect` replaces.
+    /// Shared with `client`, so that `reconnect` can replace it.
     pool: Arc<Mutex<Pool>>,
     https: Https,
     token: Option<Token>,
@@ -44,11 +44,9 @@ pub(crate) struct Connection {
     pub(crate) server: String,
     /// Where the credentials came from, for messages.
     pub(crate) source: String,
-    /// Whether the server's certificate is verified.
     pub(crate) is_verified: bool,
     /// Whether the kubeconfig or the environment specifies a proxy, which is not used.
     pub(super) has_proxy: bool,
-    /// Whether the config files no longer describe this cluster.
     pub(super) is_outdated: bool,
 }
 
@@ -66,14 +64,13 @@ impl Connection {
         *self.pool.lock() = pool(&self.https);
     }
 
-    /// Whether the caller should start the next login.
+    /// Whether the caller should start a background login. If so, postpones the next one.
     fn take_due(&self) -> bool {
         let (mut due, now) = (self.due.lock(), clock::now());
         due.as_mut().filter(|due| **due <= now).map(|due| *due = now + PAUSE).is_some()
     }
 }
 
-/// A handle's current connection, and the state needed to create the next one.
 #[derive(Clone)]
 pub(super) struct Login(Arc<LoginState>);
 

@@ -21,7 +21,6 @@ impl Verb {
     pub(crate) const ON_LEASES: [Self; 6] =
         [Self::Get, Self::Create, Self::Update, Self::List, Self::Watch, Self::Delete];
 
-    /// The verb's name in a Role.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Get | Self::Status => "get",

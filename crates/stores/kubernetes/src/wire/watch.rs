@@ -16,19 +16,17 @@ use tokio::time::{sleep, timeout};
 use super::{Verb, Wire, failure};
 use crate::lease::Lease;
 
-/// The most watches per handle. Each has its own connection.
+/// Per handle. Each watch has its own connection.
 const MOST: usize = 256;
 /// How long a watch stays open without a waiter.
 const LINGER: Duration = Duration::from_secs(2);
-/// The server closes a watch after this many seconds.
 const SECONDS: u32 = 600;
-/// The minimum time before a closed watch wakes its waiters, which would otherwise spin.
+/// A watch that closes sooner delays waking its waiters, which would otherwise spin.
 const SHORTEST: Duration = Duration::from_secs(1);
 
 /// The latest revision that a watch has reported, or `u64::MAX` once it has closed.
 type Latest = watch::Sender<Result<u64, Failure>>;
 
-/// A handle's watches, by Lease name.
 #[derive(Clone, Default)]
 pub(crate) struct Watches(Arc<Mutex<HashMap<String, Latest>>>);
 
