@@ -13,12 +13,10 @@ use parking_lot::Mutex;
 use crate::config::Cloud;
 use crate::wire::{Version, Wire};
 
-/// The object used for probing. No key maps to this name.
+/// No key maps to this name.
 pub(crate) const PROBE: &str = "leasehold.probe";
-/// The advice for a service that ignores a condition.
 pub(crate) const UPGRADE: &str = "Upgrade it (MinIO to RELEASE.2025-09-07T16-13-09Z or later), or \
                                   use a different store (for Google Cloud Storage, use gs://)";
-/// How many rejected versions a handle remembers.
 const REMEMBERED: usize = 4096;
 
 /// A write whose condition is false.
@@ -29,7 +27,6 @@ enum FalseWrite {
     MissingObject,
 }
 
-/// The probe state for one `ETag` form.
 #[derive(Default)]
 struct Probe {
     /// Rejected writes are not resent, so a probe finishes even at one write per second per object.
@@ -91,7 +88,6 @@ impl Probe {
     }
 }
 
-/// The form of an `ETag` in a condition.
 enum EtagForm {
     /// No update has succeeded yet. These versions were rejected in quoted form.
     Unknown(HashSet<Version>),
@@ -106,7 +102,6 @@ impl Default for EtagForm {
     }
 }
 
-/// What a handle has learned about its service.
 #[derive(Default)]
 pub(crate) struct Conditions {
     quoted: Probe,

@@ -19,7 +19,6 @@ const LONGEST_FOLDER: usize = 512;
 pub(crate) const OPTIONS: &[&str] =
     &["endpoint", "region", "style", "skew", "timeout", "ca", "password_file"];
 
-/// The protocol of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cloud {
     Aws,
@@ -28,7 +27,6 @@ pub(crate) enum Cloud {
 }
 
 impl Cloud {
-    /// How to provide credentials, for error messages.
     pub(crate) const fn login_hint(self) -> &'static str {
         match self {
             Self::Aws => "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE",
@@ -62,7 +60,6 @@ impl Access {
         })
     }
 
-    /// Writes the option in `first`, if there is one, and then the endpoint.
     fn write_query(
         &self,
         f: &mut fmt::Formatter<'_>,
@@ -92,7 +89,6 @@ fn word(text: &str) -> Option<String> {
     endpoint::is_word(text).then(|| text.to_owned())
 }
 
-/// A bucket's location and settings. The environment supplies the rest on first use.
 pub(crate) struct Config {
     pub(crate) cloud: Cloud,
     pub(crate) bucket: String,
@@ -108,7 +104,6 @@ pub(crate) struct Config {
 }
 
 impl Config {
-    /// Parses a URL. Does no IO.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         let (cloud, known): (_, &[_]) = match url.scheme {
@@ -170,7 +165,6 @@ fn folder(path: &str) -> Result<String> {
     Ok(path.split_terminator('/').flat_map(|part| [part, "/"]).collect())
 }
 
-/// The URL without credentials, and with only the options that locate the bucket.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme = match self.cloud {

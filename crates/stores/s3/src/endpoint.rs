@@ -6,7 +6,6 @@ use std::net::IpAddr;
 use http::Uri;
 use leasehold_store::findings::Finding;
 
-/// The expected endpoint format, for error messages.
 pub(crate) const FORM: &str = "a URL such as https://HOST:PORT, without credentials or options";
 
 /// Whether a region or account name is safe to use in a host name.
@@ -47,7 +46,6 @@ impl Endpoint {
         })
     }
 
-    /// The `doctor` finding for an endpoint that is reached over a network without TLS.
     pub(crate) fn tls_finding(&self) -> Option<Finding> {
         let says = "The endpoint does not use TLS, so anyone on the network path can read and \
                     modify the locks.";
@@ -58,7 +56,6 @@ impl Endpoint {
         self.authority.ends_with(".r2.cloudflarestorage.com")
     }
 
-    /// The AWS region in the host name.
     pub(crate) fn region(&self) -> Option<&str> {
         let labels: Vec<_> = self.authority.split('.').collect();
         match labels[..] {

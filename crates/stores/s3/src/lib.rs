@@ -25,7 +25,6 @@ use self::config::Config;
 pub use self::wire::{Answer, AwsClient, environment};
 use self::wire::{Variables, Wire};
 
-/// This store's properties. The README lists their conditions.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,

@@ -10,13 +10,11 @@ const SUFFIX: &str = ".leasehold";
 /// With the hash and suffix, this makes 255 bytes, the limit on file-backed servers.
 const LONGEST_HEAD: usize = 180;
 
-/// The result of parsing an object name.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Key(Key),
     /// The name is truncated, so only the object contains the full key.
     Shortened,
-    /// The object does not belong to a key.
     Other,
 }
 

@@ -1,4 +1,4 @@
-//! A bucket as a register: one object per key, updated with conditional writes.
+//! The `Register` implementation for buckets, with one object per key.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::{Bucket, PROPERTIES};
 
 /// Google Cloud Storage and R2 return 429 for more frequent writes to one object.
 pub(crate) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// Listings skip objects older than this, because only a freeze lasts that long.
+/// Only a freeze lasts longer than this.
 pub(crate) const LISTED_FOR: Duration = Duration::from_hours(25);
 
 impl Bucket {

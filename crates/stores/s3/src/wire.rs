@@ -51,7 +51,6 @@ impl Wire {
         Self { config, variables, link, sends_checksums: AtomicBool::new(false) }
     }
 
-    /// Whether the bucket has required a checksum, as buckets with Object Lock do.
     pub(crate) fn sends_checksums(&self) -> bool {
         self.sends_checksums.load(Ordering::Relaxed)
     }
@@ -111,7 +110,6 @@ impl Wire {
         Ok(self.put_with_status(name, expected, text).await?.0)
     }
 
-    /// Like `put`, but also returns the HTTP status.
     pub(crate) async fn put_with_status(
         &self,
         name: &str,

@@ -11,14 +11,12 @@ use percent_encoding::percent_decode_str;
 use crate::config::Cloud;
 use crate::endpoint;
 
-/// The error codes for invalid or expired credentials.
 const BAD_CREDENTIALS: &str = "InvalidAccessKeyId SignatureDoesNotMatch ExpiredToken InvalidToken \
     TokenRefreshRequired InvalidSecurity AuthenticationFailed InvalidAuthenticationInfo \
     UnrecognizedClientException InvalidSignatureException IncompleteSignatureException \
     ExpiredTokenException MissingAuthenticationTokenException";
-/// The code for a signature whose time is too far from the server's.
 const SKEWED: &str = "RequestTimeTooSkewed";
-/// The maximum characters in a reason, in which AWS names the user, permission and resource.
+/// Long enough for AWS to name the user, permission and resource.
 const LONGEST_REASON: usize = 400;
 
 /// The parts of a response that are safe to show.
@@ -85,7 +83,6 @@ impl Answer {
         matches!(self.status, 304 | 412) || (self.status == 409 && of_a_race.contains(&&*self.code))
     }
 
-    /// What to do if the service rejected the signature or the credentials of the request.
     pub(super) fn login_advice(&self, cloud: Cloud) -> Option<String> {
         if self.code == SKEWED {
             return Some("this machine's clock is too far off to sign requests. Correct it".into());
@@ -129,7 +126,6 @@ pub(super) fn secrets_of<B>(request: &http::Request<B>) -> Vec<String> {
     secrets.flat_map(forms).filter(|secret| !secret.is_empty()).collect()
 }
 
-/// The code and the message of an error in AWS's JSON protocol.
 fn json_error(text: &str) -> Option<(Option<String>, String)> {
     let error: serde_json::Value = serde_json::from_str(text).ok()?;
     let code = error["__type"].as_str()?.split(':').next()?.rsplit('#').next()?;

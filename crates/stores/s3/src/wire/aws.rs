@@ -1,5 +1,5 @@
-//! The credentials, region and endpoint of an AWS service, in the order in which the AWS tools look
-//! for them.
+//! Resolves the credentials, region and endpoint for an AWS service, with the same precedence as
+//! the AWS tools.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,22 +22,21 @@ use crate::config::{Access, Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 
 const CONTAINER_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
-/// The variables that name a service for credentials, each set with all that it needs.
+/// The variables that each credential provider requires: web identity, ECS and EKS Pod Identity.
 const SERVICES: [&[&str]; 3] = [
     &["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN"],
     &["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"],
     &[CONTAINER_URI, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"],
 ];
-/// Optional variables for a web identity.
+/// Optional for a web identity.
 const STS: [&str; 2] = ["AWS_ROLE_SESSION_NAME", "AWS_ENDPOINT_URL_STS"];
 const ENCRYPTION: [&str; 2] = ["AWS_SERVER_SIDE_ENCRYPTION", "AWS_SSE_KMS_KEY_ID"];
-/// The settings of a profile that need the tools of AWS.
+/// These keys select login methods that need the AWS CLI or an SDK.
 const UNSUPPORTED: [&str; 5] =
     ["sso_session", "sso_start_url", "role_arn", "credential_process", "login_session"];
 
 type Profile = BTreeMap<String, String>;
 
-/// The settings of one service, from the URL, the environment and the profile.
 pub(super) struct Settings<'a> {
     pub(super) endpoint: Endpoint,
     pub(super) region: String,
@@ -116,14 +115,16 @@ impl<'a> Settings<'a> {
         Ok(Self { endpoint, region, variant, access, variables, profile })
     }
 
-    /// Chooses the credentials for `to`, and builds a driver with them. See [`login::build`].
+    /// Chooses the credentials for the endpoint `to`, and passes them to `driver`. See
+    /// [`login::build`].
     pub(super) fn connect<D>(
         &self,
         to: Endpoint,
         fault: &str,
         driver: impl FnOnce(AwsCredentialProvider, Connector, RetryConfig) -> object_store::Result<D>,
     ) -> Result<Arc<Connection<D>>, Failure> {
-        // The driver only exposes its credential providers through a bucket, which is never used.
+        // The driver only exposes its credential providers through a bucket, so build a
+        // placeholder.
         let builder = AmazonS3Builder::new().with_bucket_name("none").with_region(&self.region);
         let sts = format!("https://{}", self.variant.host("sts", &self.region));
         let builder = pass_on(builder.with_config(Setting::StsEndpoint, sts), self.variables, &STS);
@@ -152,7 +153,6 @@ impl<'a> Settings<'a> {
     }
 }
 
-/// The code that fetches the credentials.
 enum Provider<'a> {
     Driver(Box<AmazonS3Builder>),
     Container { uri: &'a str, token: Option<&'a str> },
@@ -174,7 +174,7 @@ pub(super) fn connect(
     let endpoint = Endpoint::parse(&bucket).ok_or_else(|| {
         Failure::new(ErrorKind::Invalid, "style=virtual requires an endpoint with a host name")
     })?;
-    // With this style, the driver takes the endpoint for the URL of the bucket.
+    // In virtual-hosted style, the driver uses the endpoint as the bucket's URL.
     let mut builder = AmazonS3Builder::new()
         .with_disable_bulk_delete(true)
         .with_bucket_name(&config.bucket)
@@ -211,7 +211,7 @@ fn credentials<'a>(
     }
     let is_set = |names: &&[&str]| names.iter().all(|name| variables.get(&[name]).is_some());
     let service = SERVICES.into_iter().find(is_set);
-    // A web identity goes before a profile, and a container after it.
+    // A web identity takes precedence over a profile, and a profile over a container.
     if service != Some(SERVICES[0]) {
         if let Some(key) = UNSUPPORTED.iter().find(|key| profile.contains_key(**key)) {
             return Err(denied(format!(
@@ -278,11 +278,12 @@ fn pass_on(builder: AmazonS3Builder, variables: &Variables, names: &[&str]) -> A
     })
 }
 
-/// The settings of the chosen profile. The credentials file takes precedence. Unless `service` is
+/// Reads the selected profile. The credentials file overrides the config file. Unless `service` is
 /// S3, settings nested under `s3 =` get the prefix `s3.`, so that they do not apply.
 fn profile(service: &str, variables: &Variables) -> Result<Profile, Failure> {
     let name = variables.get(&["AWS_PROFILE"]).unwrap_or("default");
-    // Following it would move upgraded clients to another account, and split the fleet's locks.
+    // Honoring this variable would move upgraded clients to another account, where their locks
+    // would not block the other clients.
     if variables.get(&["AWS_DEFAULT_PROFILE"]).is_some_and(|ignored| ignored != name) {
         static WARNED: Once = Once::new();
         WARNED.call_once(|| {

@@ -1,5 +1,4 @@
-//! Signed requests to another AWS service, with the same credentials, settings and HTTP client as
-//! for S3.
+//! Sends signed requests to other AWS services, reusing S3's credentials, settings and HTTP client.
 
 use std::fmt;
 use std::sync::Arc;

@@ -30,7 +30,6 @@ const DRAIN: Duration = Duration::from_secs(2);
 const STS_RETRYABLE: [&str; 4] =
     ["Throttling", "ThrottlingException", "RequestLimitExceeded", "IDPCommunicationError"];
 
-/// The progress of a bucket request.
 #[derive(Debug, Clone, Default)]
 pub(super) enum Progress {
     /// The driver has no credentials yet.
@@ -81,7 +80,7 @@ pub(super) struct Connector {
     far: reqwest::Client,
     /// For all other requests. Instance metadata responses must never pass through a proxy.
     near: reqwest::Client,
-    /// The only allowed host, if no other host is needed for credentials.
+    /// `None` if fetching credentials may need another host.
     only: Option<String>,
 }
 

@@ -19,7 +19,7 @@ use super::connector::Connector;
 use super::login::checked;
 use super::role::failed;
 
-/// How long credentials are cached. The endpoint is local, and rotates them well before they expire.
+/// The endpoint is local, and rotates the credentials well before they expire.
 const CACHED: Duration = Duration::from_mins(1);
 
 pub(super) struct Container {

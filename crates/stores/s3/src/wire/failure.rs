@@ -1,4 +1,4 @@
-//! Translates error responses, and says what to do about them.
+//! Classifies error responses, and suggests fixes.
 
 use std::error::Error as StdError;
 
@@ -10,7 +10,7 @@ use super::answer::Answer;
 use super::connector::NoCredentials;
 use crate::config::{Cloud, Config};
 
-/// The Google, Azure and R2 error codes for an immutable object.
+/// From Google, Azure and R2.
 const RETAINED: [&str; 5] = [
     "RetentionPolicyNotMet",
     "ObjectUnderActiveHold",
@@ -19,14 +19,13 @@ const RETAINED: [&str; 5] = [
     "ObjectLockedByBucketPolicy",
 ];
 
-/// Marks a failure as having had no effect, which is true of any read.
 pub(super) fn of_a_read(failure: Failure) -> Failure {
     Failure { effect: Effect::None, ..failure }
 }
 
 const NO_CONDITIONS: &str = "it does not support conditional writes. Use a different store";
 
-/// `attempt` is a verb phrase.
+/// `attempt` is a verb phrase, such as "write an object".
 pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Failure {
     let Answer { status, code, reason, region, .. } = answer;
     if let Some(advice) = answer.login_advice(config.cloud) {
@@ -88,7 +87,6 @@ pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Fail
     }
 }
 
-/// The advice for a missing bucket.
 fn creation(Config { cloud, bucket, .. }: &Config) -> String {
     let command = match cloud {
         Cloud::Aws => "aws s3 mb s3://",

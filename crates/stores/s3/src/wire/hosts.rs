@@ -7,7 +7,6 @@ const PARTITIONS: [(&str, &str, &str); 3] = [
     ("", "amazonaws.com", "api.aws"),
 ];
 
-/// The kind of endpoint that the user asked for.
 #[derive(Clone, Copy)]
 pub(super) struct Variant {
     pub(super) is_fips: bool,
@@ -19,7 +18,6 @@ pub(super) fn has_fips(region: &str) -> bool {
     ["us-", "ca-central-", "eusc-"].iter().any(|prefix| region.starts_with(prefix))
 }
 
-/// Whether a host belongs to AWS.
 pub(super) fn is_aws(host: &str) -> bool {
     let mut domains = PARTITIONS.iter().flat_map(|(_, plain, dual_stack)| [plain, dual_stack]);
     domains.any(|domain| host.ends_with(&format!(".{domain}")))

@@ -104,7 +104,7 @@ impl<D: ?Sized> Link<D> {
         }
     }
 
-    /// Tells the user if a denial may be due to a profile that this handle cannot follow.
+    /// Adds a hint to a denial if the profile has switched to another endpoint.
     pub(super) fn explain(&self, mut failure: Failure) -> Failure {
         if failure.kind == ErrorKind::Denied && self.is_outdated.load(Ordering::Relaxed) {
             failure.detail += ". The profile now specifies a different endpoint or region, so \

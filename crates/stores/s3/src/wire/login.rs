@@ -48,7 +48,6 @@ impl Variables {
     }
 }
 
-/// Where the credentials come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Source {
     /// Provided directly, so no request is needed.
@@ -63,7 +62,6 @@ pub(super) trait Driver: ObjectStore + PaginatedListStore {}
 
 impl<T: ObjectStore + PaginatedListStore> Driver for T {}
 
-/// A driver, with its endpoint and the source of its credentials.
 pub(super) struct Connection<D: ?Sized = dyn Driver> {
     pub(super) endpoint: Endpoint,
     pub(super) source: Source,
@@ -94,7 +92,6 @@ pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
     )))
 }
 
-/// The URL's endpoint, falling back to `otherwise`.
 pub(super) fn endpoint(access: &Access, otherwise: &str) -> Result<Endpoint, Failure> {
     access.endpoint.clone().or_else(|| Endpoint::parse(otherwise)).ok_or_else(|| {
         let detail = format!("the endpoint in the environment is not {}", endpoint::FORM);
@@ -102,7 +99,7 @@ pub(super) fn endpoint(access: &Access, otherwise: &str) -> Result<Endpoint, Fai
     })
 }
 
-/// The driver panics on a secret that is not a valid header value.
+/// Rejects a secret that is not a valid header value, because the driver would panic on it.
 pub(super) fn checked(secret: &str) -> Result<&str, Failure> {
     let is_plain = secret.bytes().all(|byte| matches!(byte, b' '..=b'~'));
     let detail = "a key or token contains a line break or another invalid character";
@@ -129,7 +126,7 @@ pub(super) fn google(config: &Config, variables: &Variables) -> Result<Arc<Conne
     let builder = GoogleCloudStorageBuilder::new()
         .with_bucket_name(&config.bucket)
         .with_base_url(&endpoint.to_string());
-    // Google, "How Application Default Credentials works".
+    // The order follows Google's "How Application Default Credentials works".
     let file = match variables.get(&[folders::CONFIG_VARIABLE]) {
         Some(folder) if BACKEND == Backend::Windows && variables.get(&[NAMED]).is_none() => {
             Some(Path::new(folder).join(r"gcloud\application_default_credentials.json"))

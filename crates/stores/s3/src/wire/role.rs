@@ -20,7 +20,6 @@ use super::connector::NoCredentials;
 const MARGIN: Duration = Duration::from_mins(4);
 /// How long a request waits for new credentials while the old ones are still valid.
 const SHORT: Duration = Duration::from_millis(200);
-/// The timeout for fetching credentials.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 type Provider<T> = Arc<dyn CredentialProvider<Credential = T>>;
