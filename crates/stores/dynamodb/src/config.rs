@@ -23,7 +23,6 @@ pub(crate) struct Config {
 }
 
 impl Config {
-    /// Parses a URL. Does no IO.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         if url.scheme != "dynamodb" {

@@ -2,7 +2,6 @@
 
 use serde::Deserialize;
 
-/// The name of the partition key, which is a string. The table has no sort key.
 pub(crate) const KEY: &str = "key";
 
 #[derive(Debug, Deserialize)]

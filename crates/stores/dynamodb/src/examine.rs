@@ -43,7 +43,8 @@ impl Table {
         Ok(found)
     }
 
-    /// Tests the permissions that locking does not need, which the test lock would not detect.
+    /// Tests the permissions that only listing and cleanup need, which the test lock does not
+    /// cover.
     async fn missing_permissions(&self) -> Result<Vec<Finding>, Failure> {
         let scan = self.wire.sample_idle(PROBE, 1, ServerTime(0)).await.map(drop);
         let delete = self.wire.delete(PROBE, "no item has this version").await.map(drop);

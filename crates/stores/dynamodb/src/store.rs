@@ -1,4 +1,4 @@
-//! A table as a register: one item per key, updated with conditional writes.
+//! The `Register` implementation for DynamoDB, with one item per key.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,7 +15,6 @@ use crate::config::Config;
 use crate::description::Replication;
 use crate::wire::{Filter, Item, Wire};
 
-/// This store's properties. The README lists their conditions.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,

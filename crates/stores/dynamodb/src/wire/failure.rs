@@ -1,4 +1,4 @@
-//! Translates DynamoDB's errors, and says what to do about them.
+//! Classifies DynamoDB's errors, and suggests fixes.
 
 use leasehold_register::throttled;
 use leasehold_s3::Answer;
@@ -15,7 +15,6 @@ const THROTTLING: [&str; 4] = [
     "LimitExceededException",
 ];
 
-/// Whether the credentials are valid, but lack the permission for the request.
 pub(super) fn is_access_denied(answer: &Answer) -> bool {
     matches!(answer.status, 400 | 403) && answer.code.starts_with("AccessDenied")
 }

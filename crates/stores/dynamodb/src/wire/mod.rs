@@ -22,7 +22,6 @@ const CONTENTION_RETRIES: (u32, (Duration, Duration)) =
 const PAGE_RETRIES: (u32, (Duration, Duration)) =
     (5, (Duration::from_millis(250), Duration::from_secs(2)));
 
-/// An item with the requested attributes.
 #[derive(Deserialize)]
 pub(crate) struct Item(Value);
 
@@ -83,7 +82,7 @@ impl Wire {
         Self { table, client: AwsClient::new("dynamodb", access, timeout, variables) }
     }
 
-    /// Determines how the table is replicated. Fails if it is missing or has the wrong key schema.
+    /// Fails if the table is missing or has the wrong key schema.
     pub(crate) async fn replication(&self) -> Result<Replication, Failure> {
         #[derive(Deserialize)]
         #[serde(rename_all = "PascalCase")]
@@ -281,7 +280,6 @@ impl Wire {
     }
 }
 
-/// The URL without credentials, and with only the options that locate the table.
 impl fmt::Display for Wire {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "dynamodb://{}{}", self.table, self.client)
