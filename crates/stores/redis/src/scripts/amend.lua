@@ -1,12 +1,12 @@
 -- KEYS: K M L W H.  ARGV: claim, units, tail.
--- Returns 'held' or 'gone', as settled() gives it.
+-- Returns 'held' or 'gone', wrapped by settled().
 local claim, tail = ARGV[1], ARGV[3]
--- A holder must be able to give units back even if the server's memory is full.
+-- A holder must be able to return units even if the server is out of memory.
 spare_memory()
 now = micros()
 look(value_of(K))
 if value == claim then
-  -- M was deleted, and with it the note that could be changed.
+  -- If M was deleted, there is no note left to update.
   local meta = read_meta()
   if holder_in(meta) == claim then
     local before = string.match(meta, '^%S+ %d+ %d+ %d+ %d+ %x+ ')

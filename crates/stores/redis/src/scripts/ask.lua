@@ -1,12 +1,12 @@
--- Asks for a share for a claim. Returns an answer as `enter` gives it, or nil and an entry that
--- take() must grant.
+-- Evaluates a claim's request. Returns a reply as in enter.lua, or nil and an entry that take()
+-- must grant.
 local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
   look(value_of(K))
   local holder, holder_ttl, fence = holder_in(meta)
 
   if value == claim then
     redis.call('PEXPIRE', K, ttl)
-    -- M was deleted, and with it the fence of the hold. The claim gets a new fence.
+    -- M was deleted along with the hold's fencing token, so issue a new one.
     if holder ~= claim then return remember(claim, ttl, tail) end
     keep_memory(last, ttl)
     return fence
@@ -14,12 +14,12 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
 
   local entry, there = standing(claim), value
   if entry then refresh(claim, entry, ttl) end
-  -- The claims that already stand in line go first.
+  -- Claims that are already queued go first.
   if settle(claim) then return {'again'} end
   if value == claim then return whole(last) end
   entry = entry and entry_of(claim)
   if entry and entry.fence > 0 then return whole(entry.fence) end
-  -- If the claim joined again, nobody would release it.
+  -- If the claim rejoined, nobody would release it.
   if mode == 'stay' and not entry then return {'gone'} end
   if value ~= there then
     meta = read_meta()
@@ -42,14 +42,14 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
 
   local left
   if limit then
-    -- A claim that wants all units waits for the last hold to end. Other claims wait for the first.
+    -- A claim that needs all units waits for the last hold to expire, and any other for the first.
     local lapse = redis.call(wanted.units == wanted.limit and 'ZREVRANGE' or 'ZRANGE', H, 0, 0, 'WITHSCORES')
     left = lapse[2] - ms
   else
     left = redis.call('PTTL', K)
     if holder == value and (left < 0 or left > holder_ttl) then
-      -- The server's clock was set back, or somebody removed the TTL. A hold of leasehold must not
-      -- outlast its ttl.
+      -- The server's clock was set back, or someone removed the TTL. A hold must not outlast its
+      -- ttl.
       redis.call('PEXPIRE', K, holder_ttl)
       left = holder_ttl
     end
@@ -57,10 +57,10 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
 
   local rank
   if mode == 'try' then
-    -- If the claim stood in line until now, only the claims ahead of it count.
+    -- If the claim was queued, only count the claims ahead of it.
     rank = (redis.call('ZRANK', L, claim) or redis.call('ZCARD', L)) - held
     drop(claim, entry)
-    -- The claim may have been in the way of the claims behind it.
+    -- The claim may have been blocking the claims behind it.
     if entry then settle('') end
   else
     if not entry then
@@ -73,8 +73,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
     end
     rank = redis.call('ZRANK', L, claim) - held
   end
-  -- This claim may stand behind a claim that does not fit. Then it may also get in when that claim
-  -- dies.
+  -- If a waiter ahead does not fit, its expiry may also let this claim in.
   if limit and rank > 0 and blocked then left = math.min(left, blocked) end
 
   local first, first_entry = '', ''
@@ -82,7 +81,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
     first = redis.call('ZRANGE', L, 0, 0)[1]
     first_entry = redis.call('HGET', W, first) or ''
   end
-  -- 'none' is the type of a free key. A claim that would fit is kept out by the quarantine alone.
+  -- 'none' is the type of a free key. It means that only the quarantine blocks the claim.
   local ahead = holder == value and meta or not GRANTS and fits(wanted) and 'none' or not limit and type_of(K) or ''
   return {
     mode == 'try' and 'refused' or 'waiting', rank, left, whole(now),
@@ -90,7 +89,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
   }
 end
 
--- Grants a claim that fits, with the entry that ask() returned.
+-- Grants the entry that ask() returned.
 local function take(claim, ttl, wanted)
   if wanted.limit > 1 then join(claim) end
   local granted = grant(claim, wanted)

@@ -1,6 +1,6 @@
--- KEYS: K M L W H of each claim.  ARGV: ttl, then for each: claim, 'held' or 'waiting'.
--- Returns a text: a 1 for each claim that is extended, and a 0 for each claim that is lost. An
--- array would be longer, and the client's driver reads each of its numbers by itself.
+-- KEYS: K M L W H for each claim.  ARGV: ttl, then for each claim: claim, 'held' or 'waiting'.
+-- Returns a string with 1 for each renewed claim and 0 for each lost one. An array would be larger,
+-- and the driver would parse each element separately.
 spare_memory()
 now = micros()
 local ttl, outcome = ARGV[1], {}
@@ -21,8 +21,8 @@ for i = 1, #KEYS / 5 do
       refresh(claim, entry, ttl)
       outcome[i] = '1'
     else
-      -- This includes a holder that waits in line again, because a failover has forgotten its
-      -- grant. It acts until it hears of the loss, so its claim stays in line until it leaves.
+      -- This includes a holder that is queued again because a failover lost its grant. It keeps
+      -- working until it learns of the loss, so its claim stays queued until it leaves.
       if not entry then drop(claim) end
       outcome[i] = '0'
     end

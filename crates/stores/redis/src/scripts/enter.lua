@@ -1,29 +1,28 @@
--- KEYS: K M L W H, and the tombstone of this request. Then R as in read.lua, if a record refuses
---   the claim.
--- ARGV: claim, ttl, how long M lasts, tail, 'try', 'wait' or 'stay', units, limit. A mutex leaves
---   out its units, its limit and 'wait', because the server needs time for each argument.
--- Returns one of these:
---   the fence of a claim that holds
+-- KEYS: K M L W H, the request's tombstone, and R (read.lua) if a record should reject the claim.
+-- ARGV: claim, ttl, M's lifetime, tail, 'try', 'wait' or 'stay', units, limit. A mutex omits units,
+--   limit and 'wait', because each argument costs server time.
+-- Returns one of:
+--   the fencing token, if the claim holds
 --   {'again'}
 --   {'recorded', R}
---   {'disagrees', the limit of the other claims}
---   {'gone'} if a claim that should stay has ended, or if the request comes too late
---   {'waiting' or 'refused', rank, milliseconds until the end of a lease may let the claim in, now,
---      M if it describes the present hold, else the type of K for a foreign hold, the first of the
---      claims that hold beside each other, its entry}
+--   {'disagrees', the other claims' limit}
+--   {'gone'} if a 'stay' claim no longer exists, or the request arrived too late
+--   {'waiting' or 'refused', rank, milliseconds until a lease expiry may let the claim in, now, M
+--      if it describes the current hold or else the type of K for a foreign hold, the first shared
+--      holder, its entry}
 --
--- The tombstone counts twice, so one integer tells about it and about the line. Lua takes about as
--- long to receive an array as the server takes to run a command.
+-- The tombstone is counted twice, so that one integer covers both it and the queue. Receiving an
+-- array in Lua costs about as much as running a command.
 local found = redis.call('EXISTS', KEYS[6], KEYS[6], KEYS[3])
 if found > 1 then return {'gone'} end
--- A record with only its version is empty.
+-- A record that contains only its version is empty.
 local record = KEYS[7] and redis.call('GET', KEYS[7])
 if record and #record ~= 16 then return {'recorded', record} end
 local meta = redis.call('GET', KEYS[2])
 if GRANTS and found == 0 and not ARGV[7] and ARGV[5] ~= 'stay' then
-  -- The fast path for a mutex without contention: nobody is in line, the clock is past the last
-  -- fence, and K is free. Fences and times have sixteen digits, so they can be compared as text.
-  -- Dragonfly answers with integers, and Redis with strings.
+  -- Fast path for an uncontended mutex: the queue is empty, the clock is past the last token, and K
+  -- is free. Tokens and times have sixteen digits, so they compare correctly as strings. TIME
+  -- returns integers on Dragonfly and strings on Redis.
   local time = redis.call('TIME')
   local fence = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
   local alone = not meta or string.sub(meta, 1, 3) == '1- ' and string.sub(meta, 4, 19) < fence

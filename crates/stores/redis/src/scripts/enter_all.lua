@@ -1,7 +1,6 @@
--- KEYS: K M L W H of each claim, then the tombstone of this request.
--- ARGV: ttl, how long M lasts, then for each: claim, tail, units, limit.
--- Returns {0, the fence of each claim} or {the number of the claim that is not granted, the answer
--- of `enter` to it}.
+-- KEYS: K M L W H for each claim, then the request's tombstone.
+-- ARGV: ttl, M's lifetime, then for each claim: claim, tail, units, limit.
+-- Returns {0, the fencing tokens} or {the index of the rejected claim, its reply as in enter.lua}.
 if GRANTS then
   -- The fast path of enter.lua, if all claims are mutexes and all keys are free.
   local count, absent, alone = (#KEYS - 1) / 5, {KEYS[#KEYS]}, true

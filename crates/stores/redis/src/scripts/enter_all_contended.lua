@@ -9,8 +9,7 @@ local function turn_to(i)
   return ARGV[4 * i - 1], meta
 end
 
--- Redis does not undo the writes of a script. So the script asks for all keys before it takes the
--- first one.
+-- Redis does not roll back a script's writes, so check all keys before taking any.
 for i = 1, (#KEYS - 1) / 5 do
   local claim, meta = turn_to(i)
   if not last then return unreadable(meta) end

@@ -1,11 +1,10 @@
--- The fast path of enter.lua for a batch of mutexes, each by itself.
--- KEYS: K of each claim, then M of each, then the tombstone of each, then L of each. Then R of each
---   claim that a record refuses.
--- ARGV: each claim. Then, for each row of claims with the same terms: their number, ttl, how long M
---   lasts, tail. The server needs time for each argument, and most batches are one row. At last a
---   text with a 1 for each claim that has an R, and a 0 for each other claim.
--- Returns {a text, each R that refuses a claim}. The text is the fence of all grants, and then for
--- each claim a 1 if it holds, a 2 if its record refuses it, and otherwise a 0.
+-- The fast path of enter.lua for a batch of independent mutexes.
+-- KEYS: all K, all M, all tombstones, all L, then R for each claim that a record should reject.
+-- ARGV: the claims. Then, for each run of claims with the same settings: count, ttl, M's lifetime,
+--   tail. Each argument costs server time, and most batches are a single run. Last, a string with 1
+--   for each claim that has an R and 0 for the others.
+-- Returns {a string, each R that rejected a claim}. The string is the fencing token of all grants,
+-- followed by a digit per claim: 1 if it holds, 2 if its record rejected it, and otherwise 0.
 local heeds, time = table.remove(ARGV), redis.call('TIME')
 local count, answer = #heeds, {''}
 local last_record = 4 * count
@@ -13,7 +12,7 @@ local fence = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
 local metas, unknown = redis.call('MGET', unpack(KEYS, count + 1, 3 * count)), {}
 for i = 1, count do
   if not metas[i] then
-    -- MGET also finds no M if M is not a string.
+    -- MGET also returns nil if M is not a string.
     unknown[#unknown + 1] = KEYS[count + i]
     unknown[#unknown + 1] = KEYS[3 * count + i]
   end
@@ -36,7 +35,7 @@ for at = count + 1, #ARGV, 4 do
     if record and #record > 16 then
       outcome[i + 1], answer[#answer + 1] = '2', record
     elseif record and #record < 16 then
-      -- R is damaged, or is not a string. The claim gets its error alone.
+      -- R is corrupt or not a string. The individual retry will report the error.
       outcome[i + 1] = '0'
     elseif GRANTS and alone and not is_late and redis.call('SET', KEYS[i], claim, 'NX', 'PX', ttl) then
       redis.call('SET', KEYS[count + i], before .. claim .. after, 'PX', memory)

@@ -1,7 +1,7 @@
--- KEYS: K M L W H. ARGV: how many holders and how many waiters to return.
--- Returns {now, whether there is a holder that does not stand in line, pttl of K, M if it describes
--- the present hold, else the type of K, how many other holders and how many other waiters stand in
--- line, then for each returned claim in line: claim, ticket, entry}.
+-- KEYS: K M L W H.  ARGV: the maximum number of holders, and of waiters, to return.
+-- Returns {now, whether there is a holder outside the queue, pttl of K, M if it describes the
+-- current hold or else the type of K, the numbers of omitted holders and omitted waiters, then for
+-- each returned claim: claim, ticket, entry}.
 now = micros()
 parse(value_of(K))
 local meta = read_meta()
@@ -12,9 +12,9 @@ local answer = {
   0, 0,
 }
 
--- Adds the first living claims between the positions `from` and `to` of the line to the answer.
--- Returns how many claims come after them, dead or alive. These claims are only counted, because
--- thousands may wait, and to read them would keep the server busy.
+-- Appends the first live claims between the queue positions `from` and `to`. Returns how many
+-- claims follow them, live or expired. Those are only counted, because reading thousands of waiters
+-- would block the server.
 local function show(from, to)
   local left = tonumber(ARGV[1])
   while left > 0 and from < to do
@@ -33,7 +33,7 @@ local function show(from, to)
   return to - from
 end
 
--- The claims that hold beside each other stand before the waiting claims.
+-- Shared holders precede the waiters.
 local all = redis.call('ZCARD', L)
 local holders = math.min(held, all)
 answer[5] = show(0, holders)

@@ -1,9 +1,8 @@
--- Nobody is in line. This happens if M was deleted, and for a while after the last claim left the
--- line.
+-- The queue can be empty here if M was deleted, or for a while after the last waiter left.
 if redis.call('EXISTS', L) == 0 then return released and 'released' or 'gone' end
 now = micros()
 if released then
-  -- The hand-off of a mutex: K is free, M was read, and its holder does not stand in line.
+  -- Mutex handoff: K is free, M has been read, and the holder is not queued.
   look(false)
   last = there[2] and last_fence(present(there[2]))
   return settled('released')

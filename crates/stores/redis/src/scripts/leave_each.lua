@@ -1,6 +1,6 @@
--- The fast path of leave.lua for a batch of mutexes, each by itself.
--- KEYS: K of each claim, then M of each.  ARGV: the claims.
--- Returns a text: a 1 for each claim that is released, and a 0 for each other claim.
+-- The fast path of leave.lua for a batch of independent mutexes.
+-- KEYS: all K, then all M.  ARGV: the claims.
+-- Returns a string with 1 for each released claim and 0 for the others.
 local count, there = #ARGV, redis.call('MGET', unpack(KEYS))
 local outcome, released = {}, {}
 for i = 1, count do

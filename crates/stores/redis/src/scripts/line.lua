@@ -1,11 +1,10 @@
 local ms -- now, in milliseconds
--- The meaning of the value of K: false if K is free, true if it is not even a string. `limit`,
--- `units` and `held` (the number of holds) are set while claims of leasehold hold beside each
--- other.
+-- `value` is K's value: false if K is free, and true if it is not a string. `limit`, `units` and
+-- `held` (the number of holds) are set while there are shared holders.
 local value, limit, units, held
 -- How many more claims this call may drop or grant, and whether K must be written.
 local steps, changed
-local blocked -- how long the first waiting claim that does not fit lives without another heartbeat
+local blocked -- the remaining lease of the first waiter that does not fit
 
 local function holder_in(meta)
   if not meta then return nil end
@@ -13,8 +12,8 @@ local function holder_in(meta)
   return claim, tonumber(ttl), fence, session
 end
 
--- In a cluster a waiter listens in the slot of the key, so that only one node hears of the message.
--- A node older than 7.0 has no such messages. There the waiter asks from time to time.
+-- In a cluster, a waiter subscribes in the key's slot, so only one node handles the message. Nodes
+-- before 7.0 lack SPUBLISH, and their waiters poll.
 local function wake(session, message)
   if string.sub(session, 1, 1) == '{' then
     redis.pcall('SPUBLISH', 'leasehold:wake:' .. session, message)
@@ -27,18 +26,17 @@ local function session_in(tail)
   return string.match(tail, '^%S+')
 end
 
--- The value of K: false if K does not exist, true if it is not even a string.
+-- Returns K's value: false if it does not exist, and true if it is not a string.
 local function value_of(K)
   local value = redis.pcall('GET', K)
   return type(value) == 'table' or value
 end
 
--- The type of K as the server names it, such as "hash". Empty if the user may not ask for it.
+-- Returns K's type, such as "hash", or '' if the user may not run TYPE.
 local function type_of(K)
   return redis.pcall('TYPE', K).ok or ''
 end
 
--- The data of a claim in line.
 local function entry_of(claim)
   local expiry, ttl, units, limit, fence, since, tail =
     string.match(redis.call('HGET', W, claim) or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (.*)$')
@@ -55,18 +53,18 @@ local function write(claim, entry)
   }, ' '))
 end
 
--- Whether a claim in line is alive. Claims that hold beside each other end with K at the latest.
+-- Whether a queued claim is live. Shared holds expire with K at the latest.
 local function lives(entry)
   return entry.expiry > ms and (entry.fence == 0 or limit ~= nil)
 end
 
--- The data of a living claim that stands in line, waiting or holding.
+-- Returns the entry of a live waiter or shared holder.
 local function standing(claim)
   local entry = entry_of(claim)
   return entry and lives(entry) and redis.call('ZSCORE', L, claim) and entry or nil
 end
 
--- Takes a claim out of the line, dead or alive.
+-- Removes a live or expired claim from the queue.
 local function drop(claim, entry)
   entry = entry or entry_of(claim) or {fence = 1, units = 0}
   redis.call('HDEL', W, claim)
@@ -76,8 +74,7 @@ local function drop(claim, entry)
   if held == 0 then value, limit, units = false, nil, 0 end
 end
 
--- The server's clock was set back since K was written. A hold of leasehold must not outlast its
--- ttl.
+-- Limits each hold to its ttl after the server's clock was set back.
 local function clamp()
   spare_memory()
   for _, claim in ipairs(redis.call('ZRANGE', H, 0, -1)) do
@@ -91,7 +88,7 @@ local function clamp()
   changed = true
 end
 
--- Reads a value of K, and changes nothing in the store.
+-- Parses a value of K without writing anything.
 local function parse(found)
   ms = math.floor(now / 1000)
   value, limit, units, held, steps, changed, blocked = found, nil, 0, 0, 64, false, nil
@@ -101,8 +98,7 @@ local function parse(found)
   return tonumber(seen)
 end
 
--- Reads a value of K. Of the claims that hold beside each other, it drops those whose lease has
--- ended.
+-- Parses a value of K, and drops expired shared holds.
 local function look(found)
   local seen = parse(found)
   if not limit then return end
@@ -114,16 +110,15 @@ local function look(found)
   if held == 0 then value, limit, units, changed = false, nil, 0, true end
 end
 
--- Writes the state of the claims that hold beside each other to K. K lasts as long as the last of
--- them.
+-- Writes the shared holders' state to K, which expires with the last of them.
 local function save()
   if not changed then return end
   changed = false
   if limit then
     local expiry = tonumber(redis.call('ZREVRANGE', H, 0, 0, 'WITHSCORES')[2])
     redis.call('SET', K, 'leasehold:' .. whole(limit) .. ':' .. whole(units) .. ':' .. whole(now), 'PXAT', expiry)
-    -- The last hold may end while this script runs. A time in the past would then delete H at once,
-    -- and the rest of the script would count holds that it cannot find.
+    -- The last hold may expire while this script runs. An expiry in the past would delete H
+    -- immediately, and the rest of the script would count holds that it cannot find.
     redis.call('PEXPIRE', H, math.max(expiry - ms, 0) + 100)
     last = last or last_fence(read_meta())
     if last then
@@ -134,22 +129,22 @@ local function save()
   end
 end
 
--- Whether claims with these limits may stand in one line. A mutex agrees with readers and writers,
--- because it holds alone, like a writer.
+-- Whether claims with these limits may share a queue. A mutex is compatible with readers and
+-- writers, because it is exclusive like a writer.
 local function agree(one, other)
   return one == other or math.min(one, other) == 1 and math.max(one, other) == 4294967295
 end
 
--- Whether the units of a claim fit beside the present holds. If the limits differ, the smaller one
--- counts, so a mutex holds alone.
+-- Whether a claim's units fit alongside the current holds. The smaller limit applies, so a mutex is
+-- exclusive.
 local function fits(entry)
   return (limit or not value) and units + entry.units <= math.min(limit or entry.limit, entry.limit)
 end
 
--- Grants a claim that fits. Its lease ends when its last heartbeat ends, and not a full ttl from
--- now. So a claim that died in line delays the others by one ttl, and not by two.
+-- Grants a claim that fits. Its lease runs from its last heartbeat rather than from now, so a
+-- crashed waiter delays the others by one ttl instead of two.
 local function grant(claim, entry, old)
-  -- This comes before the write to M, because M says whether other claims are left in line.
+  -- This must precede the write to M, which records whether any claims are still queued.
   if entry.limit == 1 and not entry.is_new then drop(claim, entry) end
   local fence = remember(claim, whole(entry.ttl), entry.tail, old)
   if entry.limit == 1 then
@@ -165,7 +160,7 @@ local function grant(claim, entry, old)
   return fence
 end
 
--- The first living claim that waits. Drops the dead claims before it.
+-- Returns the first live waiter, and drops the expired ones ahead of it.
 local function first_waiting()
   while steps > 0 do
     local claim = redis.call('ZRANGE', L, held, held)[1]
@@ -177,18 +172,17 @@ local function first_waiting()
   end
 end
 
--- Grants the free units to the claims at the head of the line, and tells their sessions, except for
--- the claim `me`. Returns true if this call has reached its limit of drops and grants. Then another
--- call must do the rest.
+-- Grants free units to the claims at the head of the queue, and notifies all of them except `me`.
+-- Returns true if this call ran out of steps, in which case another call must continue.
 local function settle(me)
   if value and not limit then return false end
-  -- If M cannot be read, nothing is granted. `enter` reports the error.
+  -- If M is unreadable, grant nothing. enter.lua reports the error.
   last = last or last_fence(read_meta())
   while last and GRANTS do
     local claim, entry = first_waiting()
     if not claim then break end
     if entry.expiry > ms + entry.ttl then
-      -- The clock was set back, so it is not known when the lease of this claim ends.
+      -- The clock was set back, so this claim's real expiry is unknown.
       drop(claim, entry)
     elseif fits(entry) then
       local fence = grant(claim, entry)
@@ -204,13 +198,13 @@ local function settle(me)
   return steps <= 0
 end
 
--- The answer of a script that may have made room: `found`, in an array with 'again' if another call
--- must drop more dead claims or grant more claims.
+-- Settles the queue after a script may have made room. Returns `found`, or {found, 'again'} if
+-- another call must continue.
 local function settled(found)
   return settle('') and {found, 'again'} or found
 end
 
--- Appends a claim to the line.
+-- Appends a claim to the queue.
 local function join(claim)
   local last_ticket = redis.call('ZREVRANGE', L, 0, 0, 'WITHSCORES')[2] or 0
   redis.call('ZADD', L, math.max(last_ticket + 1, now), claim)
@@ -222,7 +216,7 @@ local function keep_line(ttl)
   redis.call('PEXPIRE', W, keep)
 end
 
--- Extends the lease of a claim that stands in line.
+-- Renews a queued claim's lease.
 local function refresh(claim, entry, ttl)
   entry.expiry, entry.ttl = ms + ttl, tonumber(ttl)
   write(claim, entry)

@@ -1,5 +1,5 @@
 -- KEYS: K M L W H.  ARGV: claim, ttl, fence, the end of the quarantine, tail, units, limit.
--- Puts back a hold that the server forgot. Returns 1 if the claim holds now, else 0.
+-- Restores a hold that the server lost. Returns 1 if the claim holds, else 0.
 spare_memory()
 now = micros()
 look(value_of(K))
@@ -13,25 +13,25 @@ local entry = {
 }
 local known = standing(claim)
 if known and known.fence > 0 and known.units > entry.units then
-  -- Old data may have units that the hold gave back since.
+  -- Stale data may include units that the hold has since returned.
   units, changed = units - known.units + entry.units, true
   known.units = entry.units
   write(claim, known)
   save()
 end
 if value == claim or known and known.fence > 0 then
-  -- Old data may have the short lease of the wait.
+  -- Stale data may still have the claim's short lease as a waiter.
   if ms < tonumber(ARGV[4]) then
     if known then refresh(claim, known, ttl) else redis.call('PEXPIRE', K, ttl) end
     save()
   end
   return 1
 end
--- After the quarantine, somebody else may have held meanwhile.
+-- After the quarantine, another client may have held the lock in the meantime.
 if not last or ms >= tonumber(ARGV[4]) then return 0 end
--- Of two holds that exclude each other, the earlier one had ended before the later one began. It is
--- here if its owner had not heard of the end and put it back, or if the data is old. So the later
--- hold stays, whichever came back first.
+-- If two holds conflict, the earlier one ended before the later one began. It is only here because
+-- its owner restored it without knowing that, or because the data is stale. The later hold
+-- therefore wins, whichever was restored first.
 if value and not limit then
   local holder, _, fence, session = holder_in(meta)
   if value ~= holder or tonumber(fence) >= ours then return 0 end
@@ -46,8 +46,7 @@ elseif limit and not fits(entry) then
       ended[#ended + 1] = other
     end
   end
-  -- Other holds stay, even if there is no room for all of them. Some may have ended, but nobody
-  -- knows which holds these are.
+  -- Keep all other holds, even above the limit, because there is no way to tell which ones ended.
   for _, other in ipairs(ended) do
     local hold = entry_of(other)
     drop(other, hold)
@@ -55,10 +54,10 @@ elseif limit and not fits(entry) then
   end
 end
 drop(claim, known)
--- The server may have forgotten fences as well. They were smaller than this time.
+-- The server may also have lost fencing tokens, which were all below this time.
 last = math.max(last, tonumber(ARGV[4]) * 1000)
 if entry.limit > 1 then
-  -- Holds stand before the waiting claims.
+  -- Holders precede the waiters.
   local first = redis.call('ZRANGE', L, 0, 0, 'WITHSCORES')[2] or now
   redis.call('ZADD', L, first - 1, claim)
 end

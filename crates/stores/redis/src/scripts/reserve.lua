@@ -1,11 +1,10 @@
--- KEYS: K M L W H.  ARGV: claim, count; during a quarantine its end and the grace, else 0 and 0.
--- Reserves up to `count` fences for a hold. Returns {the first of them, their number}, or '' if the
--- claim does not hold or no fence is left.
+-- KEYS: K M L W H.  ARGV: claim, count, then the quarantine's end and length, or 0 and 0.
+-- Reserves up to `count` fencing tokens for a hold. Returns {the first token, the count}, or '' if
+-- the claim does not hold or no token is available.
 --
--- A server that forgets M goes on from its clock. So the fences are those between the last fence
--- and the clock, and never ahead of it. A hold that was put back has its last fence at the end of
--- the quarantine. It gets a second's worth more, but none beyond the end of a quarantine that began
--- now.
+-- A server that loses M continues from its clock, so only tokens between the last one and the clock
+-- are available. The exception is a restored hold, whose last token is the end of the quarantine.
+-- It gets one more second's worth, but none past the end of a quarantine that would start now.
 local claim, count = ARGV[1], tonumber(ARGV[2])
 now = micros()
 parse(value_of(K))

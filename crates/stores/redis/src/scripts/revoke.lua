@@ -1,6 +1,6 @@
--- KEYS: K M L W H.  ARGV: claim, then 'any', or 'waiter' to leave a claim that holds.
--- Returns the session of the claim, or '' if the claim was not there, as settled() gives it.
--- Deletes K only if M says that K belongs to leasehold. Other data may look like a claim.
+-- KEYS: K M L W H.  ARGV: claim, then 'any', or 'waiter' to spare a holder.
+-- Returns the claim's session, or '' if it was not found, wrapped by settled().
+-- Only deletes K if M confirms that it is a lock, because other data may look like a claim.
 local claim = ARGV[1]
 now = micros()
 look(value_of(K))

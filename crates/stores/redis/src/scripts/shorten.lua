@@ -1,6 +1,6 @@
 -- KEYS: K M L W H.  ARGV: claim, the short lease.
--- Returns '1' if the claim waits, else '0'. Its ttl stays, because a grant writes the ttl to M, and
--- other clients cut a hold to that.
+-- Returns '1' if the claim is waiting, else '0'. Its ttl is unchanged, because a grant copies the
+-- ttl to M, and other clients limit the hold to that.
 spare_memory()
 now = micros()
 parse(value_of(K))

@@ -1,4 +1,4 @@
--- KEYS: R, the record of a key: sixteen digits of its version, then its bytes.
+-- KEYS: R, a key's record: a sixteen-digit version followed by the data.
 -- Returns {seconds, microseconds, R}.
 local time = redis.call('TIME')
 return {time[1], time[2], redis.call('GET', KEYS[1])}

@@ -1,6 +1,6 @@
--- Writes the record R under a new version, and keeps it for `keep` milliseconds. V is the last
--- version. V stays longer than R, for as long as the clock may step back, so that versions do not
--- repeat. Returns an error if these scripts did not write V, else nothing.
+-- Writes the record R with a new version and a TTL of `keep` milliseconds. V stores the last
+-- version, and outlives R by the largest backward clock step so that versions never repeat. Returns
+-- an error if these scripts did not write V.
 local function put(R, V, bytes, keep)
   local before = redis.call('GET', V) or '0'
   if not string.match(before, '^%d+$') or tonumber(before) > 9007199254740000 then

@@ -1,13 +1,13 @@
 -- KEYS: K M L W H, R as in read.lua, and V as in record.lua.
--- ARGV: bytes, milliseconds to keep them, the claim of a mutex.
--- Writes R and releases the hold. Only R stays of the key, because there may be millions of them.
--- Returns 'sealed' or 'gone', as settled() gives it.
+-- ARGV: the data, its TTL in milliseconds, a mutex's claim.
+-- Writes R and releases the hold. Only R remains, because there may be millions of such keys.
+-- Returns 'sealed' or 'gone', wrapped by settled().
 local R, V = KEYS[6], KEYS[7]
 if value_of(K) ~= ARGV[3] then
-  -- The answer to an earlier copy of this request may have been lost.
+  -- This may be a retry after a lost reply.
   local record = redis.call('GET', R) or ''
   if string.sub(record, 17) ~= ARGV[1] then return 'gone' end
-  -- WAIT covers only the writes of its own connection, so the record is written again.
+  -- WAIT only covers its own connection's writes, so write the record again.
   spare_memory()
   redis.call('SET', R, record, 'KEEPTTL')
   return 'sealed'

@@ -1,8 +1,8 @@
--- The fast path of seal.lua for a batch of mutexes, each by itself: nobody is in line, the clock is
--- past the last fence, and the key has no V.
--- KEYS: K of each claim, then M of each, then V of each, then R of each.
--- ARGV: for each claim, the three arguments of seal.lua.
--- Returns a text: a 1 for each claim that is sealed, and a 0 for each other claim.
+-- The fast path of seal.lua for a batch of independent mutexes: the queue is empty, the clock is
+-- past the last token, and the key has no V.
+-- KEYS: all K, all M, all V, then all R.
+-- ARGV: the three arguments of seal.lua for each claim.
+-- Returns a string with 1 for each sealed claim and 0 for the others.
 local count, time = #KEYS / 4, redis.call('TIME')
 local now = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
 local there, outcome, ended, sealed = redis.call('MGET', unpack(KEYS, 1, 3 * count)), {}, {}, {}

@@ -1,20 +1,19 @@
--- Takes permits from the meter in the record R. Each step is the same as in Order::fill of
--- leasehold-core.
+-- Takes permits from the meter in the record R. Mirrors Order::fill in leasehold-core.
 -- KEYS: R and V as in record.lua.
--- ARGV: how the record begins; the burst; how many parts a microsecond has; the microseconds and
--- the parts of one permit and of a burst; the greatest debt in microseconds; then five numbers for
--- each offer (take, step, room, stride, more), ordered by the room that they need.
--- Returns {taken, the clock in microseconds, the debt in microseconds and parts, the burst found or
--- -1, 1 if R was written}, or {-1} if R has another rate or other data.
+-- ARGV: the record's prefix; the burst; the parts per microsecond; the microseconds and parts of
+--   one permit and of a burst; the maximum debt in microseconds; then five numbers per offer (take,
+--   step, room, stride, more), ordered by room.
+-- Returns {taken, the clock in microseconds, the debt in microseconds and parts, the stored burst
+-- or -1, 1 if R was written}, or {-1} if R has a different rate or other data.
 --
--- Every number is whole and below 2^53, because greater numbers are not exact in Lua.
+-- All numbers are integers below 2^53, because larger ones are inexact in Lua.
 local HEAD, BURST, PER = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
 local EACH, EACH_REST = tonumber(ARGV[4]), tonumber(ARGV[5])
 local FULL, FULL_REST, MOST = tonumber(ARGV[6]), tonumber(ARGV[7]), tonumber(ARGV[8])
 local FIRST = 9
 
--- The cost of permits. Multiplies one digit of base 1024 at a time, so that every product is exact.
--- fmod is exact, but `%` uses a rounded quotient.
+-- Multiplies one base-1024 digit at a time, so that every product is exact. fmod is exact, whereas
+-- `%` uses a rounded quotient.
 local function cost(permits)
   local owed, rest = 0, 0
   for _, place in ipairs({1048576, 1024, 1}) do
@@ -26,7 +25,7 @@ local function cost(permits)
   return owed, rest
 end
 
--- How many permits are available beside the debt: bit by bit, from the highest bit.
+-- Finds the number of permits available with this debt, one bit at a time from the highest.
 local function available(owed, rest)
   local left, left_rest = FULL - owed, FULL_REST - rest
   if left_rest < 0 then left, left_rest = left - 1, left_rest + PER end
@@ -65,7 +64,7 @@ if bytes ~= '' then
     '^"burst":(%d+),"at_us":(%d+),"owed_us":(%d+),"rest":(%d+)}$')
   if not burst or #was > 16 or tonumber(debt) > MOST or tonumber(parts) >= PER then return {-1} end
   at, owed, rest, found = tonumber(was), tonumber(debt), tonumber(parts), tonumber(burst)
-  -- A clock that goes back by more than a second was set back.
+  -- Treat a backward jump of more than a second as a clock reset.
   set_back = now + 1000000 < at
   if set_back then at = now end
   local elapsed = math.max(0, now - at)
@@ -81,8 +80,7 @@ end
 if taken > 0 or set_back then
   local text = '"burst":' .. plain(BURST) .. ',"at_us":' .. plain(at) .. ',"owed_us":' .. plain(owed)
     .. ',"rest":' .. plain(rest) .. '}'
-  -- Keeps the record for longer than the debt takes to be paid off, in case one clock runs faster
-  -- than the other.
+  -- Keep the record past the time when the debt is paid off, in case the clocks drift.
   local keep = math.ceil((owed + 1) * 1.1 / 1000) + 1001
   local trouble = put(KEYS[1], KEYS[2], HEAD .. text, keep)
   if trouble then return trouble end
