@@ -17,16 +17,16 @@ local function begin()
 end
 
 local value, holder, holder_ttl = there[1], holder_in(record)
--- The claim takes K if K is free, or kept for this claim.
+-- Take K if it is free or reserved for this claim.
 local on = value == KEPT .. claim and 'XX' or 'NX'
 if redis.call('SET', K, claim, on, 'PX', ttl) then return begin() end
 
 if value == claim then
   redis.call('PEXPIRE', K, ttl)
-  -- V was deleted, and with it the counter of the tenure. A new tenure begins.
+  -- V was deleted along with the tenure's counter, so start a new tenure.
   if holder ~= claim then return begin() end
-  -- The tenure belongs to the later attempt from now on. So an earlier attempt that gives back its
-  -- votes does not end it.
+  -- Reassign the tenure to the later attempt, so that an earlier one cannot end it by giving back
+  -- its votes.
   if attempt > attempt_in(record) then record = attempt .. string.sub(record, 17) end
   keep(V, record, now, last, ttl)
   return whole(counter)
@@ -35,15 +35,15 @@ end
 local left, kept = redis.call('PTTL', K), value and is_kept(value)
 local longest = kept and KEPT_FOR or value and holder == value and holder_ttl
 if longest and (left < 0 or left > longest) then
-  -- The server's clock was set back, or somebody removed the TTL. Neither a hold of leasehold nor a
-  -- kept key must outlast its ttl.
+  -- The server's clock was set back, or someone removed the TTL. Neither a hold nor a reservation
+  -- may outlast its ttl.
   redis.call('PEXPIRE', K, longest)
   left = longest
 end
 local before = 0
 if ticket ~= '' then
-  -- A client whose clock is ahead would stand behind all later claims. So its ticket is limited by
-  -- this server's clock. With LT, the claim keeps this ticket when it asks again.
+  -- Cap the ticket by this server's clock, or a client with a fast clock would wait behind all
+  -- later claims. LT keeps the same ticket on a retry.
   local place = math.min(ticket, now + AHEAD)
   if redis.call('ZADD', W, 'LT', place, me) == 1 then redis.call('PEXPIRE', W, COUNTER_MEMORY) end
   before = redis.call('ZRANK', W, me)

@@ -1,25 +1,22 @@
--- The functions that all scripts share. A *tenure* is the time for which one server gives the token
--- of K to one claim. For each locked key K the same slot contains:
---   V  string  "attempt 1- last counter since ttl claim tail": the greatest number that any tenure
---              had or reserved, and the present or the last tenure. "1+" in place of "1-" says that
---              a claim may stand in W. Commit 2145e984 wrote "attempt 1 counter since ttl claim
---              tail". The next format has "2" in place of "1".
---   W  zset    "claim session" -> ticket: the claims that wait to be told that K is free. W grants
---              nothing.
+-- Shared functions. A *tenure* is the period for which one server gives its vote on K to one claim.
+-- Each locked key K has these keys in the same slot:
+--   V  string  "attempt 1- last counter since ttl claim tail": the highest number that any tenure
+--              used or reserved, and the current or latest tenure. "1+" instead of "1-" means that
+--              W may have waiters. Commit 2145e984 wrote "attempt 1 counter since ttl claim tail".
+--              The next format has "2" instead of "1".
+--   W  zset    "claim session" -> ticket: the waiters to notify when K is free. W grants nothing.
 -- with tail = "session bytes-of-owner owner-and-note".
 --
--- After a release, K is *kept* for the claim that was told of it: only this claim can take K, for
--- KEPT_FOR milliseconds. The value of K is then KEPT and the claim. This value is no token, so it
--- counts for no majority.
+-- After a release, K is reserved (*kept*) for the notified waiter for KEPT_FOR milliseconds. Its
+-- value is then KEPT followed by the claim. A reservation is not a vote.
 --
--- attempt is the number of the try that began the tenure. attempt, last, counter, since and ticket
--- have sixteen digits and are in microseconds. ttl is in milliseconds. The clients make the
--- tickets, so that all servers tell the same waiter first.
+-- attempt identifies the attempt that started the tenure. attempt, last, counter, since and ticket
+-- are sixteen-digit microseconds, and ttl is in milliseconds. Clients generate the tickets, so that
+-- all servers notify the same waiter first.
 --
--- Always use whole() to turn a number into text, because Lua's own conversion turns sixteen digits
--- into 1.7e+15.
+-- Always format numbers with whole(), because Lua would turn sixteen digits into 1.7e+15.
 
-local COUNTER_MEMORY = 3600000 -- outlives the largest step of the server's clock, in milliseconds
+local COUNTER_MEMORY = 3600000 -- milliseconds, longer than the largest step of the server's clock
 local KEPT, KEPT_FOR = 'leasehold:next ', 100
 
 local function whole(number)
@@ -31,7 +28,7 @@ local function micros()
   return time[1] * 1000000 + time[2]
 end
 
--- A value of V in the present format.
+-- Converts a value of V to the current format.
 local function present(record)
   if record and string.sub(record, 17, 19) == ' 1 ' then
     return string.sub(record, 1, 18) .. '+' .. string.sub(record, 19, 35) .. string.sub(record, 19)
@@ -39,13 +36,13 @@ local function present(record)
   return record
 end
 
--- Whether a later version of leasehold wrote V.
+-- Whether a newer release wrote V.
 local function is_newer(record)
   return tonumber(string.match(record or '', '^%d+ (%d%d?%d?)[-+]? ') or 0) > 1
 end
 
--- The last number and the counter: 0 if there was no tenure, nil if these scripts did not write V.
--- From 2^53 on, Lua's numbers cannot represent every whole number.
+-- Returns `last` and the counter: 0 if there was no tenure, or nil if these scripts did not write
+-- V. Lua cannot represent every integer from 2^53 up.
 local function numbers_in(record)
   if not record then return 0, 0 end
   local last, counter = string.match(record, '^%d+ 1[-+] (%d+) (%d+) ')
@@ -66,14 +63,14 @@ local function is_kept(value)
   return string.sub(value, 1, #KEPT) == KEPT
 end
 
--- The value of K: false if K is free or kept, true if it is not even a string.
+-- Returns K's value: false if it is free or reserved, and true if it is not a string.
 local function value_of(K)
   local value = redis.pcall('GET', K)
   return type(value) == 'table' or value and not is_kept(value) and value
 end
 
--- The present tenure of a claim: its record, the last number, its counter, its ttl, and V as it is
--- stored. Returns nothing if the claim does not have the token, or if V cannot be read.
+-- Returns a claim's current tenure: its record, `last`, its counter, its ttl, and the raw V.
+-- Returns nothing if the claim does not have the vote or V is unreadable.
 local function tenure_of(claim, K, V)
   local stored = redis.call('GET', V)
   local record = present(stored)

@@ -1,6 +1,6 @@
--- KEYS: K V of each key.
--- Returns now, then for each key: whether K exists, its pttl, V if it describes the present hold or
--- ''.
+-- KEYS: K V for each key.
+-- Returns now, then for each key: whether K exists, its pttl, and V if it describes the current
+-- hold or else ''.
 local answer = {whole(micros())}
 for i = 1, #KEYS / 2 do
   local K, V = KEYS[2 * i - 1], KEYS[2 * i]

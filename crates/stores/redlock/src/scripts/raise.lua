@@ -1,6 +1,6 @@
 -- KEYS: K V.  ARGV: claim, fence.
--- Raises the counter to the fence, or above the numbers that the tenure has reserved, if the claim
--- is there. Returns the counter, or '' without the claim.
+-- Raises the counter to the fencing token, or above the numbers that the tenure has reserved.
+-- Returns the counter, or '' if the claim does not have the vote.
 local V, fence = KEYS[2], tonumber(ARGV[2])
 local record, last, counter, ttl = tenure_of(ARGV[1], KEYS[1], V)
 if not record then return '' end

@@ -1,12 +1,11 @@
 local K, V, W = KEYS[1], KEYS[2], KEYS[3]
-local claim, how, by = ARGV[1], ARGV[2], ARGV[3] -- by this session, or by this attempt
+local claim, how, by = ARGV[1], ARGV[2], ARGV[3] -- `by` is a session or an attempt
 local holder, _, owner = holder_in(present(record))
 local known = holder == claim
 
--- Tells the first waiting claim that K is free, and keeps K for this claim. Otherwise the process
--- that had K would take K again, because the request of its next task arrives right after the
--- release. If the process of the first claim is gone, no client receives the message, and the next
--- claim is told. Only one claim is told, because all claims at once would split the vote.
+-- Notifies the first waiter and reserves K for it. Otherwise the previous holder's process would
+-- take K again, because its next task's request arrives right after the release. A waiter with no
+-- subscriber is skipped. Notifying all waiters would split the vote.
 local function free()
   for _ = 1, 64 do
     local first = redis.call('ZPOPMIN', W)[1]
@@ -21,17 +20,17 @@ local function free()
   redis.call('DEL', K)
 end
 
--- A holder may stand in W, too: a renewal restored its token while it waited at this server.
+-- A holder may also be in W, if a renewal restored its vote while it was waiting on this server.
 if how == 'leave' then redis.call('ZREM', W, claim .. ' ' .. by) end
 if not held then
-  -- This claim may be the one that was told that K is free. The next claim must be told then.
+  -- This claim may be the notified waiter, in which case the next one must be notified.
   if how == 'leave' and (there[1] == KEPT .. claim or redis.call('EXISTS', K) == 0) then free() end
   return 0
 end
--- The data of an application may look like a claim. It is not a hold.
+-- Application data may look like a claim.
 if how == 'revoke' and not known then return 0 end
 if how == 'give back' and known and attempt_in(record) > by then return 0 end
--- After a try without a majority, the other claims of the same time ask again by themselves.
+-- After an attempt without a majority, the competing claims retry without a notification.
 if how == 'give back' then redis.call('DEL', K) else free() end
 if how == 'revoke' then redis.call('PUBLISH', 'leasehold:wake:' .. owner, 'lost ' .. claim) end
 return 1
