@@ -1,25 +1,23 @@
--- The requests of a busy client: fences for a hold that passes from task to task, and batches,
--- which do enter.sql and leave.sql for many claims, each by itself. Running this again is safe.
+-- Functions for busy clients: token reservation, and batched versions of enter.sql and leave.sql.
+-- Safe to run again.
 --
--- A batch waits for no row of a key. So it needs no order of its locks, and a blocked key delays no other
--- key. The client sends each claim that a batch did not serve again, alone.
+-- A batch never waits for a lock row, so it needs no lock order, and a blocked key delays no other
+-- key. The client retries each unserved claim individually.
 --
--- Each array has one element for each claim. `served` has the numbers of the claims, counted from
--- 1. The plan is the same for all batches, because planning takes longer than a small batch.
--- OFFSET 0, as in leasehold.renew.
+-- Each array has one element per claim, and `served` lists 1-based indexes. All batches share one
+-- plan, because planning takes longer than a small batch. For OFFSET 0, see leasehold.renew.
 
--- Reserves up to `many` consecutive fences for a hold that passes from task to task in its process.
--- Returns the lowest of them and their number. `lowest` is NULL if the claim does not hold.
+-- Reserves up to `many` consecutive fencing tokens for a hold that is handed between tasks in one
+-- process. Returns the lowest token, or NULL if the claim does not hold, and the count.
 --
--- The hold gets the numbers from the first draw up to the one before the last draw, whatever the
--- step of the sequence is. Other sessions may draw some of these numbers too, but only for other
--- keys, because this transaction has the lock of the key. The next fence of the key is above the
--- last draw.
+-- The range runs from the first draw to just below the last, whatever the sequence increment. Other
+-- sessions may draw some of these numbers, but only for other keys, because this transaction has
+-- locked the key. The next token for this key is above the last draw.
 CREATE OR REPLACE FUNCTION leasehold.reserve(
     the_session uuid, the_claim uuid, the_key text, INOUT many bigint, OUT lowest bigint
 ) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    -- Each draw but the first adds eight numbers.
+    -- Each draw after the first adds eight numbers.
     draws bigint := many / 8 + 2;
     highest bigint;
 BEGIN
@@ -28,14 +26,14 @@ BEGIN
     IF NOT leasehold.holds(the_session, the_claim, the_key) THEN
         RETURN;
     END IF;
-    -- Without a quarantine, fences go on after a crash from the last one on the disk. So this
-    -- commit has to wait for the disk, which it does because keep() writes to a logged table.
+    -- If no quarantine follows a crash, tokens continue from the last one on disk. This commit must
+    -- therefore be flushed, which keep() forces by writing to a logged table.
     IF EXISTS (SELECT FROM leasehold.claims WHERE session = the_session AND id = the_claim AND kept)
     THEN
         PERFORM leasehold.keep(the_session, the_claim);
     END IF;
-    -- After a loss of data, fences go on from the clock. So only a few may be ahead of it, however
-    -- many keys are passed on at the same time. A tenth of a second does no harm.
+    -- After data loss, tokens continue from the clock, so they must not run far ahead of it,
+    -- however many keys reserve them at once. 100 ms is harmless.
     IF (SELECT fence_base + last_value > extract(epoch FROM clock_timestamp()) * 1000000 + 100000
         FROM leasehold.state, leasehold.fences)
     THEN
@@ -47,25 +45,26 @@ BEGIN
     lowest := lowest + (SELECT fence_base FROM leasehold.state);
 END $$;
 
--- The batches. If a batch has durable holds or records, one flush serves all its claims (group
--- commit), and no other transaction sees their rows before it. Other batches wait for no flush.
+-- A batch with durable holds or records shares one flush (group commit), and its rows are invisible
+-- to other transactions until then. Other batches need no flush.
 --
--- Both functions first take the locks of the keys. Their later statements have new snapshots, and so
--- see all that was committed under these locks. Of several requests for one key, only the first is
--- served. The settings are those of a connection without a pooler. Without them, a plan that was
--- made for an empty table would go on reading the whole table.
+-- Both functions lock the keys first. Later statements take new snapshots, so they see everything
+-- committed under these locks. Only the first request for each key is served. The SET clauses match
+-- a connection without a pooler. Without them, a plan made for an empty table would keep scanning
+-- the whole table.
 
--- Grants the claims whose keys have no other claim, all under the fence `drawn`.
+-- Grants the claims whose keys are uncontended, all with the fencing token `drawn`.
 --
--- A claim that `heeds` the record of its key is not granted if there is one. `known` has the numbers
--- of these claims, with their records in `contents` and `versions`.
+-- A claim with its `heeds` flag set is not granted if its key has a record. `known` lists those
+-- claims, and `contents` and `versions` have their records.
 --
--- Claims whose sessions are not kept are only granted if `heeds` contains true, which saves a batch
--- of durable holds a query. For plain locks, the client appends true after the last claim's flag.
+-- Non-durable claims are only granted if `heeds` contains true, which saves a query for a batch of
+-- durable holds. For plain locks, the client appends an extra true.
 --
--- A claim with a TTL above 0 begins its kept session, as in leasehold.enter_sole. With synchronous
--- standbys, a commit that may hang must not keep the row of leasehold.state. So the call may only
--- raise the fences. `served` is then NULL, and the client calls again with `is_raised`.
+-- A claim with a positive TTL starts its own durable session, as in leasehold.enter_sole. With
+-- synchronous standbys, its commit may hang and must not hold the leasehold.state row. The call may
+-- therefore only raise the tokens and return NULL in `served`. The client then retries with
+-- `is_raised`.
 CREATE OR REPLACE FUNCTION leasehold.enter_group(
     the_sessions uuid[], the_claims uuid[], the_keys text[], the_units bigint[],
     the_limits bigint[], the_notes text[], heeds boolean[], the_ttls bigint[], the_owners text[],
@@ -77,7 +76,7 @@ SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan S
 SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off AS $$
 DECLARE
-    -- Numbers of claims: with the lock of their key, with a kept session, and with a new session.
+    -- Indexes of the claims with a locked key, a durable session, and a new session.
     locked bigint[];
     lasting bigint[];
     sole bigint[];
@@ -86,7 +85,7 @@ DECLARE
 BEGIN
     PERFORM leasehold.ready();
     served := '{}';
-    -- A key that is in use is not locked, because its line would stand still during the flush.
+    -- Do not lock a key that is in use, because its queue would stall during the flush.
     locked := ARRAY(
         SELECT c.n FROM (
             SELECT k.key, k.n FROM unnest(the_keys) WITH ORDINALITY AS k(key, n)
@@ -127,8 +126,8 @@ BEGIN
     END IF;
     at := clock_timestamp();
     SELECT fence_base + nextval('leasehold.fences') INTO drawn FROM leasehold.state;
-    -- A hold that a crash may forget goes into the row of its lock, as in enter.sql. Such a lock
-    -- must have no other claim, because the release makes it vacant.
+    -- A non-durable hold goes into the lock row, as in enter.sql. The row must have no other
+    -- claims, because the release marks it vacant.
     IF true = ANY (heeds) AND 0 = ANY (the_ttls) THEN
         WITH alone AS (
             UPDATE leasehold.locks l SET vacant = false, session = the_sessions[n],
@@ -148,7 +147,7 @@ BEGIN
             RETURN;
         END IF;
     END IF;
-    -- Each session is looked at once. It is locked before its claims, as in leasehold.keep.
+    -- Check each session once, and lock it before its claims, as in leasehold.keep.
     SELECT array_agg(n), array_agg(n) FILTER (WHERE the_ttls[n] > 0) INTO lasting, sole
         FROM unnest(locked) n
         WHERE CASE WHEN the_ttls[n] > 0 THEN from_then <= at ELSE the_sessions[n] = ANY (ARRAY(
@@ -165,7 +164,7 @@ BEGIN
     END IF;
     PERFORM leasehold.durable();
     IF sole IS NOT NULL THEN
-        -- This fails for a session with a tombstone. Each claim then goes alone.
+        -- This fails if a session has a tombstone. The claims are then retried individually.
         WITH added AS (
             INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
             SELECT the_sessions[n], the_owners[n], the_channel,
@@ -185,7 +184,7 @@ BEGIN
     )
     INSERT INTO leasehold.kept_claims SELECT * FROM added;
     served := served || lasting;
-    -- One of 64 new sessions looks for remains. If there are many, it deletes up to 128 sessions.
+    -- One in 64 new sessions runs a cleanup, which deletes up to 128 sessions.
     IF random() * 64 < cardinality(sole) THEN
         FOR i IN 1..8 LOOP
             PERFORM leasehold.reap(the_sessions[sole[1]]);
@@ -197,12 +196,12 @@ BEGIN
     END IF;
 END $$;
 
--- Releases the holds whose keys have no other claim. A claim that `is_sole` ends its session too.
+-- Releases the holds on uncontended keys. A claim with `is_sole` also closes its session.
 --
--- A claim with a time above 0 in `keeps` first writes the record of its key. It is served only if
--- the key has no row in leasehold.records, because a sweep may have locked this row.
+-- A claim with a positive `keeps` also writes a record. It is only served if its key has no row in
+-- leasehold.records, because a sweep may have locked that row.
 --
--- Nothing is served during a quarantine, because the end of a hold must be noted then.
+-- Nothing is served during a quarantine, when the end of each hold must be recorded.
 CREATE OR REPLACE FUNCTION leasehold.leave_group(
     the_sessions uuid[], the_claims uuid[], the_keys text[], is_sole boolean[], contents bytea[],
     keeps bigint[], OUT served bigint[]
@@ -211,7 +210,7 @@ SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan S
 SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off AS $$
 DECLARE
-    -- The numbers of the claims that may hold in a line.
+    -- Indexes of the claims that may be holders in a queue.
     in_line bigint[];
     vacated integer[];
     ending uuid[];
@@ -248,7 +247,7 @@ BEGIN
                     FOR UPDATE SKIP LOCKED) s
                 WHERE is_sole[n]);
         END IF;
-        -- The holders are the first claims of a line. So nobody waits if the last claim holds.
+        -- Holders come first in a queue, so there are no waiters if the last claim holds.
         WITH gone AS (
             DELETE FROM leasehold.claims c USING unnest(in_line) n, LATERAL (
                 SELECT ctid AS place, session, id, fence, kept FROM leasehold.claims
@@ -287,15 +286,15 @@ BEGIN
                 (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state),
                 at + keeps[n] * interval '1 microsecond', at + keeps[n] * interval '1 microsecond'
             FROM unnest(served) n WHERE keeps[n] > 0;
-        -- On average, up to four old records go for each new one, as in leasehold.write.
+        -- Delete up to four expired records per new one on average, as in leasehold.write.
         IF random() * 16 < cardinality(served) THEN
             PERFORM leasehold.sweep(4 * greatest(16, cardinality(served)));
         END IF;
     END IF;
 END $$;
 
--- Clients up to 0.2.2 send their batches of plain locks to these two functions. They read `drawn`
--- as a fencing token even if nothing is served.
+-- Clients up to 0.2.2 send batches of plain locks to these two functions. They parse `drawn` as a
+-- fencing token even if nothing is served.
 CREATE OR REPLACE FUNCTION leasehold.enter_each(
     the_sessions uuid[], the_claims uuid[], the_keys text[], the_units bigint[],
     the_limits bigint[], the_notes text[], OUT served bigint[], OUT drawn bigint
@@ -318,8 +317,8 @@ BEGIN
         '{}', array_fill(0::bigint, many));
 END $$;
 
--- Revision 5 has added enter_group and leave_group. They get the owner and the callers of the
--- others, whichever role has made them. Clients refuse a schema with a function of an unknown owner.
+-- enter_group and leave_group were added in revision 5. Give them the same owner and callers as the
+-- other functions, because clients reject a schema if a function has an unknown owner.
 DO $$
 DECLARE
     command text;

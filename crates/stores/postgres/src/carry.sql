@@ -1,14 +1,14 @@
--- The last step of an upgrade (upgrade.sql): carries holds and rights over. For new tables, this
--- only writes the row of leasehold.state.
+-- The last step of an upgrade (upgrade.sql), which migrates holds and privileges. For new tables,
+-- it only initializes leasehold.state.
 DO $carry$
 DECLARE
     older text := current_setting('lh.upgrades', true);
     command text;
 BEGIN
     IF older = '3' THEN
-        -- Version 3 had all holds on the disk, and its clients put nothing back after a crash. So
-        -- its sessions are kept, and the first life begins with them, without a quarantine. Its
-        -- waiting claims are left out, because their clients cannot ask for their places any more.
+        -- Version 3 stored all holds on disk, and its clients restore nothing after a crash. Its
+        -- sessions therefore become durable, and the first life needs no quarantine. Its waiters
+        -- are dropped, because their clients can no longer poll.
         DELETE FROM leasehold.kept_sessions;
         DELETE FROM leasehold.life;
         UPDATE leasehold.sessions SET kept = true;
@@ -18,9 +18,9 @@ BEGIN
             SELECT c.* FROM leasehold.claims c JOIN leasehold.sessions s ON s.id = c.session
             WHERE c.fence IS NOT NULL;
         PERFORM leasehold.begin_life();
-        -- A renewal that waits for the commit runs the old function, which leaves this table out.
+        -- A renewal that is waiting for this commit runs the old function, which skips this table.
         UPDATE leasehold.kept_sessions SET expires = clock_timestamp() + ttl;
-        -- The holders of version 3 may finish their work.
+        -- Let version 3 holders finish their work.
         CREATE OR REPLACE FUNCTION leasehold.renew(
             the_session uuid, roll uuid[], OUT alive boolean, OUT lost uuid[]
         ) LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
@@ -29,8 +29,8 @@ BEGIN
     ELSIF older = '1' AND (SELECT is_called FROM leasehold.fences)
         AND EXISTS (SELECT FROM leasehold.life WHERE born = xmin::text::bigint)
     THEN
-        -- The life goes on, with all its holds. If no fence was ever drawn here, this may be a
-        -- subscriber, whose life says nothing about the holds of its publisher.
+        -- Continue the current life with its holds. If no token was ever drawn here, this may be a
+        -- subscriber, whose life says nothing about the holds on its publisher.
         PERFORM leasehold.note_beginning();
     END IF;
     PERFORM leasehold.begin_life();
@@ -39,7 +39,7 @@ BEGIN
     END IF;
     PERFORM set_config('lh.upgrades', '', true);
     FOR command IN
-        -- Each role gets the rights on the new tables that it has on the claims.
+        -- Give each role the same privileges on the new tables as on the claims table.
         WITH rights AS (
             SELECT a.privilege_type AS what,
                 CASE a.grantee WHEN 0 THEN 'public' ELSE pg_get_userbyid(a.grantee) END AS whose
@@ -53,7 +53,7 @@ BEGIN
                 'life_began', 'life', 'locks', 'ended', 'kept_sessions', 'kept_claims', 'lines'
             ] END) AS added
         UNION ALL
-        -- Some databases let nobody call a new function.
+        -- In some databases, new functions are not executable by default.
         SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', p.oid::regprocedure, whose)
             FROM rights, pg_proc p
             WHERE what = 'INSERT' AND p.pronamespace = 'leasehold'::regnamespace

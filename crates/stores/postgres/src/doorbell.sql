@@ -1,26 +1,25 @@
--- How a release wakes one process. Running this again is safe.
+-- Lets a release wake a single process. Safe to run again.
 --
--- Before version 19, NOTIFY wakes every backend that listens, and each of them runs a transaction.
--- An advisory lock wakes only the backend that waits for it. So it serves as a *doorbell* in a line
--- that moves fast. The rows stay the lock: a stranger who takes a bell can delay a wake-up, and
--- cannot cause a grant.
+-- Before PostgreSQL 19, NOTIFY wakes every listening backend, and each runs a transaction. An
+-- advisory lock only wakes the backend that waits for it, so fast-moving queues use one as a
+-- *doorbell*. The rows remain the source of truth: an outsider who takes a bell can delay a
+-- wake-up, but cannot cause a grant.
 --
--- - The backend of a mutex that joins a line takes the claim's *bell* (leasehold.follow). The
---   release gives it up with its commit (leasehold.hand_over).
--- - The next claim waits for this bell (leasehold.await_turn). Meanwhile it has its *ear*, which
---   tells the release that no NOTIFY is needed.
--- - A statement that waits keeps its snapshot, so old versions of all rows stay. Therefore it waits
---   for 50 ms at most, and the claim is told by NOTIFY afterwards.
+-- - When a mutex joins a queue, its backend takes the *bell* for that claim (leasehold.follow). The
+--   release unlocks it on commit (leasehold.hand_over).
+-- - The next claim waits for that bell (leasehold.await_turn). While waiting, it holds a second
+--   advisory lock, its *ear*, which tells the release to skip NOTIFY.
+-- - A waiting statement keeps its snapshot, which retains old row versions. It therefore waits at
+--   most 50 ms, and then falls back to NOTIFY.
 --
--- A backend has one bell at a time, and the setting lh.bell names it. No other advisory lock is
--- given up, because a pooler that nobody noticed may share the backend with an application. Behind
--- a known pooler, and for a role that may not take advisory locks, there are no bells. So these
--- functions rely on the settings of the connection, also for their search_path.
--- crates/core/tests/doorbell.rs shows that no wake-up is lost.
+-- A backend holds one bell at a time, recorded in lh.bell. It never unlocks any other advisory
+-- lock, because an undetected pooler may share the backend with an application. Bells are not used
+-- behind a known pooler, or by a role that may not take advisory locks. These functions can
+-- therefore rely on the connection settings, including search_path. crates/core/tests/doorbell.rs
+-- shows that no wake-up is lost.
 --
--- The server takes longer to set up a query than to run it. So leasehold.follow and
--- leasehold.hand_over have no WITH, and assign results that they do not need, because PERFORM would
--- set up a query.
+-- Setting up a query costs more than running it, so leasehold.follow and leasehold.hand_over avoid
+-- WITH, and assign unused results instead of using PERFORM.
 
 CREATE OR REPLACE FUNCTION leasehold.bell(the_claim uuid) RETURNS bigint
 LANGUAGE sql IMMUTABLE AS $$ SELECT uuid_hash_extended(the_claim, 1) $$;
@@ -31,15 +30,15 @@ LANGUAGE sql IMMUTABLE AS $$ SELECT uuid_hash_extended(the_claim, 2) $$;
 CREATE OR REPLACE FUNCTION leasehold.micros(span interval) RETURNS bigint
 LANGUAGE sql IMMUTABLE AS $$ SELECT greatest(0, date_part('epoch', span) * 1000000)::bigint $$;
 
--- Puts a new mutex at the end of a line in which a living mutex holds, and answers as
--- leasehold.enter does. `rings`: the claim ahead has its bell. Returns NULL in all other cases.
+-- Queues a new mutex if a live mutex holds the key, and responds like leasehold.enter. `rings`
+-- means that the preceding claim has its bell. Returns NULL in all other cases.
 --
--- The answer is made before the lock of the key is taken, because the next release waits for that
--- lock. The line is read from its end, because deleted claims stay in the index until a vacuum, and
--- most of them are before the head.
+-- The response is built before locking the key, because the next release waits for that lock. The
+-- queue is read backwards, because deleted claims stay in the index until a vacuum, mostly in front
+-- of the head.
 --
--- The plan is the same for all keys. If the statistics know a longer line than this one, the server
--- would otherwise plan the first query for each call.
+-- The plan is generic. Otherwise the server would replan the first query on every call if its
+-- statistics include a longer queue.
 CREATE OR REPLACE FUNCTION leasehold.follow(
     the_session uuid, the_claim uuid, the_key text, the_note text
 ) RETURNS text
@@ -75,7 +74,7 @@ BEGIN
         RETURN NULL;
     END IF;
     PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR UPDATE;
-    -- Behind a mutex, each claim waits.
+    -- Every claim behind a mutex has to wait.
     SELECT CASE WHEN key_limit = 1 THEN id END, ticket INTO ahead, last_ticket FROM leasehold.claims
         WHERE key = the_key COLLATE "C" ORDER BY ticket DESC LIMIT 1;
     -- An upgraded table has no default for `kept` (upgrade.sql).
@@ -90,7 +89,7 @@ BEGIN
         RETURN NULL;
     END IF;
     BEGIN
-        -- The release will not come over the connection for statements that wait long.
+        -- The release will not use the connection that is reserved for long waits.
         IF current_setting('lh.patient', true) IS DISTINCT FROM 'true' THEN
             unlocked := pg_advisory_unlock(nullif(current_setting('lh.bell', true), '')::bigint);
             bell_now := set_config('lh.bell',
@@ -103,8 +102,8 @@ BEGIN
     RETURN format('{%s,"rings":%s}', told, rings::text);
 END $$;
 
--- Releases a mutex and grants the mutex behind it, if both sessions are alive and not kept. Answers
--- as leasehold.leave does. Returns NULL in all other cases.
+-- Releases a mutex and grants the next one, if both sessions are live and not durable. Responds
+-- like leasehold.leave, or returns NULL in all other cases.
 CREATE OR REPLACE FUNCTION leasehold.hand_over(the_session uuid, the_claim uuid, the_key text)
 RETURNS text
 LANGUAGE plpgsql VOLATILE AS $$
@@ -122,8 +121,8 @@ BEGIN
     END IF;
     PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR UPDATE;
     at := clock_timestamp();
-    -- The grant comes first, because it checks both claims. Others see it only together with the
-    -- release. `|| ''`, as in leasehold.must_wait.
+    -- Grant first, because this checks both claims. The grant and release commit together. For
+    -- `|| ''`, see leasehold.must_wait.
     UPDATE leasehold.claims n SET granted = at,
             fence = (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state)
         WHERE n.ctid = (SELECT o.ctid FROM leasehold.claims o
@@ -145,7 +144,7 @@ BEGIN
     DELETE FROM leasehold.claims WHERE session = the_session AND id = the_claim
         RETURNING granted INTO earlier;
     BEGIN
-        -- The bell becomes a lock of this transaction, and so rings with the commit.
+        -- Convert the bell to a transaction-level lock, so that the commit releases it.
         has_ear := pg_try_advisory_xact_lock(own_bell)
             AND NOT pg_try_advisory_xact_lock_shared(leasehold.ear(next.id));
         IF current_setting('lh.bell', true) = own_bell::text THEN
@@ -161,7 +160,7 @@ BEGIN
     PERFORM leasehold.tell(channel, 'granted ' || next.id || ' ' || next.fence)
         FROM leasehold.sessions WHERE id = next.session;
     IF earlier > at - interval '50 ms' THEN
-        -- The line moves fast. Further messages in this commit wake no more backends.
+        -- The queue is moving fast. More messages in this commit wake no additional backends.
         PERFORM leasehold.tell(s.channel, 'soon ' || c.id)
             FROM (SELECT id, session, key_limit, kept FROM leasehold.claims
                 WHERE key = the_key COLLATE "C" AND ticket > next.ticket ORDER BY ticket LIMIT 32) c
@@ -170,8 +169,8 @@ BEGIN
     RETURN 'released';
 END $$;
 
--- Waits for the bell of the claim ahead, for a moment. Returns the fence if the claim holds.
--- Otherwise a NOTIFY will tell of its grant.
+-- Waits briefly for the bell of the preceding claim. Returns the fencing token if the claim holds.
+-- Otherwise a NOTIFY will announce the grant.
 CREATE OR REPLACE FUNCTION leasehold.await_turn(the_session uuid, the_claim uuid, the_key text)
 RETURNS bigint
 LANGUAGE plpgsql VOLATILE AS $$
@@ -199,7 +198,7 @@ BEGIN
             NULL;
         END;
     END IF;
-    -- An error gives up the locks of this block.
+    -- An error releases the locks taken in this block.
     BEGIN
         IF pg_try_advisory_xact_lock(leasehold.ear(the_claim))
             AND pg_advisory_xact_lock_shared(leasehold.bell(ahead)) IS NOT NULL
@@ -214,11 +213,11 @@ BEGIN
     EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege
         OR out_of_memory
     THEN
-        -- A release may have seen the ear, and not have committed yet.
+        -- A release may have seen the ear but not committed yet.
         BEGIN
             PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR SHARE;
         EXCEPTION WHEN lock_not_available THEN
-            -- The error takes lh.bell back, and nobody would give a new bell up.
+            -- The error rolls back lh.bell, so nothing else would unlock a new bell.
             IF nullif(current_setting('lh.bell', true), bell_before) = own_bell::text THEN
                 PERFORM pg_advisory_unlock(own_bell);
             END IF;

@@ -1,10 +1,10 @@
--- Takes a key whose lock is vacant: one row changes in place. A mutex that has to wait takes the
--- short way of leasehold.follow. In all other cases, leasehold.enter decides, also about a claim
--- that should stay ($7).
+-- Acquires a key whose lock row is vacant by updating that row in place. A mutex that must wait
+-- tries leasehold.follow. All other cases go to leasehold.enter, including a claim that should stay
+-- ($7).
 --
--- If the statement waits for the row, it reads the row again, but no other row. So it depends on no
--- other row that a grant changes. The fence could be drawn from an old fence_base then. So it is
--- also compared with the last one.
+-- After waiting for the row, the statement rereads only that row, so it must not depend on any
+-- other row that a grant changes. Its fence_base could be stale, so the token is also compared with
+-- the previous one.
 WITH alone AS (
     UPDATE leasehold.locks l SET vacant = false, session = $1, claim = $2, key = $3, units = $4,
         key_limit = $5, note = $6, since = clock_timestamp(), fence = greatest(l.fence + 1,

@@ -1,8 +1,8 @@
--- enter.sql for one idempotency key, with the parameters and the answer of leasehold.enter_group.
--- That function decides in all other cases.
+-- enter.sql for one idempotency key. It has the same parameters and result as
+-- leasehold.enter_group, which handles all other cases.
 --
--- The snapshot may miss a record that is committed meanwhile. But each writer of a record changes
--- the row of the lock. So the grant needs this row in the version of the snapshot (xmin).
+-- The snapshot may miss a concurrently committed record. Every record write also updates the lock
+-- row, so the grant requires that row to be unchanged since the snapshot (xmin).
 WITH alone AS (
     UPDATE leasehold.locks l SET vacant = false, session = $1[1], claim = $2[1], key = $3[1],
         units = $4[1], key_limit = $5[1], note = $6[1], since = clock_timestamp(),

@@ -1,12 +1,12 @@
--- The line of a key: holders and waiting claims. Running this again is safe.
+-- The queue of holders and waiters for each key. Safe to run again.
 
--- The lock of a key. Several keys may share a lock. Then their transactions wait for each other.
+-- Maps a key to its lock row. Transactions on keys that share a row wait for each other.
 CREATE OR REPLACE FUNCTION leasehold.lock_of(the_key text) RETURNS integer
 LANGUAGE sql IMMUTABLE AS $$
     SELECT (hashtextextended(the_key COLLATE "C", 0) & 4095)::integer
 $$;
 
--- Shows whether a lock is vacant. IF NOT EXISTS would stop all claims until the commit.
+-- Used to check whether a lock row is vacant. IF NOT EXISTS would block all claims until commit.
 DO $$
 BEGIN
     IF to_regclass('leasehold.claims_lock') IS NULL THEN
@@ -20,10 +20,9 @@ BEGIN
     PERFORM leasehold.take(leasehold.lock_of(the_key));
 END $$;
 
--- Decides whether a session that seems to have expired is dead. Reading is not enough, because a
--- renewal may be committing at this moment. So this function writes the mark `dead`, and the
--- renewal finds it. Only one transaction at a time does this, because two transactions that judge
--- many sessions could wait for each other.
+-- Decides whether an apparently expired session is dead. A renewal may be committing concurrently,
+-- so this writes the `dead` flag, which the renewal will see. Only one transaction at a time may do
+-- this, because two that check many sessions could deadlock.
 CREATE OR REPLACE FUNCTION leasehold.condemn(the_session uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -36,16 +35,16 @@ BEGIN
     RETURN NOT EXISTS (SELECT FROM leasehold.sessions WHERE id = the_session AND NOT dead);
 END $$;
 
--- Applies the one rule: deletes the dead claims at the head of the line, grants the claims that fit
--- now, and tells their sessions. The caller must hold the lock of the key. `full_up`: there is a
--- living claim that does not fit. The copy of a dead hold goes too, so that no crash revives it.
+-- Deletes dead claims at the head of the queue, grants the claims that fit, and notifies their
+-- sessions. The caller must have locked the key. `full_up` means that a live claim does not fit.
+-- The durable copy of a dead hold is deleted too, so that a crash cannot revive it.
 CREATE OR REPLACE FUNCTION leasehold.settle(
     the_key text, me uuid,
     OUT taken bigint, OUT lowest bigint, OUT lapse timestamptz, OUT full_up boolean
 ) LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
-    -- For a cursor, the server chooses the plan that finds the first rows soonest. Otherwise it may
-    -- read and sort the whole line.
+    -- A cursor gets the plan that returns the first rows fastest. Otherwise the server may read and
+    -- sort the whole queue.
     line CURSOR FOR
         SELECT l.session, l.id, l.units, l.key_limit, l.fence, l.kept,
             s.dead, s.expires, s.ttl, s.channel, s.grants_from
@@ -57,7 +56,7 @@ BEGIN
     lowest := 4294967295;
     full_up := false;
     FOR c IN line LOOP
-        -- Without a row in leasehold.sessions, the session was closed.
+        -- A session with no row in leasehold.sessions was closed.
         IF c.dead IS DISTINCT FROM false
             OR (c.expires <= clock_timestamp() AND leasehold.condemn(c.session))
         THEN
@@ -69,23 +68,23 @@ BEGIN
             c.expires := leasehold.shorten(c.session);
         END IF;
         IF taken + c.units > least(lowest, c.key_limit) THEN
-            -- The end of this lease may let in a smaller claim, and nobody is told of it.
+            -- When this lease expires, a smaller claim may fit, and nothing will notify it.
             full_up := true;
             lapse := least(lapse, c.expires);
             EXIT;
         END IF;
-        -- If nobody holds, this is the limit of the first waiting claim.
+        -- If there are no holders, this is the limit of the first waiter.
         lowest := least(lowest, c.key_limit);
         IF c.fence IS NULL AND c.grants_from > clock_timestamp() THEN
-            -- During the quarantine another client may have a hold that the server forgot.
+            -- During the quarantine, another client may have a hold that the server lost.
             full_up := true;
             lapse := least(lapse, c.grants_from);
             EXIT;
         END IF;
         IF c.fence IS NULL AND c.kept AND c.id IS DISTINCT FROM me AND leasehold.lacks_standby()
         THEN
-            -- This grant would fail (leasehold.durable), and the request of another claim with it.
-            -- The client of the claim asks again by itself.
+            -- This grant would fail in leasehold.durable, and abort the request of another claim.
+            -- The waiting client retries on its own.
             full_up := true;
             lapse := least(lapse, c.expires);
             EXIT;
@@ -106,10 +105,10 @@ BEGIN
     END LOOP;
 END $$;
 
--- Answers a claim on a held key without locking the key. Each lock is a write, and waiting claims
--- ask again and again. `so` is true if the claim certainly has to wait or is refused: the holders
--- are alive, the next claim does not fit beside them, and this claim needs no new row. No claim
--- overtakes the first waiting claim, so the line behind it is not read.
+-- Responds to a claim on a held key without locking it, because locking is a write and waiters poll
+-- repeatedly. `so` is true if the claim definitely waits or is rejected: the holders are live, the
+-- next claim does not fit, and this claim needs no new row. No claim overtakes the first waiter, so
+-- the rest of the queue is not read.
 CREATE OR REPLACE FUNCTION leasehold.must_wait(
     the_session uuid, the_claim uuid, the_key text, the_units bigint, the_limit bigint, how text,
     OUT so boolean, OUT place bigint, OUT lapse timestamptz
@@ -135,10 +134,10 @@ BEGIN
         lapse := least(lapse, c.expires);
         EXIT WHEN c.fence IS NULL;
     END LOOP;
-    -- A claim that stands in line is the first waiting claim, or is behind it.
+    -- A queued claim is either the first waiter or behind it.
     IF taken > the_limit OR (how = 'try' AND taken + the_units > the_limit) THEN
-        -- `|| ''` keeps the server from the index on the key. If it expects only one claim in the
-        -- line, it may read the whole line to find the claim with this id.
+        -- `|| ''` prevents use of the key index. If the server expects a queue of one, it may
+        -- otherwise scan the whole queue for this id.
         SELECT s.grants_from, coalesce(own.ticket, 9223372036854775807) INTO grants, place
             FROM leasehold.sessions s LEFT JOIN leasehold.claims own
                 ON own.session = s.id AND own.id = the_claim AND own.key || '' = the_key COLLATE "C"
@@ -149,7 +148,7 @@ BEGIN
     END IF;
 END $$;
 
--- Enters a claim into the line of a key that is in use, or finds its place there.
+-- Adds a claim to the queue of a key that is in use, or finds its position.
 CREATE OR REPLACE FUNCTION leasehold.join_line(
     the_session uuid, the_claim uuid, the_key text, the_units bigint, the_limit bigint,
     the_note text, how text,
@@ -167,7 +166,7 @@ DECLARE
     lapse timestamptz;
     fits boolean;
     at timestamptz;
-    -- A cursor, as in leasehold.settle. With LIMIT, the server may read and sort the whole line.
+    -- A cursor, as in leasehold.settle. With LIMIT, the server may sort the whole queue.
     ahead CURSOR FOR
         SELECT c.ticket FROM leasehold.claims c
         WHERE c.key = the_key COLLATE "C" AND c.ticket < place AND c.fence IS NULL
@@ -181,11 +180,10 @@ BEGIN
         lapse := quick.lapse;
     ELSE
         PERFORM leasehold.lock_key(the_key);
-        -- The clock is read under the lock, because the transaction may have waited for it.
+        -- Read the clock after locking, which may have blocked.
         at := clock_timestamp();
-        -- Ticket numbers of a key are never used again. While an old snapshot is open, PostgreSQL
-        -- keeps the index entries of deleted rows, and a new row with the same ticket would make
-        -- each search pass them.
+        -- Tickets are never reused for a key. While an old snapshot is open, deleted rows stay in
+        -- the index, and every search for a reused ticket would have to skip them.
         place := extract(epoch FROM at) * 1000000;
         SELECT grants_from, kept INTO own FROM leasehold.sessions
             WHERE id = the_session AND NOT dead AND expires > at;
@@ -207,13 +205,12 @@ BEGIN
                 PERFORM leasehold.settle(the_key, NULL);
             END IF;
         ELSIF how = 'stay' THEN
-            -- The claim has ended. If it joined again, nobody would release it.
+            -- The claim no longer exists. If it rejoined, nobody would release it.
             outcome := 'gone';
             RETURN;
         ELSE
-            -- All claims of a line agree on the limit, because a claim that disagrees may not
-            -- enter. So the first claims answer for those behind them. Equal limits agree, and so
-            -- do a mutex (1) and readers or writers (4294967295).
+            -- Incompatible claims are never queued, so checking the first claims is enough. Equal
+            -- limits are compatible, as are a mutex (1) and readers or writers (4294967295).
             IF (line.taken > 0 OR line.full_up) AND line.lowest <> the_limit
                 AND (least(line.lowest, the_limit) <> 1
                     OR greatest(line.lowest, the_limit) <> 4294967295)
@@ -234,7 +231,7 @@ BEGIN
             lapse := least(lapse, own.grants_from);
             pause := extract(epoch FROM own.grants_from - at) * 1000000;
         END IF;
-        -- `fits` is NULL if the claim already stands in line.
+        -- `fits` is NULL if the claim is already queued.
         IF fits THEN
             INSERT INTO leasehold.claims VALUES (
                 the_session, the_claim, the_key, place, the_units, the_limit, the_note, at,
@@ -255,13 +252,13 @@ BEGIN
     END IF;
     outcome := CASE WHEN how = 'try' THEN 'refused' ELSE 'waiting' END;
     lapses := greatest(0, extract(epoch FROM lapse - at) * 1000000);
-    -- Waiting claims ask again and again, so the count stops at 1,000.
+    -- Waiters poll repeatedly, so stop counting at 1,000.
     OPEN ahead;
     MOVE FORWARD 1000 FROM ahead;
     GET DIAGNOSTICS rank = ROW_COUNT;
     CLOSE ahead;
-    -- After leasehold.settle, the first claim in line is alive and holds. During a quarantine it
-    -- may be waiting, or the holders may leave room. Then only `pause` is in the way.
+    -- After leasehold.settle, the first claim is a live holder. During a quarantine it may be a
+    -- waiter, or the holders may leave room, in which case only `pause` blocks this claim.
     IF pause IS NOT NULL THEN
         IF line.taken + the_units <= least(line.lowest, the_limit) THEN
             RETURN;
@@ -273,8 +270,8 @@ BEGIN
     END IF;
 END $$;
 
--- Takes a key without claims, which is the usual case. Otherwise enters the line. `how` is 'try',
--- 'wait' or 'stay', as in the type Enter of leasehold-core.
+-- Acquires an uncontended key, or otherwise joins the queue. `how` is 'try', 'wait' or 'stay', as
+-- in the Enter type in leasehold-core.
 CREATE OR REPLACE FUNCTION leasehold.enter(
     the_session uuid, the_claim uuid, the_key text, the_units bigint, the_limit bigint,
     the_note text, how text,
@@ -288,16 +285,16 @@ DECLARE
     -- Assigning a result is cheaper than PERFORM, which runs a query.
     unused text;
 BEGIN
-    -- Connections without a pooler have the settings of ready() from their start.
+    -- Connections without a pooler already have the settings from ready().
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
         unused := leasehold.ready();
     END IF;
-    -- This is leasehold.take for a row that stores no hold.
+    -- Inlines leasehold.take for a row that stores no hold.
     UPDATE leasehold.locks SET vacant = false, session = NULL
         WHERE id = leasehold.lock_of(the_key) AND (vacant OR session IS NULL) AND how <> 'stay'
             AND NOT EXISTS (SELECT FROM leasehold.claims WHERE key = the_key COLLATE "C");
     IF FOUND THEN
-        -- The clock is read under the lock, because the transaction may have waited for it.
+        -- Read the clock after locking, which may have blocked.
         at := clock_timestamp();
         INSERT INTO leasehold.claims AS c SELECT
                 the_session, the_claim, the_key, extract(epoch FROM at) * 1000000, the_units,
@@ -309,7 +306,7 @@ BEGIN
             RETURNING c.* INTO added;
         IF FOUND THEN
             IF added.kept THEN
-                -- This is leasehold.keep for a claim that has no copy yet.
+                -- Inlines leasehold.keep for a claim that has no copy yet.
                 unused := leasehold.durable();
                 INSERT INTO leasehold.kept_claims SELECT added.* FROM leasehold.kept_sessions
                     WHERE id = the_session FOR KEY SHARE;
@@ -324,11 +321,11 @@ BEGIN
             how) j;
 END $$;
 
--- Begins a kept session with its sole claim, and answers as leasehold.enter does. Unless the claim
--- holds or waits, the session ends again.
+-- Starts a durable session with a single claim, and responds like leasehold.enter. The session is
+-- closed again unless the claim holds or waits.
 --
--- With synchronous standbys, this only opens the session, and returns NULL. The commit of a hold
--- may hang there, and would keep the row of leasehold.state from every new connection.
+-- With synchronous standbys, this only opens the session and returns NULL, because committing a
+-- hold may hang and would block every new connection on the leasehold.state row.
 CREATE OR REPLACE FUNCTION leasehold.enter_sole(
     the_session uuid, the_claim uuid, the_key text, the_units bigint, the_limit bigint,
     the_note text, how text, the_ttl bigint, the_owner text, the_channel text
@@ -343,8 +340,8 @@ BEGIN
     END IF;
     PERFORM leasehold.ready(), leasehold.begin_life(),
         leasehold.add_session(the_session, the_ttl, the_owner, the_channel, true);
-    -- Every new session needs the row of leasehold.state, which leasehold.raise_fences keeps until
-    -- the commit. So all steps that may wait come before it.
+    -- Every new session needs the leasehold.state row, which leasehold.raise_fences locks until
+    -- commit. All steps that may block therefore come first.
     IF (SELECT fence_base + last_value < extract(epoch FROM clock_timestamp()) * 1000000 - 100000
         FROM leasehold.state, leasehold.fences)
     THEN
@@ -355,14 +352,14 @@ BEGIN
     IF told.outcome NOT IN ('held', 'waiting') THEN
         PERFORM leasehold.close(the_session);
     END IF;
-    -- Each of these calls deletes the remains of more than eight sessions.
+    -- Each cleanup can delete more than eight expired sessions.
     IF random() < 0.125 THEN
         PERFORM leasehold.reap(the_session), leasehold.sweep(64);
     END IF;
     RETURN to_json(told);
 END $$;
 
--- Takes the locks of several keys, in the same order as every other transaction.
+-- Locks several keys, in the same order as every other transaction.
 CREATE OR REPLACE FUNCTION leasehold.lock_keys(keys text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -375,9 +372,9 @@ BEGIN
     END LOOP;
 END $$;
 
--- Enters all claims or none of them, each on a key of its own, as leasehold.enter does with 'try'.
--- If all claims hold, `held` has their fences. Otherwise `which` is the number of the refused
--- claim, counted from 0, and the other columns describe its refusal.
+-- Acquires distinct keys all or nothing, like leasehold.enter with 'try'. On success, `held` has
+-- the fencing tokens. Otherwise `which` is the 0-based index of the rejected claim, and the other
+-- columns describe the rejection.
 CREATE OR REPLACE FUNCTION leasehold.enter_all(
     the_session uuid, the_claims uuid[], the_keys text[], the_units bigint[], the_limits bigint[],
     the_notes text[],
@@ -391,10 +388,10 @@ DECLARE
     the_claim uuid;
 BEGIN
     PERFORM leasehold.ready();
-    -- All locks are taken before anything else, because each enter() may have to call
-    -- leasehold.condemn, whose lock comes after the locks of keys.
+    -- Lock all keys first, because each enter() may call leasehold.condemn, whose lock must be
+    -- taken after the keys.
     PERFORM leasehold.lock_keys(the_keys);
-    -- OFFSET 0, as in leasehold.renew. Otherwise this may read all claims of the session.
+    -- OFFSET 0 avoids reading all claims in the session (see leasehold.renew).
     known := ARRAY(SELECT r.id FROM unnest(the_claims) AS r(id) WHERE EXISTS (
         SELECT FROM leasehold.claims c WHERE c.session = the_session AND c.id = r.id OFFSET 0));
     FOR n IN 1 .. cardinality(the_claims) LOOP
@@ -403,7 +400,7 @@ BEGIN
             FROM leasehold.enter(the_session, the_claims[n], the_keys[n], the_units[n],
                 the_limits[n], the_notes[n], 'try') e;
         IF outcome <> 'held' THEN
-            -- No claim stands behind the new grants, because their keys were locked all the time.
+            -- Nothing is queued behind the new grants, because their keys stayed locked.
             FOREACH the_claim IN ARRAY the_claims[1:n] LOOP
                 CONTINUE WHEN the_claim = ANY (known);
                 DELETE FROM leasehold.claims WHERE session = the_session AND id = the_claim;
@@ -416,11 +413,11 @@ BEGIN
     END LOOP;
 END $$;
 
--- The living claims of a line, as other clients may see them.
+-- The live claims in a queue, as shown to other clients.
 --
--- OFFSET 0 makes the server look up the session of one claim after the other. Otherwise it takes
--- renewed sessions for expired, because its statistics are older than their leases. It then expects
--- hardly any rows, and reads and sorts the whole line to find the first one.
+-- OFFSET 0 makes the server look up sessions one claim at a time. Otherwise its stale statistics
+-- suggest that renewed sessions have expired, so it expects few rows and sorts the whole queue to
+-- find the first.
 CREATE OR REPLACE FUNCTION leasehold.line(the_key text, at timestamptz) RETURNS TABLE (
     id uuid, owner text, note text, fence bigint, age bigint, remaining bigint, units bigint,
     key_limit bigint
@@ -437,7 +434,7 @@ CREATE OR REPLACE FUNCTION leasehold.line(the_key text, at timestamptz) RETURNS 
     ORDER BY c.ticket
 $$;
 
--- Ends a claim of the session. Returns 'released', 'withdrawn', or 'gone'.
+-- Removes a claim. Returns 'released', 'withdrawn', or 'gone'.
 CREATE OR REPLACE FUNCTION leasehold.leave(the_session uuid, the_claim uuid, the_key text)
 RETURNS text
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
@@ -450,7 +447,7 @@ DECLARE
     -- As in leasehold.enter.
     unused text;
 BEGIN
-    -- Connections without a pooler have the settings of ready() from their start.
+    -- Connections without a pooler already have the settings from ready().
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
         unused := leasehold.ready();
     END IF;
@@ -472,13 +469,13 @@ BEGIN
         PERFORM leasehold.note_end(the_claim);
     END IF;
     IF lasting AND held THEN
-        -- This is leasehold.keep for a claim that has ended.
+        -- Inlines leasehold.keep for a deleted claim.
         unused := leasehold.durable();
         DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim
             AND EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE);
     ELSIF lasting THEN
-        -- The disk is enough for a claim that waited. A crash could revive it only if the service
-        -- logs this table.
+        -- A local flush is enough for a waiter. A crash could only revive it on a service that logs
+        -- this table.
         PERFORM set_config('synchronous_commit', 'local', true);
     END IF;
     IF wanted THEN
@@ -489,27 +486,27 @@ BEGIN
             WHERE id = leasehold.lock_of(the_key) AND NOT EXISTS
                 (SELECT FROM leasehold.claims WHERE leasehold.lock_of(key) = leasehold.lock_of(the_key));
     END IF;
-    -- The session had expired, so the claim did not hold any more, even if nobody noticed it.
+    -- The session had expired, so the hold was already lost, even if nobody noticed.
     IF settled IS NULL THEN
         RETURN 'gone';
     END IF;
     RETURN CASE WHEN held THEN 'released' ELSE 'withdrawn' END;
 END $$;
 
--- Whether a claim holds. The caller must hold the lock of the key, so no other claim is granted
--- until the commit.
+-- Whether a claim holds. The caller must have locked the key, which prevents other grants until
+-- commit.
 CREATE OR REPLACE FUNCTION leasehold.holds(the_session uuid, the_claim uuid, the_key text)
 RETURNS boolean
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
-    -- The holders are the first claims of the line, so this checks the session of each holder.
+    -- Holders come first in the queue, so this checks all of their sessions.
     PERFORM leasehold.settle(the_key, NULL);
     -- `|| ''`, as in leasehold.must_wait.
     RETURN EXISTS (SELECT FROM leasehold.claims WHERE session = the_session AND id = the_claim
         AND key || '' = the_key COLLATE "C" AND fence IS NOT NULL);
 END $$;
 
--- Gives a hold another note and fewer units, and grants the claims that then fit.
+-- Replaces the note of a hold and reduces its units, then grants any claims that fit.
 CREATE OR REPLACE FUNCTION leasehold.amend(
     the_session uuid, the_claim uuid, the_key text, the_units bigint, the_note text
 ) RETURNS boolean
@@ -531,7 +528,7 @@ BEGIN
     RETURN true;
 END $$;
 
--- Ends a claim by force, and tells its owner.
+-- Forcibly removes a claim, and notifies its owner.
 CREATE OR REPLACE FUNCTION leasehold.revoke(the_key text, the_claim uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -558,7 +555,7 @@ BEGIN
     RETURN true;
 END $$;
 
--- The keys with this beginning that have a living claim, in bytewise order.
+-- The keys with this prefix that have a live claim, in bytewise order.
 CREATE OR REPLACE FUNCTION leasehold.keys(beginning text) RETURNS SETOF text
 LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
     SELECT leasehold.ready();
@@ -568,11 +565,11 @@ LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
         AND NOT s.dead AND s.expires > clock_timestamp() ORDER BY c.key
 $$;
 
--- The first `most` holders and the first `most` waiters of a key, after leasehold.settle, and how
--- many there are in all, dead or alive. If `most` is NULL, everybody is described.
+-- Runs leasehold.settle, and returns the first `most` holders and waiters (all if NULL) and the
+-- totals, which include expired claims.
 --
--- Other transactions wait for the lock of the key meanwhile. To describe a claim takes much longer
--- than to count it, and so does a look at its session.
+-- The key stays locked throughout, and describing a claim or checking its session takes much longer
+-- than counting it.
 CREATE OR REPLACE FUNCTION leasehold.inspect(
     the_key text, most bigint DEFAULT NULL, OUT holders bigint, OUT waiters bigint, OUT parties json
 ) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$

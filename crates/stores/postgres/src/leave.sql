@@ -1,4 +1,4 @@
--- Releases a hold that no other claim waits for. In all other cases, leasehold.leave decides.
+-- Releases an uncontended hold. leasehold.leave handles all other cases.
 WITH alone AS (
     UPDATE leasehold.locks l SET vacant = true
     FROM leasehold.sessions s

@@ -1,5 +1,6 @@
--- leave.sql for one idempotency key, with the parameters and the answer of leasehold.leave_group.
--- That function decides in all other cases. The fence of the hold becomes the record's version.
+-- leave.sql for one idempotency key. It has the same parameters and result as
+-- leasehold.leave_group, which handles all other cases. The fencing token becomes the record
+-- version.
 WITH alone AS (
     UPDATE leasehold.locks l SET vacant = true
     FROM leasehold.sessions s

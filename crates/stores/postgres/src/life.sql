@@ -1,15 +1,14 @@
--- Sessions, and how they survive a crash of the server. Running this again is safe.
+-- Sessions and crash recovery. Safe to run again.
 --
--- A *life* of the server is a time during which it forgets nothing. A crash empties the UNLOGGED
--- tables and so ends a life. The next life begins with a quarantine, which is as long as the
--- longest lease that the crash may have forgotten. During the quarantine nothing new is granted,
--- and sessions put their holds back (leasehold.reclaim). Leases longer than a minute would make the
--- quarantine too long. Therefore their sessions are *kept*: these sessions and their holds are also
--- written to the disk.
+-- A *life* is a period during which the server loses no data. A crash ends it by emptying the
+-- UNLOGGED tables. The next life starts with a quarantine as long as the longest lease that may
+-- have been lost, during which nothing new is granted and sessions restore their holds
+-- (leasehold.reclaim). Leases over a minute would make the quarantine too long, so their sessions
+-- are durable (`kept`): they and their holds are also written to disk.
 
--- The name of a service on which all holds must be on the disk, or NULL. Aurora keeps UNLOGGED
--- tables through a crash, so nothing would show that it has lost the last commits. Neon empties
--- them whenever it has been idle, so each first client would meet a quarantine.
+-- Names the hosted service if it requires all holds to be durable, or returns NULL. Aurora keeps
+-- UNLOGGED tables through a crash, so lost commits would go unnoticed. Neon empties them after
+-- every idle period, so the next client would always hit a quarantine.
 CREATE OR REPLACE FUNCTION leasehold.service() RETURNS text
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -20,15 +19,15 @@ BEGIN
     END;
 END $$;
 
--- Whether a commit that waits for synchronous standbys would hang: too few of the standbys of
--- synchronous_standby_names are connected, or a commit of this kind has waited for more than a
--- second. The client gives up after about a second, but PostgreSQL keeps the connection and the row
--- locks of such a commit until a standby answers.
+-- Whether a commit that waits for synchronous standbys would hang: too few of those in
+-- synchronous_standby_names are connected, or such a commit has waited for over a second. The
+-- client times out after about a second, but PostgreSQL keeps the connection and its row locks
+-- until a standby responds.
 CREATE OR REPLACE FUNCTION leasehold.lacks_standby() RETURNS boolean
 LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
     wanted text := lower(current_setting('synchronous_standby_names'));
-    -- The number and the list of `[FIRST | ANY] number (list)`. A list alone means one of them.
+    -- The number and list in `[FIRST | ANY] number (list)`. The number defaults to 1.
     parts text[];
     names text[];
 BEGIN
@@ -38,7 +37,7 @@ BEGIN
     parts := regexp_match(wanted, '^[^"(0-9]*([0-9]+)[[:space:]]*[(](.*)[)][[:space:]]*$');
     names := ARRAY(SELECT coalesce(replace(m[1], '""', '"'), m[2]) FROM regexp_matches(
         coalesce(parts[2], wanted), '"((?:[^"]|"")*)"|([^[:space:],"]+)', 'g') m);
-    -- Most roles see only the name of a standby, and NULL in the other columns.
+    -- Most roles can only see the name of a standby. The other columns are NULL.
     RETURN (SELECT count(*) FROM pg_stat_replication WHERE coalesce(
             sync_state <> 'async' AND state IN ('streaming', 'stopping'),
             names && ARRAY[lower(application_name), '*'])) < coalesce(parts[1]::integer, 1)
@@ -47,7 +46,7 @@ BEGIN
                 AND application_name = current_setting('application_name'));
 END $$;
 
--- Whether the tables get the changes of a publisher at this moment, by logical replication.
+-- Whether the tables are currently receiving changes through logical replication.
 CREATE OR REPLACE FUNCTION leasehold.is_subscriber() RETURNS boolean
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -56,9 +55,9 @@ BEGIN
         WHERE r.srrelid = 'leasehold.state'::regclass AND s.received_lsn IS NOT NULL);
 END $$;
 
--- The facts that a crash and a new start leave alone: the cluster, its timeline, its address
--- and the file of a table. A promotion changes the timeline, a copy has another address, and
--- TRUNCATE or a dump makes another file. NULL if the server does not say all of this.
+-- Identifies the server across crashes and restarts by its cluster, timeline, address and a table
+-- file. A promotion changes the timeline, a copy has a different address, and TRUNCATE or a dump
+-- creates a new file. NULL if the server does not report all of these.
 CREATE OR REPLACE FUNCTION leasehold.this_server() RETURNS text
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -71,12 +70,12 @@ EXCEPTION WHEN OTHERS THEN
     RETURN NULL;
 END $$;
 
--- A time at which the last life had ended, if its own server crashed. Otherwise NULL: another
--- server may have granted leases until now.
+-- If the previous life ended in a crash of this same server, returns a time by which it had ended.
+-- Otherwise returns NULL, because another server may have been granting leases until now.
 --
--- Only a recovery leaves the same file without a page. The start of the server is not enough,
--- because a server recovers without a new start if one of its processes was killed. But each
--- recovery resets the statistics, and a reset by hand only makes this time later.
+-- Only crash recovery leaves the same file empty. The start time is not enough, because the server
+-- recovers without restarting if one of its processes is killed. Every recovery resets the
+-- statistics, though, and a manual reset only makes the result later.
 CREATE OR REPLACE FUNCTION leasehold.recovered() RETURNS timestamptz
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -88,9 +87,9 @@ EXCEPTION WHEN OTHERS THEN
     RETURN NULL;
 END $$;
 
--- Makes the commit of this transaction wait for the disk, and for synchronous standbys. Grants do
--- not need this, because of the quarantine. Records need it, because they do not end with a lease.
--- If no standby answers, the transaction fails, so that it does not hang with its locks.
+-- Makes this commit wait for the disk and for synchronous standbys. The quarantine protects
+-- non-durable grants, but records need this because they outlive leases. Fails if no standby
+-- responds, instead of hanging with locks held.
 CREATE OR REPLACE FUNCTION leasehold.durable() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
@@ -106,9 +105,8 @@ BEGIN
     END IF;
 END $$;
 
--- Checks and sets what every transaction needs that looks at a line. Functions that only other
--- functions call, like this one, have no search_path of their own. They run under the search_path
--- of their caller, because setting it again would cost more than their work.
+-- Checks and configures a transaction before it reads a queue. Internal functions like this one
+-- inherit search_path from their caller, because setting it would cost more than their own work.
 CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -121,14 +119,14 @@ BEGIN
         RAISE EXCEPTION USING ERRCODE = '25001', MESSAGE =
             'the isolation level must be READ COMMITTED: reset default_transaction_isolation';
     END IF;
-    -- After a switchover, a connection may stay at the old primary, and a pooler may lead to a
-    -- standby. Even a read must fail there, so that the client looks for the new primary.
+    -- After a switchover, a connection may remain on the old primary, and a pooler may route to a
+    -- standby. Even reads must fail there, so that the client finds the new primary.
     IF current_setting('transaction_read_only') = 'on' THEN
         RAISE EXCEPTION USING ERRCODE = '25006', MESSAGE = 'the server is read-only';
     END IF;
-    -- ALTER DATABASE and ALTER ROLE change only new connections. Those go to another server, so the
-    -- open ones must not go on here. The most specific setting counts, unless the client has one.
-    -- The first query takes much less time to set up.
+    -- ALTER DATABASE and ALTER ROLE only affect new connections, which then move to another server,
+    -- so open ones must stop too. The most specific setting applies, unless the client overrides
+    -- it. The first query is a much cheaper precheck.
     PERFORM FROM pg_db_role_setting WHERE setconfig::text LIKE '%default_transaction_read_only=%';
     IF FOUND THEN
         IF (SELECT split_part(setting, '=', 2)::boolean
@@ -145,23 +143,22 @@ BEGIN
             END IF;
         END IF;
     END IF;
-    -- A backend behind a pooler does not have the settings of this store. These settings last until
-    -- the end of the transaction.
+    -- A backend behind a pooler lacks our settings, so apply them to this transaction.
     IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
-        -- Only the first call in a transaction sets them, because leasehold.durable may follow it.
+        -- Only set them once per transaction, so that a later call does not undo leasehold.durable.
         IF current_setting('lock_timeout') <> '200ms' THEN
             PERFORM set_config('lock_timeout', '200ms', true);
             PERFORM set_config('synchronous_commit', 'off', true);
         END IF;
-        -- A pooler keeps the client's connection through a crash of the server, so this request may
-        -- be the first one of a life. Without it the kept sessions would be missing.
+        -- A pooler keeps client connections open through a server crash, so this may be the first
+        -- request of a new life, which has to restore the durable sessions.
         PERFORM leasehold.begin_life();
     END IF;
 END $$;
 
--- Raises the fences to the clock if they are behind it. They can fall back after a restore, after a
--- failover that lost the last commits, or if somebody resets the sequence. Differences below 100 ms
--- are ignored. Otherwise every new session would have to wait for the session before it.
+-- Raises the fencing tokens to the clock. They can fall behind after a restore, a failover that
+-- lost commits, or a sequence reset. A lag under 100 ms is ignored, so that new sessions do not all
+-- wait for each other.
 CREATE OR REPLACE FUNCTION leasehold.raise_fences() RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -172,8 +169,8 @@ BEGIN
         WHERE fence_base + counted < micros - 100000;
 END $$;
 
--- When the quarantine of the present life ends. NULL if there is no life: the tables are empty,
--- come from a dump, or belong to a subscriber that has taken over from its publisher.
+-- When the quarantine of the current life ends. NULL if there is no life: the tables are empty,
+-- were restored from a dump, or belong to a subscriber that has replaced its publisher.
 CREATE OR REPLACE FUNCTION leasehold.life_grants_from() RETURNS timestamptz
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -182,7 +179,7 @@ BEGIN
             AND (NOT b.subscribed OR leasehold.is_subscriber()));
 END $$;
 
--- Notes that the present life begins now, on this server.
+-- Records that a life starts now on this server.
 CREATE OR REPLACE FUNCTION leasehold.note_beginning() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -192,11 +189,11 @@ BEGIN
         SELECT began, leasehold.is_subscriber() FROM leasehold.state;
 END $$;
 
--- Begins a life if there is none. Every path to a grant calls this first, because without a life
--- there are no sessions and no rows to lock.
+-- Starts a life if there is none. Every path to a grant calls this first, because there are no
+-- sessions or lock rows without a life.
 --
--- The name is not `begin`. When psql restores a dump and reads CREATE FUNCTION with this word
--- outside of quotes, it waits for an END and loses all tables that follow.
+-- It must not be named `begin`. If psql sees that word unquoted in CREATE FUNCTION while restoring
+-- a dump, it waits for an END and loses all the tables that follow.
 CREATE OR REPLACE FUNCTION leasehold.begin_life() RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -209,11 +206,10 @@ BEGIN
     THEN
         RETURN;
     END IF;
-    -- Only one transaction at a time gets this row lock. The next one then sees the life that this
-    -- one began.
+    -- The row lock serializes callers, so the next one sees the life that this one starts.
     SELECT longest INTO pause FROM leasehold.state FOR UPDATE;
     IF NOT FOUND THEN
-        -- The table is new, or somebody emptied it. Without a drawn fence there was never a hold.
+        -- The table is new or was emptied. If no token was ever drawn, there was never a hold.
         -- Otherwise there may be holds of up to a minute.
         INSERT INTO leasehold.state (version, fence_base, longest)
             SELECT 6, 0, CASE WHEN is_called THEN interval '1 minute' ELSE interval '0' END
@@ -223,24 +219,23 @@ BEGIN
     END IF;
     from_then := clock_timestamp() + pause;
     IF leasehold.life_grants_from() IS NOT NULL THEN
-        -- The end of the quarantine is too far away only if the clock was set back. How much of the
-        -- quarantine is left is not known then, so it begins again.
+        -- The quarantine can only end this late if the clock was set back. The remaining time is
+        -- then unknown, so restart it.
         UPDATE leasehold.life SET born = txid_current() & 4294967295, grants_from = from_then
             WHERE grants_from > from_then;
         RETURN;
     END IF;
-    -- The forgotten leases have been running out since the crash, also without a client.
+    -- The lost leases have been expiring since the crash, even with no client connected.
     from_then := greatest(least(from_then, leasehold.recovered() + pause), from_then - pause);
     PERFORM leasehold.note_beginning();
-    -- If these tables have rows, the rows are of an earlier life.
+    -- Any rows here are from an earlier life.
     DELETE FROM leasehold.life;
     DELETE FROM leasehold.sessions;
     DELETE FROM leasehold.claims;
     DELETE FROM leasehold.ended;
     DELETE FROM leasehold.locks;
-    -- A crash may take back the last numbers of the sequence. So the new fences begin at the time
-    -- at which the quarantine ends. In case the clock was set back, they also begin above the old
-    -- fences by the length of the pause.
+    -- A crash may roll back the sequence, so new tokens start at the end of the quarantine. In case
+    -- the clock was set back, they also exceed the old tokens by its length.
     micros := extract(epoch FROM from_then) * 1000000;
     SELECT last_value INTO counted FROM leasehold.fences;
     UPDATE leasehold.state SET fence_base =
@@ -249,7 +244,7 @@ BEGIN
     INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
         SELECT id, owner, channel, ttl, expires, from_then, true FROM leasehold.kept_sessions;
     INSERT INTO leasehold.claims SELECT * FROM leasehold.kept_claims;
-    -- Vacant locks let the first claims take the fast path (enter.sql).
+    -- Vacant rows let the first claims take the fast path (enter.sql).
     INSERT INTO leasehold.locks (id, vacant) SELECT n, n >= 0 AND NOT EXISTS
         (SELECT FROM leasehold.claims WHERE leasehold.lock_of(key) = n)
         FROM generate_series(-1, 4095) n;
@@ -257,9 +252,8 @@ BEGIN
         VALUES (txid_current() & 4294967295, from_then);
 END $$;
 
--- Locks a row of leasehold.locks until the end of the transaction, and moves its hold into the
--- line. Only a role with rights on this table can block it. Every role may take an advisory lock,
--- and could block all locks with it.
+-- Locks a row of leasehold.locks for this transaction, and moves its hold into the queue. Only a
+-- role with privileges on the table can block this, whereas any role could block an advisory lock.
 CREATE OR REPLACE FUNCTION leasehold.take(the_lock integer) RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
@@ -277,7 +271,7 @@ BEGIN
         PERFORM leasehold.begin_life();
     END LOOP;
     IF alone.session IS NOT NULL THEN
-        -- Without its session the hold has ended, and nobody would delete it from the line.
+        -- Drop a hold whose session is gone, because nothing would remove it from the queue.
         INSERT INTO leasehold.claims SELECT
             alone.session, alone.claim, alone.key, extract(epoch FROM alone.since) * 1000000,
             alone.units, alone.key_limit, alone.note, alone.since, alone.fence, alone.since, false
@@ -286,14 +280,13 @@ BEGIN
     END IF;
 END $$;
 
--- Writes a hold of a kept session to the disk, or deletes it there if the claim does not hold any
--- more.
+-- Writes the copy of a durable hold, or deletes it if the claim no longer holds.
 CREATE OR REPLACE FUNCTION leasehold.keep(the_session uuid, the_claim uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
     PERFORM leasehold.durable();
-    -- A claim may be granted while its session is closed. The claim then ends with the session. The
-    -- session is locked before its claims, as in leasehold.close.
+    -- A claim may be granted while its session is being closed, and then ends with it. Lock the
+    -- session before its claims, as in leasehold.close.
     PERFORM FROM leasehold.kept_sessions WHERE id = the_session FOR KEY SHARE;
     DELETE FROM leasehold.kept_claims WHERE session = the_session AND id = the_claim;
     INSERT INTO leasehold.kept_claims
@@ -301,8 +294,8 @@ BEGIN
         WHERE c.session = the_session AND c.id = the_claim AND c.fence IS NOT NULL;
 END $$;
 
--- Notes the end of a session or a claim during a quarantine, so that a late request does not put it
--- back.
+-- Records that a session or claim ended during a quarantine, so that a late request cannot restore
+-- it.
 CREATE OR REPLACE FUNCTION leasehold.note_end(the_id uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -311,9 +304,9 @@ BEGIN
         ON CONFLICT DO NOTHING;
 END $$;
 
--- Sends a message to the process of a session, if it listens. If the queue of the server were full,
--- the commit would fail, and nobody could release a lock. Without the message, the process asks
--- again after some seconds.
+-- Notifies the process of a session, if it is listening. The message is dropped if the notification
+-- queue is nearly full, because a full queue would make releases fail. The process polls again
+-- after a few seconds.
 CREATE OR REPLACE FUNCTION leasehold.tell(channel text, message text) RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -322,14 +315,12 @@ BEGIN
     END IF;
 END $$;
 
--- Deletes a few sessions that expired a while ago, and their claims on keys that nobody uses. There
--- is no index on `expires`, and a server may have 100,000 sessions. So each call looks only at the
--- first sessions, and at those after a random id. Never waits for a lock: another transaction will
--- delete the rows that it has locked.
+-- Deletes a few long-expired sessions and their claims on idle keys. `expires` has no index and
+-- there may be 100,000 sessions, so each call only checks the first sessions and those after a
+-- random id. It skips locked rows, which another transaction will delete.
 --
--- Also deletes claims without a session. A claim may enter while its session is closed, and perhaps
--- nobody uses its key again. As long as it is there, its lock is not vacant. Each call looks at the
--- claims of one random lock.
+-- It also deletes orphaned claims under one random lock row. A claim may be added while its session
+-- is being closed, and would keep the row from becoming vacant if its key is never used again.
 CREATE OR REPLACE FUNCTION leasehold.reap(random_id uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -343,8 +334,8 @@ BEGIN
         LIMIT 16 FOR UPDATE SKIP LOCKED
     LOOP
         UPDATE leasehold.sessions SET dead = true WHERE id = lapsed AND NOT dead;
-        -- The ctid leads to each row at once. With `id IN` and without statistics, PostgreSQL
-        -- compares all claims of the session with each of these, which takes seconds for thousands.
+        -- Delete by ctid. With `id IN` and no statistics, PostgreSQL compares each of these with
+        -- every claim in the session, which takes seconds for thousands.
         DELETE FROM leasehold.claims WHERE ctid = ANY (ARRAY(
             SELECT ctid FROM leasehold.claims WHERE session = lapsed LIMIT 4096
                 FOR UPDATE SKIP LOCKED));
@@ -354,7 +345,7 @@ BEGIN
             AND NOT EXISTS (SELECT FROM leasehold.claims WHERE session = lapsed)
             AND NOT EXISTS (SELECT FROM leasehold.kept_sessions WHERE id = lapsed);
     END LOOP;
-    -- OFFSET 0, as in leasehold.renew. Otherwise this may read all sessions.
+    -- OFFSET 0 avoids reading all sessions (see leasehold.renew).
     DELETE FROM leasehold.claims WHERE ctid = ANY (ARRAY(
         SELECT c.ctid FROM leasehold.claims c
             WHERE leasehold.lock_of(c.key) = leasehold.lock_of(random_id::text) AND NOT EXISTS
@@ -364,7 +355,7 @@ BEGIN
         WHERE EXISTS (SELECT FROM leasehold.life WHERE grants_from <= clock_timestamp());
 END $$;
 
--- Writes a new session. `lasting`: a crash must not forget it.
+-- Inserts a session. `lasting` makes it durable.
 CREATE OR REPLACE FUNCTION leasehold.add_session(
     the_session uuid, the_ttl bigint, the_owner text, the_channel text, lasting boolean
 ) RETURNS void
@@ -381,8 +372,7 @@ BEGIN
     INSERT INTO leasehold.kept_sessions SELECT * FROM added WHERE kept;
 END $$;
 
--- Opens a session. `lasting`: a crash must not forget the session. Returns whether a crash forgets
--- it.
+-- Opens a session. `lasting` makes it durable. Returns whether a crash would lose it.
 CREATE OR REPLACE FUNCTION leasehold.open(
     the_session uuid, the_ttl bigint, the_owner text, the_channel text, lasting boolean
 ) RETURNS boolean
@@ -394,13 +384,14 @@ BEGIN
     PERFORM leasehold.begin_life();
     PERFORM leasehold.raise_fences();
     PERFORM leasehold.reap(the_session);
-    -- Some services make logged tables although UNLOGGED tables were requested. Such tables are not
-    -- empty after a crash, so the crash would not be noticed.
+    -- Some services create logged tables even if UNLOGGED is requested. A crash does not empty
+    -- those, so it would go unnoticed.
     IF leasehold.service() IS NOT NULL OR EXISTS (SELECT FROM pg_class
         WHERE oid = 'leasehold.life'::regclass AND relpersistence <> 'u')
     THEN
         lasting := true;
-        -- Clients of version 1 opened other sessions here. After them, a crash needs no quarantine.
+        -- Version 1 clients opened non-durable sessions here. Once those are gone, a crash needs no
+        -- quarantine.
         UPDATE leasehold.state SET longest = '0' WHERE longest > '0'
             AND leasehold.life_grants_from() <= clock_timestamp()
             AND NOT EXISTS (SELECT FROM leasehold.sessions
@@ -408,7 +399,7 @@ BEGIN
     END IF;
     lasting := lasting OR span > interval '1 minute';
     IF NOT lasting THEN
-        -- This must be on the disk before the first lease of that length is granted.
+        -- This must be on disk before the first lease of that length is granted.
         UPDATE leasehold.state SET longest = span WHERE longest < span;
         IF FOUND THEN
             PERFORM leasehold.durable();
@@ -416,17 +407,16 @@ BEGIN
     END IF;
     PERFORM leasehold.add_session(the_session, the_ttl, the_owner, the_channel, lasting);
     IF lasting THEN
-        -- This need not wait for a standby. The commit of the first hold waits, and a standby that
-        -- has this commit also has all earlier ones.
+        -- No need to wait for a standby. The commit of the first hold waits, and a standby that has
+        -- that commit also has all earlier ones.
         PERFORM set_config('synchronous_commit', 'local', true);
     END IF;
     PERFORM leasehold.sweep(64);
     RETURN NOT lasting;
 END $$;
 
--- Puts back a session that the server forgot in a crash, and its holds. Each array has one element
--- for each hold. During the quarantine no other claim was granted, so the holds cannot collide with
--- new holds.
+-- Restores a session and its holds after a crash. Each array has one element per hold. Nothing is
+-- granted during the quarantine, so they cannot conflict with new holds.
 CREATE OR REPLACE FUNCTION leasehold.reclaim(
     the_session uuid, the_ttl bigint, the_owner text, the_channel text, the_claims uuid[],
     the_keys text[], the_units bigint[], the_limits bigint[], the_notes text[], the_fences bigint[]
@@ -448,8 +438,7 @@ BEGIN
     INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from)
         VALUES (the_session, the_owner, the_channel, span, at + span, from_then)
         ON CONFLICT DO NOTHING;
-    -- The holds get tickets in the order of their fences, ahead of all claims that came after the
-    -- crash.
+    -- Tickets follow token order, ahead of all claims that arrived after the crash.
     INSERT INTO leasehold.claims
         SELECT the_session, c.id, c.key, c.fence - 4611686018427387904, c.units, c.key_limit, c.note, at,
             c.fence, at, false
@@ -457,12 +446,12 @@ BEGIN
             AS c(id, key, units, key_limit, note, fence)
         WHERE NOT EXISTS (SELECT FROM leasehold.ended e WHERE e.id = c.id)
         ON CONFLICT DO NOTHING;
-    -- Of two holds that exclude each other, the earlier one had ended before the later one began.
-    -- It is here if its owner had not heard of the end and put it back, or if the data on the disk
-    -- is old. So the later hold stays, whichever came back first.
+    -- If two holds conflict, the earlier one ended before the later one began. It is only here
+    -- because its owner restored it without knowing that, or because the data on disk is stale. The
+    -- later hold therefore wins, whichever was restored first.
     --
-    -- Other holds stay, even if there is no room for all of them. Some may have ended, but nobody
-    -- knows which holds these are. leasehold.settle grants nothing new until there is room.
+    -- All other holds are kept, even above the limit, because there is no way to tell which ones
+    -- ended. leasehold.settle grants nothing new until there is room.
     FOR earlier IN
         DELETE FROM leasehold.claims c USING (
             SELECT f.session, f.id, f.units, f.key_limit,
@@ -482,11 +471,11 @@ BEGIN
     END LOOP;
 END $$;
 
--- Renews a session by one UPDATE. If leasehold.condemn is marking the session as dead, the UPDATE
--- waits for it and then finds the mark.
+-- Renews a session with one UPDATE. If leasehold.condemn is marking it dead, the UPDATE waits and
+-- then sees the flag.
 --
--- A claim may wait on in another process. So the messages for the session go to the process that
--- renewed it last. If `the_channel` is NULL, they go where they went before.
+-- A waiter may move to another process, so notifications go to the process that renewed the session
+-- last. A NULL `the_channel` keeps the current channel.
 CREATE OR REPLACE FUNCTION leasehold.renew(
     the_session uuid, roll uuid[], keys text[], the_channel text,
     OUT alive boolean, OUT lost uuid[]
@@ -506,11 +495,11 @@ BEGIN
         UPDATE leasehold.kept_sessions
             SET expires = until, channel = coalesce(the_channel, channel) WHERE id = the_session;
     END IF;
-    -- A hold that no other claim waits for is not in the line. Another transaction may move it
-    -- there at any time, so one query looks at both places.
+    -- An uncontended hold is in its lock row, and another transaction may move it into the queue at
+    -- any time, so one query checks both.
     --
-    -- OFFSET 0 keeps both subqueries apart, so that an index finds each hold. Without it and
-    -- without statistics, PostgreSQL compares each hold with all others, which takes seconds for
+    -- OFFSET 0 keeps the subqueries separate, so that each hold is found by index. Without it and
+    -- without statistics, PostgreSQL compares every pair of holds, which takes seconds for
     -- thousands.
     lost := ARRAY(SELECT r.id FROM unnest(roll, keys) WITH ORDINALITY AS r(id, key, at)
         WHERE NOT EXISTS (SELECT FROM leasehold.claims c
@@ -521,14 +510,14 @@ BEGIN
         ORDER BY r.at);
 END $$;
 
--- Ends a session. Returns true if it still has claims. They are dead from now on, and
--- leasehold.clear removes them.
+-- Closes a session. Returns true if it still has claims, which are then dead and must be removed by
+-- leasehold.clear.
 CREATE OR REPLACE FUNCTION leasehold.close(the_session uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     PERFORM leasehold.ready();
     PERFORM FROM leasehold.kept_sessions WHERE id = the_session FOR UPDATE;
-    -- A session without a hold may come back after a crash, because it blocks nobody.
+    -- A crash may revive a session with no holds, because it blocks nobody.
     IF EXISTS (SELECT FROM leasehold.kept_claims WHERE session = the_session) THEN
         PERFORM leasehold.durable();
     END IF;
@@ -543,8 +532,8 @@ BEGIN
     RETURN false;
 END $$;
 
--- Removes claims of a closed session from their lines. At most 256 keys at once, because other
--- transactions wait for their locks until the commit. Returns true if more claims are left.
+-- Removes the claims of a closed session, at most 256 keys at a time because they stay locked until
+-- commit. Returns true if claims remain.
 CREATE OR REPLACE FUNCTION leasehold.clear(the_session uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -557,8 +546,8 @@ BEGIN
     SELECT coalesce(array_agg(c.id), '{}'), coalesce(array_agg(DISTINCT c.key), '{}') INTO ids, keys
         FROM (SELECT id, key FROM leasehold.claims WHERE session = the_session LIMIT 256) c;
     PERFORM leasehold.lock_keys(keys);
-    -- One by one, so that an index finds each claim. With an array and without statistics,
-    -- PostgreSQL reads all claims of the session each time.
+    -- Delete individually, so that each claim is found by index. With an array and no statistics,
+    -- PostgreSQL reads all claims in the session each time.
     FOREACH the_claim IN ARRAY ids LOOP
         DELETE FROM leasehold.claims WHERE session = the_session AND id = the_claim;
     END LOOP;
@@ -572,14 +561,14 @@ BEGIN
     RETURN false;
 END $$;
 
--- Shortens a session that lasts longer than its TTL, because the clock was set back. Otherwise the
--- locks of a dead client would stay for as long as the clock went back.
+-- Limits a session to its TTL after the clock was set back. Otherwise the locks of a crashed client
+-- would be extended by the size of the jump.
 CREATE OR REPLACE FUNCTION leasehold.shorten(the_session uuid) RETURNS timestamptz
 LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
     ends timestamptz;
 BEGIN
-    -- Only one transaction at a time changes other sessions, as in leasehold.condemn.
+    -- Only one transaction at a time may change other sessions, as in leasehold.condemn.
     PERFORM FROM leasehold.locks WHERE id = -1 FOR UPDATE;
     UPDATE leasehold.sessions SET expires = least(expires, clock_timestamp() + ttl)
         WHERE id = the_session RETURNING expires INTO ends;

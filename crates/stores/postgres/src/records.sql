@@ -1,6 +1,6 @@
--- The records of keys. Running this again is safe.
+-- The record for each key. Safe to run again.
 
--- The record of a key, and the clock in microseconds since 1970. Always returns one row.
+-- Returns the record for a key and the Unix time in microseconds, always as one row.
 CREATE OR REPLACE FUNCTION leasehold.read(
     the_key text, OUT at bigint, OUT value bytea, OUT version bigint
 ) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
@@ -11,7 +11,7 @@ BEGIN
     PERFORM leasehold.ready();
     SELECT r.value, r.version, r.kept_until INTO kept FROM leasehold.records r
         WHERE r.key = the_key COLLATE "C";
-    -- The clock is read last, so that this time is not before the time that the last writer read.
+    -- Read the clock last, so that it is not earlier than the time that the last writer saw.
     now := clock_timestamp();
     at := extract(epoch FROM now) * 1000000;
     IF kept.kept_until > now THEN
@@ -20,15 +20,14 @@ BEGIN
     END IF;
 END $$;
 
--- Writes the record of a key on a condition. With a claim, the condition is that the claim holds.
--- Without a claim, it is that the record has the expected version, or does not exist if `expected`
--- is NULL.
+-- Conditionally writes a record. If a claim is given, it must hold. Otherwise the record must have
+-- the `expected` version, or not exist if that is NULL.
 CREATE OR REPLACE FUNCTION leasehold.write(
     the_key text, the_value bytea, keep bigint, expected bigint, the_session uuid, the_claim uuid
 ) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    -- A quarter of the time, so that frequent writes seldom change sweep_at.
+    -- Round to a quarter of the retention, so that frequent writes rarely change sweep_at.
     coarse bigint := greatest(60000000, keep / 4);
     at timestamptz;
     last record;
@@ -38,7 +37,7 @@ BEGIN
     PERFORM leasehold.ready();
     PERFORM leasehold.durable();
     PERFORM leasehold.lock_key(the_key);
-    -- The clock and the record are read under the lock, so that the last write is seen.
+    -- Read the clock and the record after locking, to see the latest write.
     at := clock_timestamp();
     SELECT r.version, r.kept_until > at AS stands INTO last FROM leasehold.records r
         WHERE r.key = the_key COLLATE "C";
@@ -58,14 +57,14 @@ BEGIN
     ) ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version,
         kept_until = excluded.kept_until, sweep_at = excluded.sweep_at;
     IF is_new THEN
-        -- A new record deletes up to four old ones, so that the table does not grow without limit.
+        -- Each new record deletes up to four expired ones, which bounds the table size.
         PERFORM leasehold.sweep(4);
     END IF;
     RETURN true;
 END $$;
 
--- Deletes a few records whose time is over. Never waits for a lock. The transaction must not wait
--- for anything afterwards, because a writer waits for the rows that are deleted here.
+-- Deletes a few expired records, skipping locked rows. The transaction must not wait for anything
+-- afterwards, because writers wait for the deleted rows.
 CREATE OR REPLACE FUNCTION leasehold.sweep(few integer) RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -76,12 +75,11 @@ BEGIN
         ORDER BY sweep_at LIMIT few FOR UPDATE SKIP LOCKED));
 END $$;
 
--- Takes permits from the meter in the record of a key. Each step is the same as in Order::fill of
--- leasehold-core. The numbers are exact here (numeric) for every rate. If the record has another
--- rate or other data, `taken` is NULL and nothing changes.
+-- Takes permits from the meter in a record. Mirrors Order::fill in leasehold-core, with exact
+-- (numeric) arithmetic for every rate. If the record has a different rate or other data, `taken` is
+-- NULL and nothing changes.
 --
--- `offers` has five numbers for each offer (take, step, room, stride, more), ordered by the room
--- that the offers need.
+-- `offers` has five numbers per offer (take, step, room, stride, more), ordered by room.
 CREATE OR REPLACE FUNCTION leasehold.take_permits(
     the_key text, head bytea, burst bigint, per_us bigint, each bigint, each_rest bigint,
     most bigint, offers bigint[],
@@ -98,9 +96,9 @@ DECLARE
     body text;
     i integer;
 BEGIN
-    -- Most requests are refused, so the first look takes no lock. leasehold.write takes the lock of
-    -- the key, and writes only if the record still has the version that was read. If the version
-    -- has changed, the next turn reads again, still under this lock.
+    -- Most requests are rejected, so the first read takes no lock. leasehold.write locks the key
+    -- and only writes if the version is unchanged. Otherwise the next iteration rereads under that
+    -- lock.
     FOR look IN 1..3 LOOP
         SELECT r.value, r.version INTO last FROM leasehold.records r
             WHERE r.key = the_key COLLATE "C" AND r.kept_until > clock_timestamp();
@@ -121,7 +119,7 @@ BEGIN
             END IF;
             before := numbers[1]::bigint;
             at_us := numbers[2]::bigint;
-            -- A clock that goes back by more than a second was set back.
+            -- Treat a backward jump of more than a second as a clock reset.
             set_back := micros + 1000000 < at_us;
             IF set_back THEN
                 at_us := micros;
@@ -146,8 +144,7 @@ BEGIN
             RETURN;
         END IF;
         body := format('"burst":%s,"at_us":%s,"owed_us":%s,"rest":%s}', burst, at_us, owed_us, rest);
-        -- Keeps the record for longer than the debt takes to be paid off, in case one clock runs
-        -- faster than the other.
+        -- Keep the record past the time when the debt is paid off, in case the clocks drift.
         IF leasehold.write(the_key, head || convert_to(body, 'UTF8'),
             (owed_us + 1) * 11 / 10 + 1000001, last.version, NULL, NULL)
         THEN

@@ -1,8 +1,8 @@
--- Ends a claim only if it waits, and tells its owner. All revisions of the functions must be able to
--- do this, so it is no function.
+-- Revokes a claim only if it is waiting, and notifies its owner. This is a plain statement so that
+-- it works with every revision of the functions.
 --
--- The statement has its snapshot before it gets the lock of the key. But DELETE checks the newest
--- version of its row, so it misses no grant. leasehold.revoke then finds no row, and settles the line.
+-- The snapshot predates the key lock, but DELETE checks the latest version of its row, so it cannot
+-- miss a grant. leasehold.revoke then finds no row, and settles the queue.
 WITH ended AS (
     DELETE FROM leasehold.claims
     WHERE (SELECT leasehold.ready() IS NOT NULL AND leasehold.lock_key($1) IS NOT NULL)

@@ -1,11 +1,11 @@
--- Gives the kept session of a waiting claim the short lease of $3 microseconds. A session with a
--- hold only gains time. All revisions of the functions must be able to do this, so it is no function.
+-- Sets the lease of a durable waiter to $3 microseconds. A session with a hold is only extended.
+-- This is a plain statement so that it works with every revision of the functions.
 --
--- The snapshot may miss a grant that commits meanwhile. Its client renews the session before it uses
--- the grant. If that renewal comes first, `expires` differs from the snapshot, and nothing changes.
+-- The snapshot may miss a concurrent grant, but the client renews the session before using a grant.
+-- If that renewal comes first, `expires` differs from the snapshot, and nothing changes.
 --
--- The copy on the disk must not outlast the session, or a crash would revive a grant that has lapsed.
--- It may end earlier, so only the first heartbeat after a renewal waits for the disk.
+-- The copy on disk must not outlast the session, or a crash would revive an expired grant. It may
+-- expire earlier, so only the first heartbeat after a renewal waits for the disk.
 WITH changed AS (
     UPDATE leasehold.sessions s SET expires = short.until
     FROM (SELECT pg_catalog.now() OPERATOR(pg_catalog.+)

@@ -1,7 +1,7 @@
--- The first step of an upgrade: changes the tables of an older version, so that the files after
--- this one fit them. carry.sql is the last step. All steps are one transaction.
+-- The first step of an upgrade, which alters older tables to match the files that follow. carry.sql
+-- is the last step, and all steps run in one transaction.
 --
--- Releases have written the versions 3 and 1, in this order. The numbers up to 6 are used up.
+-- Releases have used versions 3 and 1, in that order. Numbers up to 6 are taken.
 DO $$
 DECLARE
     older integer;
@@ -9,25 +9,25 @@ BEGIN
     IF to_regclass('leasehold.state') IS NULL THEN
         RETURN;
     END IF;
-    -- One upgrade at a time. This lock stops no client.
+    -- Serializes upgrades without blocking clients.
     LOCK TABLE leasehold.state IN SHARE UPDATE EXCLUSIVE MODE;
     SELECT version INTO older FROM leasehold.state;
     IF NOT FOUND THEN
-        -- Somebody emptied the table. Only version 3 has no table `life`.
+        -- The table was emptied. Only version 3 has no `life` table.
         older := CASE WHEN to_regclass('leasehold.life') IS NULL THEN 3 ELSE 1 END;
     END IF;
-    -- tables.sql refuses all other numbers but its own.
+    -- tables.sql rejects any other version except its own.
     IF older NOT IN (1, 3) THEN
         RETURN;
     END IF;
-    -- An older snapshot would miss the holds that were granted during the wait for the locks.
+    -- An older snapshot would miss holds granted while waiting for the table locks.
     IF current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION USING ERRCODE = '25001', MESSAGE =
             'an upgrade must run in a transaction at the isolation level READ COMMITTED';
     END IF;
     PERFORM set_config('lh.upgrades', older::text, true);
-    -- If one role owns all, it also owns the new tables and functions. A superuser acts as this
-    -- role until carry.sql.
+    -- If one role owns everything, it should also own the new tables and functions. A superuser
+    -- acts as that role until carry.sql.
     PERFORM set_config('lh.role', current_setting('role'), true);
     PERFORM set_config('role', pg_get_userbyid(min(o.owner)), true) FROM (
             SELECT relowner FROM pg_class WHERE relnamespace = 'leasehold'::regnamespace
@@ -43,15 +43,15 @@ BEGIN
             ADD IF NOT EXISTS kept boolean NOT NULL DEFAULT false;
         ALTER TABLE leasehold.claims SET UNLOGGED,
             ADD IF NOT EXISTS kept boolean NOT NULL DEFAULT false;
-        -- A function of version 3 that waits for these tables goes on after the commit. It knows
-        -- nothing of the table `locks`, and could grant a key that is held there. Without the
-        -- default, its INSERT fails. A subscriber needs the default for the rows of its publisher.
+        -- A version 3 function that is waiting for these tables resumes after the commit. It
+        -- ignores `locks`, and could grant a key that is held there. Dropping the default makes its
+        -- INSERT fail. A subscriber needs the default for rows from its publisher.
         IF NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = 'leasehold.claims'::regclass)
         THEN
             ALTER TABLE leasehold.claims ALTER kept DROP DEFAULT;
         END IF;
         ALTER SEQUENCE leasehold.fences INCREMENT BY 8;
-        -- A client that misses a function connects again, and then finds a newer version.
+        -- A client that finds a function missing reconnects, and then sees the newer version.
         DROP FUNCTION IF EXISTS
             leasehold.open(uuid, bigint, text, text),
             leasehold.enter(uuid, uuid, text, bigint, bigint, text, boolean),
