@@ -38,7 +38,6 @@ pub(crate) fn lease(store: &dyn Store, seconds: u64) -> Duration {
     Duration::from_secs(seconds).max(brief(store))
 }
 
-/// Awaits `future`, and panics if it takes longer than [`SOON`].
 pub(crate) async fn soon<F: IntoFuture>(what: &str, future: F) -> F::Output {
     let outcome = tokio::time::timeout(SOON, future).await;
     outcome.unwrap_or_else(|_| panic!("{what}: not within {SOON:?}"))
@@ -76,7 +75,6 @@ pub(crate) async fn sleep_until(moment: Moment) {
     }
 }
 
-/// Prints a line for the parent process.
 pub(crate) fn say(line: &str) {
     let mut out = std::io::stdout().lock();
     if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {
@@ -109,12 +107,10 @@ pub(crate) async fn revoke_holder(store: &dyn Store, key_text: &str) {
     assert!(store.revoke(&key(key_text), &held).await.expect("revokes"));
 }
 
-/// A new mutex claim.
 pub(crate) fn claim(key_text: &str) -> Claim {
     Claim::exclusive(ClaimId::from_random(random_bytes()), key(key_text), note("from the suite"))
 }
 
-/// A new claim for `units` out of `limit` permits.
 pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     let positive = |n| NonZeroU32::new(n).expect("above zero");
     Claim::counting(
@@ -127,12 +123,11 @@ pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     .expect("fits")
 }
 
-/// Whether the line is test runner output that precedes the worker's own.
 pub(crate) fn is_of_test_runner(line: &str) -> bool {
     matches!(line, "" | "running 1 test")
 }
 
-/// Checks the remaining lease of a live hold. A store that does not know it must not guess.
+/// A store that does not know the remaining lease must not guess.
 pub(crate) fn assert_left(
     store: &dyn Store,
     left: Option<Duration>,
@@ -173,7 +168,6 @@ pub(crate) fn client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     Client::builder().shared_store(store).ttl(ttl).build().expect("a client")
 }
 
-/// A client, and the wrapper that injects faults into its requests.
 pub(crate) fn troubled(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
     let chaos = Chaos::new(bench.handle());
     // A background history write could consume a fault meant for another request.
@@ -198,7 +192,6 @@ pub(crate) fn terms(ttl: Duration, owner: &str) -> Terms {
     Terms { ttl, owner: note(owner), detached: false }
 }
 
-/// A store handle with an open session.
 #[derive(Debug)]
 pub(crate) struct Actor {
     pub(crate) store: Arc<dyn Store>,
@@ -211,12 +204,10 @@ pub(crate) struct Actor {
 }
 
 impl Actor {
-    /// Opens a session that outlasts any case, on a new handle.
     pub(crate) async fn patient(bench: &dyn Bench) -> Self {
         Self::open(bench.handle(), PATIENT).await
     }
 
-    /// Opens a session that expires soon unless renewed, on a new handle.
     pub(crate) async fn brief(bench: &dyn Bench) -> Self {
         let store = bench.handle();
         let ttl = brief(&*store);
@@ -272,13 +263,12 @@ impl Actor {
         Self { ttl: terms.ttl, opened, ..Self::of(store, session) }
     }
 
-    /// Wraps a session that is already open.
     pub(crate) fn of(store: Arc<dyn Store>, session: SessionId) -> Self {
         Self { store, session, ttl: PATIENT, opened: clock::now(), waiting: Mutex::default() }
     }
 
-    /// Sends an idempotent request, and retries it on timeout. Some stores time out after a
-    /// fraction of the TTL, which can be too short for a busy server.
+    /// The request must be idempotent. Some stores time out after a fraction of the TTL, which can
+    /// be too short for a busy server.
     async fn ask<T, F>(&self, what: &str, request: impl Fn() -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,
@@ -358,7 +348,6 @@ impl Actor {
         soon(&format!("a grant of {:?}", claim.key), self.held_at_last(claim)).await
     }
 
-    /// Like [`Self::until_held`], but without a timeout.
     pub(crate) async fn held_at_last(&self, claim: &Claim) -> Fence {
         loop {
             match self.enter(claim, Enter::Wait).await.expect("answers") {
@@ -414,7 +403,6 @@ impl Actor {
     }
 }
 
-/// Whether a renewal reports the claim as lost.
 pub(crate) fn is_lost(renewed: &Renewed, claim: &Claim) -> bool {
     match renewed {
         Renewed::Ended => true,

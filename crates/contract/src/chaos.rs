@@ -106,7 +106,6 @@ struct Switches {
     grants: VecDeque<(Key, Fence, ClaimId)>,
 }
 
-/// How many grants [`Chaos::claim_of`] can look up.
 const REMEMBERED_GRANTS: usize = 256;
 
 /// An entry in the call log.

@@ -7,7 +7,7 @@ use std::fmt;
 use leasehold_core::line::Share;
 use leasehold_core::{Fence, Key, Moment};
 
-/// How the description of an overlap begins, for two conflicting holds and for a full semaphore.
+/// The prefixes of overlap messages, for two conflicting holds and for a full semaphore.
 pub(crate) const TWO_HOLDERS: &str = "two holders at once";
 pub(crate) const TOO_MANY_HOLDERS: &str = "too many holders at once";
 
@@ -78,7 +78,7 @@ pub fn check(mut history: Vec<Held>) -> Result<(), Violation> {
 /// The holds seen so far on one key.
 #[derive(Default)]
 struct Past<'a> {
-    /// Those that are still active.
+    /// The holds that are still active.
     holders: Vec<&'a Held>,
     /// For each kind of share, the hold with the highest fencing token.
     greatest: Vec<&'a Held>,

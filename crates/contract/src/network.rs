@@ -9,7 +9,7 @@ use leasehold_core::backoff::Random;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// Timeout for a request that gets no response, like that of real networked stores.
+/// Similar to the timeouts of real networked stores.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A simulated network between one client and the store.
@@ -79,7 +79,7 @@ impl Network {
     }
 
     /// Sends a request and waits for the response, timing out if either is dropped. The store
-    /// executes a delivered request even if the caller is gone, and then executes `copy` after its
+    /// executes a delivered request even if the caller is gone, and then any duplicate after its
     /// delay.
     ///
     /// If `waits` is set, the request only waits for a notification. It is then cancelled with its

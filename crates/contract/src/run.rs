@@ -58,7 +58,6 @@ fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     let whole = async {
         let case = case_named(name);
         let bench = bench().await;
-        // Extra rounds get extra time.
         let limit = LIMIT + Duration::from_secs(30) * turmoil::rounds();
         let limit = limit + progress_time().unwrap_or_default().saturating_sub(LIMIT / 2);
         let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;

@@ -33,7 +33,6 @@ use tokio::runtime::Handle;
 use crate::actor::{PATIENT, client, is_of_test_runner, say};
 use crate::turmoil::toil;
 
-/// The maximum number of concurrent locks in `churn`.
 const LANES: u64 = 32;
 
 /// Calls [`run`] with this process's command-line arguments.

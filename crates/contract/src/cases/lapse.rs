@@ -77,7 +77,7 @@ pub(crate) async fn rule_1_nothing_revives_a_lapsed_hold(bench: &dyn Bench) {
 pub(crate) async fn a_lapsed_hold_is_lost_even_if_nobody_came(bench: &dyn Bench) {
     let bob = Actor::patient(bench).await;
     let (alice, stale, _) = Actor::lapsing(bench, brief(&*bob.store), || claim("k")).await;
-    // Only inspect the key, so that nobody else is granted it.
+    // Only inspect the key, so that no other claim is granted.
     until("the hold lapses", || async { bob.line("k").await == (vec![], vec![]) }).await;
     let renewed = alice.renew(std::slice::from_ref(&stale)).await;
     assert!(is_lost(&renewed, &stale), "revived: {renewed:?}");

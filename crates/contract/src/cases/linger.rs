@@ -15,7 +15,7 @@ use crate::chaos::{Call, Chaos};
 use crate::history;
 use crate::needs::{Need, lacks};
 
-/// A linger that outlasts any case.
+/// Outlasts any case.
 const LONG: Duration = Duration::from_mins(10);
 
 fn lingering(store: Arc<dyn Store>, linger: Duration) -> ClientBuilder {

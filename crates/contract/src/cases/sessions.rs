@@ -10,7 +10,6 @@ use leasehold_core::{Claim, Renewed};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, soon};
 
-/// Opens a session and acquires a lock in it.
 async fn holder(store: &Arc<dyn Store>, number: usize) -> (Actor, Claim) {
     let actor = Actor::open(Arc::clone(store), PATIENT).await;
     let hold = claim(&format!("client/{number}"));

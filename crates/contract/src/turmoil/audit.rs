@@ -2,8 +2,8 @@
 //! all locks must become free, each rate limit must grant a permit, and a waiting host must take
 //! over an interrupted job.
 //!
-//! An audit never concludes anything from silence or slowness alone. It records what the store
-//! responded to a request that was sent after the time allowed, so a busy machine only delays it.
+//! An audit never concludes anything from silence or slowness alone. It records the store's
+//! response to a request sent after the timeout, so a busy machine only delays the audit.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -27,9 +27,8 @@ use crate::actor::key;
 /// A substring of the owner name of every engine, gateway and CLI process.
 pub(super) const OWNER: &str = "torture ";
 const POLL: Duration = Duration::from_millis(250);
-/// The audit fails if the store is down for this multiple of `patience`.
+/// The audit fails if the store is down for this many liveness timeouts.
 const OUTAGE: u32 = 4;
-/// How many hosts wait for a job.
 const HOSTS: usize = 12;
 
 pub(super) struct Audit<'a> {
@@ -135,7 +134,7 @@ impl Audit<'_> {
             if [LONG_KEYS, PROBE_KEYS].iter().any(|prefix| key.as_str().starts_with(prefix)) {
                 continue;
             }
-            // The library's workers keep running.
+            // Library workers are not paused, so they may hold these keys.
             let is_shared = KEYS.contains(&key.as_str());
             let line = self.store.inspect(&key).await?;
             let mut owners = line.holders.iter().chain(&line.waiters).map(|it| it.owner.as_str());
@@ -157,7 +156,7 @@ impl Audit<'_> {
             let (why, allowed) = match caller.take(limit, 1, Duration::ZERO).await {
                 Ok(true) => return true,
                 Ok(false) => ("was denied".to_owned(), self.patience),
-                // The caller has recorded a warning. The login may lack a permission, for example.
+                // Already recorded as a warning. The login may lack a permission, for example.
                 Err(problem) if !problem.is_expected() => return true,
                 Err(problem) => (format!("failed with {}", problem.kind), self.patience * OUTAGE),
             };
@@ -180,7 +179,8 @@ pub(super) async fn watch_leases(store: Arc<dyn Store>, workload: Arc<Workload>,
             for (fence, left) in line.holders.iter().filter_map(|it| it.fence.zip(it.left)) {
                 notes.observe(&name, sent, Event::Leased { fence, left });
             }
-            // The full lease of a dead waiter also gets this short, but only much later.
+            // Ignore old waiters, because a dead waiter's full lease eventually gets this short
+            // too.
             let mut recent =
                 line.waiters.iter().filter(|it| it.age.is_none_or(|age| age < LONG_TTL / 2));
             if recent.any(|waiter| waiter.left.is_some_and(|left| left <= LEASE)) {

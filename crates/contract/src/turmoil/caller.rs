@@ -20,7 +20,6 @@ use super::resource::{Addition, KEYS, Numbers};
 
 /// How long to wait for a response, in addition to a TTL and the request's own wait.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The interval between a holder's validity checks.
 const CHECK: Duration = Duration::from_millis(25);
 
 /// The parent's side of one process.
@@ -52,7 +51,6 @@ impl Caller {
         u32::try_from(bits % u64::from(bound)).expect("it is below the bound")
     }
 
-    /// A random duration of up to `most`.
     pub(super) fn some(&self, most: Duration) -> Duration {
         most * self.below(1001) / 1000
     }
@@ -76,7 +74,6 @@ impl Caller {
         })
     }
 
-    /// A request for one key with the run's TTL.
     pub(super) fn claim_for(&self, purpose: Purpose, key: String, wait: Duration) -> Claim {
         Claim { purpose, keys: vec![key], ttl: self.ttl, wait, note: None }
     }
@@ -161,7 +158,7 @@ impl Caller {
         is_valid
     }
 
-    /// Reads the counter that the hold protects, if there is one.
+    /// Returns `None` if the hold protects no counter.
     fn read(&self, hold: &Hold) -> Option<u64> {
         let (key, Share { units, limit }) = (hold.lease.key.as_str(), hold.share);
         (units == limit && KEYS.contains(&key)).then(|| self.numbers.get(key))
@@ -182,7 +179,7 @@ impl Caller {
         !hold.is_lost
     }
 
-    /// Records the outcome of the work, even if the hold is lost: the store must decide.
+    /// Submits the outcome even if the hold is lost, leaving the store to accept or reject it.
     pub(super) async fn complete(&self, hold: Hold, outcome: Outcome) {
         self.leave(&hold);
         let (key, fence, sent) = (&hold.lease.key, hold.lease.fence, clock::now());

@@ -1,5 +1,4 @@
-//! Starts, pauses and kills the processes of a run. Each process occupies a slot, called a post,
-//! where a replacement starts when it is killed.
+//! Starts, pauses and kills the processes of a run.
 
 use std::collections::HashMap;
 use std::process::{Command, Stdio};
@@ -25,7 +24,7 @@ use super::{Plan, worker};
 use crate::actor::{SOON, is_of_test_runner};
 use crate::{Bench, Link, Weather};
 
-/// A process slot with its own network link to the store.
+/// Runs one process, and replaces it when it is killed. Each node has its own link to the store.
 pub(super) struct Post {
     pub(super) link: Option<Box<dyn Link>>,
     process: usize,
@@ -34,11 +33,10 @@ pub(super) struct Post {
     /// `None` for a worker, which drives itself.
     driver: Option<Driver>,
     pub(super) stopped: bool,
-    /// Whether the post's network delivers nothing.
+    /// Whether the node's network delivers nothing.
     pub(super) silent: bool,
     /// Whether the current fault has already been counted as outlasting the lease.
     pub(super) is_past_the_ttl: bool,
-    /// When the current fault began.
     trouble: Option<Moment>,
 }
 
@@ -55,7 +53,7 @@ pub(super) struct Fleet<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    /// With a `mixed` workload, most posts run engines and gateways.
+    /// With a `mixed` workload, most nodes run engines and gateways.
     pub(super) async fn start(
         bench: &'a dyn Bench,
         plan: &Plan,
@@ -121,7 +119,7 @@ impl<'a> Fleet<'a> {
         &self.notes
     }
 
-    /// The parent's side of the engine or gateway at a post. `None` for a worker.
+    /// Returns `None` for a library worker.
     pub(super) fn caller(&self, at: usize) -> Option<&Arc<Caller>> {
         self.posts[at].driver.as_ref().map(|driver| &driver.caller)
     }
@@ -130,7 +128,7 @@ impl<'a> Fleet<'a> {
         self.ttl
     }
 
-    /// Records a fault at a post, or at all posts.
+    /// `at` is the affected node, or `None` for all nodes.
     pub(super) fn tell(&self, at: Option<usize>, what: &str) {
         let whom = at.map_or("all".to_owned(), |at| self.posts[at].process.to_string());
         self.notes.history().faults.push((clock::now(), format!("{what} {whom}")));
@@ -151,7 +149,6 @@ impl<'a> Fleet<'a> {
         history.broken.push(broken);
     }
 
-    /// Records that the store has confirmed the latest revocation.
     pub(super) fn has_broken(&self) {
         if let Some(broken) = self.notes.history().broken.last_mut() {
             broken.confirmed = Some(clock::now());
@@ -166,17 +163,15 @@ impl<'a> Fleet<'a> {
         &mut self.posts[at]
     }
 
-    /// The posts without an active fault.
     pub(super) fn healthy(&self) -> Vec<usize> {
         self.posts_that(|post| post.trouble.is_none())
     }
 
-    /// The posts whose requests reach the store, even if slowly.
+    /// The nodes whose requests reach the store, even if slowly.
     pub(super) fn reaching(&self) -> Vec<usize> {
         self.posts_that(|post| !post.is_silent())
     }
 
-    /// Whether the post's process holds a lock.
     pub(super) fn holds(&self, at: usize) -> bool {
         let process = self.posts[at].process;
         self.notes.now.borrow().holding.range((process, 0)..=(process, u64::MAX)).next().is_some()
@@ -190,7 +185,7 @@ impl<'a> Fleet<'a> {
         (0..self.posts.len()).filter(|at| are(&self.posts[*at])).collect()
     }
 
-    /// Kills the post's process and starts a replacement.
+    /// Kills the node's process and starts a replacement.
     pub(super) async fn kill(&mut self, at: usize) {
         self.tell(Some(at), "kills");
         let link = self.posts.remove(at).kill(&self.notes).await;
@@ -209,7 +204,7 @@ impl<'a> Fleet<'a> {
         post.stopped = true;
     }
 
-    /// Sets the network condition on each of `wires`. The post must have a link.
+    /// The node must have a link.
     pub(super) fn set(&mut self, at: usize, wires: &[usize], weather: Weather) {
         let does = match weather {
             Weather::Clear => "delivers messages".to_owned(),
@@ -227,7 +222,6 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Clears all of a post's faults.
     pub(super) fn heal(&mut self, at: usize) {
         self.tell(Some(at), "heals");
         let post = &mut self.posts[at];
@@ -245,7 +239,7 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Records a calm period, and the posts whose faults lasted throughout it.
+    /// Also records the faults that lasted throughout the calm period.
     pub(super) fn was_calm(&self, calm: Span) {
         let mut history = self.notes.history();
         history.calms.push(calm);
@@ -256,8 +250,7 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Waits up to `patience` for every key to be granted after `since`. Returns `false` on
-    /// timeout.
+    /// Waits for every key to be granted after `since`. Returns `false` on timeout.
     pub(super) async fn until_holds(&self, since: Moment, patience: Duration) -> bool {
         let mut now = self.notes.now.subscribe();
         let all = now
@@ -303,12 +296,10 @@ impl<'a> Fleet<'a> {
 }
 
 impl Post {
-    /// Whether the post is paused or cut off from the store.
     pub(super) const fn is_silent(&self) -> bool {
         self.stopped || self.silent
     }
 
-    /// Kills the process, and returns its link.
     async fn kill(self, notes: &Notes) -> Option<Box<dyn Link>> {
         let Self { link, process, mut child, reader, driver, .. } = self;
         if let Ok(Some(status)) = child.try_wait() {
@@ -373,7 +364,7 @@ fn victim(child: &Child) -> Victim {
     Victim::group(child.id().expect("it runs"))
 }
 
-/// Waits for dead processes' claims to expire, until the store is empty.
+/// Waits for the claims of dead processes to expire.
 pub(super) async fn until_empty(store: &dyn Store, patience: Duration) -> Result<(), String> {
     let end = clock::now() + patience;
     loop {

@@ -27,12 +27,11 @@ pub(crate) struct RunHistory {
     pub(crate) killed: HashMap<usize, Moment>,
     /// When each process was paused or had a network fault.
     pub(crate) troubled: Vec<(usize, Span)>,
-    /// Calm periods, in which no fault began or ended.
+    /// Periods in which no fault began or ended.
     pub(crate) calms: Vec<Span>,
     /// When data loss or a forward clock jump may have expired holds early, on a store that does
     /// not guarantee otherwise. Fencing tokens must still increase.
     pub(crate) forgot: Vec<Span>,
-    /// The holds that an operator revoked.
     pub(crate) broken: Vec<BrokenHold>,
     /// Failures that need no analysis, such as a process that exited abnormally.
     pub(crate) failures: Vec<String>,
@@ -115,16 +114,13 @@ pub struct Verdict {
     pub idle: Duration,
 }
 
-/// The first rule violation in a history.
 #[derive(Debug, Clone)]
 pub(crate) struct Breach {
     pub(crate) why: String,
-    /// Where it occurs in the history.
     pub(crate) incident: Option<Incident>,
 }
 
 impl Breach {
-    /// Whether this is a violation of mutual exclusion.
     pub(crate) fn is_overlap(&self) -> bool {
         [TWO_HOLDERS, TOO_MANY_HOLDERS].iter().any(|overlap| self.why.starts_with(overlap))
     }
@@ -184,12 +180,8 @@ struct TurnHistory {
     ended: Option<Moment>,
 }
 
-/// Checks a history against the rules.
-///
-/// # Errors
-///
-/// Returns the most serious violation. Overlapping holds come first, because a store that causes
-/// them usually breaks other rules too.
+/// Returns the most serious violation, if any. Overlapping holds come first, because a store that
+/// causes them usually breaks other rules too.
 pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breach> {
     let turns = turns(history, rules)?;
     let holds: Vec<Held> = turns.iter().filter_map(|turn| turn.hold(history, rules)).collect();
@@ -313,14 +305,15 @@ fn check_break(
 }
 
 /// Whether an operator revoked a grant of this turn's claim before the turn had seen it. The claim
-/// then enters again, and a late notification of the break makes the client abandon its next hold.
+/// then rejoins the queue, and a late notification of the break makes the client abandon its next
+/// hold.
 fn may_have_had_a_broken_grant(
     turn: &TurnHistory,
     turns: &[TurnHistory],
     history: &RunHistory,
 ) -> bool {
     history.broken.iter().any(|BrokenHold { key, fence, claim, owner, at, .. }| {
-        // Engines and gateways do not reveal their claim ids, so their owner names have to do.
+        // Engines and gateways do not reveal their claim ids, so compare their owner names.
         let is_other =
             |(process, name): (&usize, &String)| *process != turn.process && name == owner;
         let is_own = turn.claim.map_or(!history.owners.iter().any(is_other), |own| own == *claim);
@@ -331,7 +324,7 @@ fn may_have_had_a_broken_grant(
     })
 }
 
-/// Marks the holds that may have ended early. `turns` must be sorted by key and fencing token.
+/// `turns` must be sorted by key and fencing token.
 fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
     for turn in &mut *turns {
         let Some(held) = turn.held else { continue };
@@ -391,7 +384,6 @@ impl TurnHistory {
         Span { from: self.wanted, to: self.answered.unwrap_or(self.wanted) }
     }
 
-    /// Whether the hold ended without a release.
     fn lapses(&self, history: &RunHistory) -> bool {
         self.lost.is_some() || (!self.leaves && history.killed.contains_key(&self.process))
     }

@@ -31,8 +31,8 @@ pub(crate) enum StepKind {
     Lost,
     /// The turn is about to release.
     Leaving,
-    /// The release returned before `at`. `found` is whether the lock was still held, or `None`
-    /// without a response.
+    /// The release returned before `at`. `found` says whether the lock was still held, and is
+    /// `None` if there was no response.
     Left { found: Option<Released> },
     /// The id of the turn's claim. Library workers report it if their release finds the lock lost.
     Claim(ClaimId),
@@ -113,7 +113,6 @@ fn moment(text: &str) -> Option<Moment> {
     text.parse().ok().map(Moment::from_nanos)
 }
 
-/// A time interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Span {
     pub(crate) from: Moment,

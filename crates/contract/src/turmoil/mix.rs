@@ -9,12 +9,10 @@ use leasehold_core::backoff::Random;
 /// Long enough for waiters to shorten their leases. It is above a minute, so PostgreSQL stores
 /// these locks durably and does not lengthen its quarantine because of a test.
 pub(super) const LONG_TTL: Duration = Duration::from_secs(90);
-/// The prefix of the keys that are locked with [`LONG_TTL`].
 pub(super) const LONG_KEYS: &str = "long/";
-/// No request waits for longer than this many TTLs.
 pub(super) const LONGEST_WAIT: u32 = 3;
 
-/// Permits per second, for the rate limits with waiters.
+/// The rate of the limits that have waiters.
 pub(super) const RATE: u32 = 10;
 
 #[derive(Debug, Clone, Copy)]
@@ -31,10 +29,10 @@ impl Quota {
     /// Refills in ten minutes. A waiter for the full burst is never served, and must not block
     /// others after it is gone.
     pub(super) const LARGE: Self = Self { burst: 600 * RATE, ..Self::SMALL };
-    /// Earns no permit during the lag that the limiter is allowed, so its bound is exact.
+    /// Too slow to earn a permit within the limiter's allowed lag, so the bound is exact.
     pub(super) const SLOW: Self = Self { interval: Duration::from_mins(1), burst: 10 };
 
-    /// The rate, as a request states it.
+    /// Formats the rate for a request.
     pub(super) fn rate(self) -> String {
         format!("{}/h", Duration::from_hours(1).as_millis() / self.interval.as_millis())
     }
@@ -54,7 +52,6 @@ pub(super) enum Feature {
 }
 
 impl Feature {
-    /// The features that the store supports.
     pub(super) fn supported(guarantees: &Guarantees, lingers: bool) -> Vec<Self> {
         let has_records = guarantees.has(Property::Records);
         let all = [

@@ -48,13 +48,12 @@ use self::workload::Workload;
 /// Extra time beyond a TTL for the service to grant the next claim. Only failing runs wait this
 /// long.
 const SLACK: Duration = Duration::from_secs(5);
-/// Replaces [`SLACK`] in the suite, where other tests load the machine.
+/// The suite needs more slack, because other tests load the machine.
 const SLACK_OF_THE_SUITE: Duration = Duration::from_secs(12);
 
-/// How many rounds a run may add to reach a batch and a shortened lease.
+/// A run adds rounds until it has covered a batch and a shortened lease.
 const EXTRA_ROUNDS: u32 = 3;
 
-/// How many probes send the same requests at once, on a store that batches them.
 const PROBE_BATCH: usize = 8;
 
 /// The configuration of a checker run.
@@ -214,7 +213,6 @@ async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Dura
     report(bench, &history, rules, faults, judge(&history, rules), ordered).await
 }
 
-/// Runs the final checks and builds the report.
 async fn report(
     bench: &dyn Bench,
     history: &RunHistory,

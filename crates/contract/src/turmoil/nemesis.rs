@@ -19,7 +19,6 @@ use super::workload::Workload;
 use crate::actor::{key, sleep_until};
 use crate::{Bench, Server, Weather};
 
-/// How many posts are kept healthy.
 const SPARED: usize = 2;
 
 /// The interval between quarantine checks while the store grants nothing.
@@ -50,7 +49,6 @@ impl Fault {
     /// Every kind of fault.
     pub const ALL: [Self; 5] = [Self::Kill, Self::Stop, Self::Break, Self::Network, Self::Service];
 
-    /// The fault's relative frequency.
     const fn weight(self) -> usize {
         match self {
             Self::Kill | Self::Break | Self::Service => 2,
@@ -117,7 +115,7 @@ pub(super) struct Nemesis<'a> {
     sets_clock: bool,
     faults: Faults,
     hazards: Vec<Hazard>,
-    /// The posts with a stalled connection, and the earliest time to deliver its requests.
+    /// The nodes with a stalled connection, and the earliest time to deliver its requests.
     late: Vec<(usize, Moment)>,
 }
 
@@ -162,7 +160,6 @@ impl<'a> Nemesis<'a> {
         most.mul_f64(self.random.fraction())
     }
 
-    /// Sleeps for a random time, so that faults start and stop at arbitrary points.
     async fn pause(&mut self, most: Duration) {
         let pause = self.some(most);
         // sleep: randomizes the timing of faults.
@@ -191,8 +188,8 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Chooses a post for a fault, preferring holders because waiters are hit often enough by
-    /// chance. Posts with a slow network, whose view of their lease is stale, are eligible too.
+    /// Prefers holders, because waiters are hit often enough by chance. Nodes with a slow network
+    /// are eligible too, because their view of the lease is stale.
     fn victim(&mut self) -> usize {
         let reaching = self.fleet.reaching();
         let holders: Vec<usize> =
@@ -228,7 +225,7 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Half of the time, chooses the post that has waited longest for permits. It may have reserved
+    /// Half of the time, chooses the node that has waited longest for permits. It may have reserved
     /// them, so it has state to lose, like a holder.
     fn permit_waiter(&mut self) -> Option<usize> {
         let since = |at| Some(((*self.fleet.caller(at)?.waits_since.borrow())?, at));
@@ -315,7 +312,7 @@ impl<'a> Nemesis<'a> {
         Audit { store: &*store, notes, patience: self.patience }.run(workload, &callers).await
     }
 
-    /// Resets the connections of one post or all posts, as if the server had closed them.
+    /// Affects one node or all nodes, as if the server had closed the connections.
     fn cut(&mut self, at: usize, wires: usize) {
         self.faults.cuts += 1;
         let all = self.below(3) == 0;
@@ -410,11 +407,10 @@ impl<'a> Nemesis<'a> {
         if before < count && self.kinds.contains(&Fault::Service) {
             self.disturb_service().await;
         }
-        // The count stays the same if the bench has no disturbance.
+        // The count does not increase if the bench has no `disturb`.
         (before + 1..count).contains(&self.faults.disturbances)
     }
 
-    /// Injects a temporary fault into the service itself.
     async fn disturb_service(&mut self) {
         if let Some(disturbing) = self.bench.disturb() {
             self.faults.disturbances += 1;
@@ -444,7 +440,6 @@ impl<'a> Nemesis<'a> {
         self.fleet.tell(None, "empties the server for");
     }
 
-    /// Steps the server's clock by an hour, and then restores it.
     async fn set_clock(&mut self, server: &dyn Server) {
         let hours = if self.below(2) == 0 { 3600 } else { -3600 };
         let from = clock::now();
@@ -481,7 +476,6 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Pauses the whole service for a while.
     async fn freeze(&mut self, server: &dyn Server) {
         self.faults.freezes += 1;
         self.fleet.tell(None, "freezes");
@@ -491,9 +485,8 @@ impl<'a> Nemesis<'a> {
         self.fleet.tell(None, "thaws");
     }
 
-    /// Injects no new faults until every key has been granted again. Healthy processes need not
-    /// wait more than a TTL for a faulty holder. Half of the time, existing faults last longer than
-    /// that.
+    /// Injects no new faults until every key has been granted again, which should take at most a
+    /// TTL if a holder is faulty. Half of the time, keeps the existing faults beyond that TTL.
     pub(super) async fn calm(&mut self) {
         let from = self.progress().await;
         if self.below(2) == 0 {
@@ -515,12 +508,11 @@ impl<'a> Nemesis<'a> {
         self.fleet.was_calm(Span { from, to: clock::now() });
     }
 
-    /// Waits up to `patience` for every key to be granted again, and leaves a timeout for the judge
-    /// to report. Returns when grants became due, which is after any quarantine that the store
-    /// reports.
+    /// Waits for every key to be granted again. If this times out, the judge reports it. Returns
+    /// the time from which grants were due, which is after any quarantine that the store reports.
     async fn progress(&self) -> Moment {
         let began = clock::now();
-        // If a quarantine ends before the first check, the remaining half of `patience` is enough.
+        // If a quarantine ends before the first check, the remaining half of the timeout is enough.
         let (mut from, mut wait) = (began, FIRST_LOOK.min(self.patience / 2));
         while !self.fleet.until_holds(began, wait).await
             && clock::now() < from + self.patience + LOOK

@@ -11,14 +11,12 @@ use super::log::{Span, Step, StepKind};
 use super::observation::{Event, Observation};
 use super::resource::KEYS;
 
-/// The history shared by all processes.
 #[derive(Clone, Default)]
 pub(super) struct Notes {
     history: Arc<Mutex<RunHistory>>,
     pub(super) now: watch::Sender<Now>,
 }
 
-/// The current state, as reported by the processes.
 #[derive(Default)]
 pub(super) struct Now {
     /// When each of the [`KEYS`] was last granted.
@@ -32,7 +30,7 @@ impl Notes {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records a step. For a grant, pass its `key`.
+    /// For a grant, pass its `key`.
     pub(super) fn step(&self, process: usize, key: Option<&str>, step: Step) {
         match step.what {
             StepKind::Held { .. } => self.now.send_modify(|now| {

@@ -1,4 +1,4 @@
-//! What the parent records in addition to the steps of each lock.
+//! The events that the parent records in addition to the steps of each lock.
 
 use std::time::Duration;
 

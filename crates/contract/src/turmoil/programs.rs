@@ -74,7 +74,6 @@ pub struct Coverage {
     pub warnings: Vec<String>,
 }
 
-/// Starts the engines and gateways of a run.
 pub(super) struct Launcher {
     pub(super) programs: Programs,
     pub(super) workload: Arc<Workload>,

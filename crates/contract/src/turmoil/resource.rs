@@ -23,8 +23,8 @@ use crate::actor::random_bytes;
 /// shared locks.
 pub(super) const KEYS: [&str; 3] = ["only", "pool", "book"];
 
-/// The line length in bytes. Each line is one write call, which a kill can only interrupt at a page
-/// boundary, and no line crosses one.
+/// Each line is one write call, which a kill can only interrupt at a page boundary. With this
+/// length, no line crosses one.
 const LINE: usize = 128;
 
 /// Statistics for the writes that processes made while holding a key exclusively.
@@ -70,7 +70,6 @@ impl Writes {
         writes
     }
 
-    /// Fails if fencing let a stale write through.
     pub(super) fn check(self) -> Result<(), String> {
         if self.accepted > 0 {
             return Err("a resource that checks fencing tokens accepted a stale write".to_owned());
@@ -95,7 +94,7 @@ pub(crate) struct Addition {
 }
 
 impl Addition {
-    /// Always [`LINE`] bytes long, because a `u64` has at most 20 digits.
+    /// Always [`LINE`] long, because a `u64` has at most 20 digits.
     fn line(&self) -> String {
         let Self { key, number, fence, .. } = self;
         let [at, held, deadline] = [self.at, self.held, self.deadline].map(Moment::as_nanos);

@@ -1,5 +1,4 @@
-//! The rules for everything that is built on locks, and the liveness rules. `judge` has the
-//! rules for the locks themselves.
+//! Checks the liveness rules, and the rules for features built on locks. `judge` checks the locks.
 //!
 //! Each rule compares fencing tokens, or uses the end of a request's span that favors the product.
 //! A slow machine widens the spans, which can hide a violation but cannot invent one.
@@ -17,7 +16,6 @@ use super::observation::{Event, Observation};
 const LAG: Duration = Duration::from_secs(4);
 /// How far a store may understate a lease. A lease that stayed shortened is off by a minute.
 const LEASE_TOLERANCE: Duration = Duration::from_secs(10);
-/// How many window start points are sampled when checking a rate limit.
 const WINDOWS: usize = 200;
 
 #[derive(Debug, Clone, Copy)]
@@ -38,7 +36,6 @@ struct Grant {
     deadline: Option<Moment>,
 }
 
-/// The history of one key.
 struct KeyHistory<'a> {
     grants: &'a [Grant],
     observations: &'a [&'a Observation],
@@ -46,7 +43,7 @@ struct KeyHistory<'a> {
     tolerance: Tolerance,
 }
 
-/// Returns the first violation, or the first one with two holders if there is one.
+/// Returns the first violation, preferring one of mutual exclusion.
 pub(super) fn check(history: &RunHistory, tolerance: Tolerance) -> Result<(), Breach> {
     let grants = grants(history);
     let mut by_key: BTreeMap<&str, Vec<&Observation>> = BTreeMap::new();
@@ -88,7 +85,7 @@ impl KeyHistory<'_> {
     /// Whether the service was disturbed during either span, or between them.
     fn was_disturbed(&self, one: Span, other: Span) -> bool {
         let both = Span { from: one.from.min(other.from), to: one.to.max(other.to) };
-        // A user's command may return before it takes effect.
+        // A user's `--disturb` command may return before it takes effect.
         let delay =
             if self.tolerance.may_forget { self.tolerance.patience } else { Duration::ZERO };
         self.disturbed.iter().any(|span| Span { to: span.to + delay, ..*span }.meets(both))

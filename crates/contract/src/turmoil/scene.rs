@@ -8,7 +8,7 @@ use leasehold::{Fence, Moment};
 use super::judge::{Breach, Incident, RunHistory};
 use super::log::{Span, Step, StepKind};
 
-/// The maximum number of processes in a diagram. Holders take priority.
+/// Holders take priority if there are more processes.
 const MOST_ROWS: usize = 12;
 
 /// A timeline of one key's waiters, holders and faults around an incident.
@@ -68,10 +68,8 @@ impl Scene {
         Self { is_overlap: breach.is_overlap(), ..scene }
     }
 
-    /// Builds the timeline around `incident`.
     pub(super) fn new(history: &RunHistory, title: String, incident: &Incident) -> Self {
         let Incident { key, span } = incident;
-        // Include some context before and after.
         let margin = span.to.since(span.from).max(Duration::from_millis(20)) * 3 / 2;
         let seen = Span { from: span.from - margin, to: span.to + margin };
         let mut rows: BTreeMap<usize, Row> = BTreeMap::new();

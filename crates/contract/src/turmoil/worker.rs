@@ -15,9 +15,7 @@ use super::resource::{Addition, KEYS, Numbers};
 use crate::Chaos;
 use crate::actor::say;
 
-/// The number of concurrent lock requests per process.
 const LANES: u8 = 2;
-/// The interval between a holder's validity checks.
 const LOOK: Duration = Duration::from_millis(3);
 
 /// The default grace period, which the workers use.
@@ -25,7 +23,6 @@ pub(super) fn grace(ttl: Duration) -> Duration {
     ttl / 20
 }
 
-/// The owner name of the worker with this seed.
 pub(super) fn owner(seed: u64) -> String {
     format!("worker {seed}")
 }
@@ -82,7 +79,6 @@ struct Turn<'a> {
     numbers: &'a Numbers,
     number: u64,
     random: &'a mut Random,
-    /// Whether to keep working after losing the lock.
     careless: bool,
 }
 
@@ -95,7 +91,6 @@ impl Turn<'_> {
         most.mul_f64(self.random.fraction())
     }
 
-    /// Records a step at the current time.
     fn note(&self, what: StepKind) {
         self.note_at(clock::now(), what);
     }
@@ -104,7 +99,6 @@ impl Turn<'_> {
         say(&Step { turn: self.number, at, what }.to_string());
     }
 
-    /// Picks a random lock on one of the three keys.
     fn lock(&mut self) -> Result<(Lock, &'static str, Share)> {
         let counts = self.client.store().guarantees().has(Property::Counting);
         let [only, pool, book] = KEYS;

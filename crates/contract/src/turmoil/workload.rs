@@ -1,5 +1,5 @@
-//! The workload of the engines and gateways. Each process runs one loop for each feature of the
-//! mix, and all loops can be paused for an audit.
+//! The workload of the engines and gateways. Each process runs one loop per feature, and all loops
+//! can be paused for an audit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -22,25 +22,22 @@ use super::resource::KEYS;
 use crate::actor::{random_bytes, sleep_until};
 
 const MUTEX: Purpose = Purpose::Lock(Share::MUTEX);
-/// How many locks a process requests at once to form a batch.
 const BATCH: u32 = 12;
 const GROUP: &str = "group";
 
-/// The state that the loops of all processes share.
 pub(super) struct Workload {
     pub(super) features: Vec<Feature>,
     seed: u64,
-    /// Whether the store has semaphores and read-write locks.
     counts: bool,
     has_records: bool,
     began: Moment,
-    /// Part of each key that has a record, so that records of an earlier run cannot interfere.
+    /// A random part of each record's key, so that records from an earlier run cannot interfere.
     pub(super) run: String,
     /// Each round uses a new key for long TTLs, because a killed holder blocks it for a long time.
     round: AtomicU32,
     /// Each freeze has its own key, because a late `unfreeze` would lift a later freeze.
     freezes: AtomicU32,
-    /// Every operation holds a read lock.
+    /// Every operation holds a read lock, so taking the write lock pauses the workload.
     running: Arc<RwLock<()>>,
     is_pausing: watch::Sender<bool>,
 }
@@ -164,8 +161,8 @@ impl Workload {
         caller.complete(hold, outcome).await;
     }
 
-    /// Asks a new rate limit for more than half of its burst, at the same instant as other
-    /// processes, and then again. Only one request may succeed.
+    /// Requests more than half of a new rate limit's burst, at the same instant as other processes,
+    /// and then again. Only one request may succeed.
     async fn race_for_permits(&self, caller: &Caller) {
         let interval = caller.ttl / 2;
         let race = clock::now().since(self.began).as_nanos() / interval.as_nanos() + 1;
@@ -184,7 +181,8 @@ impl Workload {
         for limit in [small, large, small] {
             let _ = caller.take(limit, 1 + caller.below(3), Duration::ZERO).await;
         }
-        // Up to 0.2.2, a dead waiter keeps its whole reservation, whichever release reads it.
+        // A dead waiter from 0.2.2 or earlier keeps its whole reservation, whichever release reads
+        // it.
         let (limit, permits) = match caller.below(4) {
             _ if caller.is_previous => (small, 1),
             0 => (large, Quota::LARGE.burst),
@@ -202,7 +200,7 @@ impl Workload {
         caller.waits_since.send_replace(None);
     }
 
-    /// Mostly tries to lock the key of the latest freeze, and sometimes freezes a new key.
+    /// Usually locks the most recently frozen key, and sometimes freezes a new key.
     async fn freeze_or_pass(&self, caller: &Caller) {
         if caller.below(20) > 0 {
             let key = format!("gate/{}", self.freezes.load(Ordering::Relaxed));
@@ -315,13 +313,13 @@ async fn lock_batch(caller: &Caller) {
     let fences = join_all(claims.iter().map(|claim| lock(caller, claim, time))).await;
     let mut fences: Vec<u64> = fences.into_iter().flatten().collect();
     fences.sort_unstable();
-    // All grants of a batch have the same token, which shows a batch from outside the process.
+    // Grants in a batch share a token, which makes batching visible outside the process.
     if fences.windows(3).any(|three| three[0] == three[2]) {
         caller.notes.count("batches");
     }
 }
 
-/// Runs several multi-key calls at once. An engine only acquires keys in order after it has had
+/// Runs several multi-key calls at once. An engine only switches to acquiring keys in order after
 /// brief waits for them, which isolated calls would rarely cause.
 async fn lock_several(caller: &Caller) {
     let calls = if caller.frontend.locks_several_keys() { 3 } else { 1 };

@@ -11,7 +11,6 @@ use crate::actor::{Actor, PATIENT, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 
-/// A client with the given owner name.
 fn named(bench: &dyn Bench, owner: &str) -> Client {
     let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT).owner(owner);
     builder.build().expect("a client")

@@ -422,7 +422,7 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     let passed = passed_at_most(&**new.store(), begun);
     assert!(passed >= Duration::from_millis(90), "what was taken counts");
 
-    // A lower rate applies immediately, but permits taken earlier block nobody.
+    // A lower rate applies immediately, but permits taken earlier do not block any caller.
     let mut lowered = (0..20).map(|round| format!("{on}/lowered{round}"));
     let slow = loop {
         let lowered = lowered.next().expect("the permits are back each time");

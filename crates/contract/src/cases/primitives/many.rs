@@ -33,14 +33,12 @@ async fn release(guards: Vec<Guard>) {
     }
 }
 
-/// Checks that the three keys have no holders and no waiters.
 async fn assert_nothing_is_left(actor: &Actor) {
     for key in THREE {
         assert_eq!(actor.line(key).await, (vec![], vec![]), "{key}");
     }
 }
 
-/// Waits until the three keys have no holders and no waiters.
 async fn until_nothing_is_left(actor: &Actor) {
     for key in THREE {
         actor.leave(&actor.until_free(key).await.0).await;

@@ -119,8 +119,8 @@ impl Cli {
     fn command_for(&self, subcommand: &str, claim: &Claim, number: u64) -> Command {
         let mut command = self.command(subcommand, &claim.keys[0]);
         command.args(options(claim));
-        // Jobs wait differently if they are nested, so both ways are used. A nested waiter also
-        // posts a notice, which would outlast the run if it were killed with a long TTL.
+        // Jobs wait differently when nested, so test both ways. A nested waiter also posts a
+        // notice, which would outlast the run if a waiter with a long TTL were killed.
         if claim.ttl == LONG_TTL || (claim.purpose == Purpose::Job && number.is_multiple_of(2)) {
             command.env_remove("LEASEHOLD_HOLDER");
         }

@@ -45,7 +45,6 @@ pub(super) struct Role {
 
 pub(super) type Start = fn(Launch) -> Started;
 
-/// What a process needs to start.
 pub(super) struct Launch {
     /// The `leasehold` binary, without arguments.
     pub(super) command: Command,
@@ -54,7 +53,6 @@ pub(super) struct Launch {
     pub(super) owner: String,
     pub(super) linger: Duration,
     pub(super) seed: u64,
-    /// Receives each log line of the process.
     pub(super) log: Box<dyn Fn(String) + Send>,
 }
 
@@ -80,8 +78,8 @@ pub(super) trait Frontend: Send + Sync {
     async fn release(&self, lease: &Lease) -> Result<Released, Problem>;
     /// Records the outcome of a job or an idempotency key, and releases its lock.
     async fn complete(&self, lease: &Lease, outcome: &Outcome) -> Result<(), Problem>;
-    /// Asks for a job to be retried, if the protocol supports it. Its result does not matter,
-    /// because a job that has succeeded must never run again.
+    /// Requests a job retry, if the protocol supports it. The response does not matter, because a
+    /// job that has succeeded must never run again.
     async fn retry(&self, _job: &str) {}
     /// Returns whether the permits were granted.
     async fn take(&self, key: &str, fields: Value, wait: Duration) -> Result<bool, Problem>;
@@ -113,7 +111,6 @@ pub(super) enum Purpose {
     Job,
 }
 
-/// A request for a lock.
 #[derive(Debug, Clone)]
 pub(super) struct Claim {
     pub(super) purpose: Purpose,
@@ -151,7 +148,6 @@ pub(super) enum Claimed {
 }
 
 impl Claimed {
-    /// Interprets a response without a grant.
     fn without_grant(purpose: Purpose, response: &Value) -> Self {
         match purpose {
             Purpose::IdempotencyKey => Self::Done(response["result"].as_str().map(str::to_owned)),
@@ -187,7 +183,6 @@ pub(super) enum Outcome {
     },
 }
 
-/// A failed request.
 #[derive(Debug, Clone)]
 pub(super) struct Problem {
     /// The URL fragment of the problem type, such as `held`.

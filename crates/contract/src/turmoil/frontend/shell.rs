@@ -68,7 +68,7 @@ impl Shell {
     }
 
     async fn send(&mut self, script: &str) {
-        // This fails if the CLI has stopped the shell, which the callers find out next.
+        // This fails if the CLI has stopped the shell, which callers detect in their next step.
         let _ = self.input.write_all(format!("{script}\n").as_bytes()).await;
     }
 }

@@ -22,7 +22,6 @@ const REQUESTS_PER_BURST: usize = 20;
 /// The last key is a semaphore or a read-write lock if the store has them. The others are mutexes.
 const KEYS: usize = 4;
 
-/// Why an episode stopped early.
 pub(super) enum Stop {
     /// A request failed, so the state of the store is unknown.
     Failed,
@@ -136,7 +135,7 @@ impl<'a> Episode<'a> {
         self.expires_on_time().then(|| clock::now() + self.ttl * 5 / 4)
     }
 
-    /// Notes that a request may have restarted the lease of a claim, or of its whole session.
+    /// Records that a request may have restarted the lease of a claim, or of its whole session.
     fn may_have_extended(&mut self, at: usize, sent: Moment) {
         let (expiry, session) = (self.expiry(), self.model.entries[at].session);
         let is_shared = self.guarantees.lease != LeaseScope::Claim;
@@ -317,7 +316,7 @@ impl<'a> Episode<'a> {
         Record::new(self.random.bits().to_string().as_bytes(), keep).expect("it is within bounds")
     }
 
-    /// Writes the record under a claim, as the end of a job or an idempotency key does.
+    /// Writes a record under a claim, as when a job or an idempotency key completes.
     async fn write_under(&mut self, at: usize) -> Result<(), Stop> {
         let (record, may_seal) = (self.new_record(), self.below(2) == 0);
         let (session, claim, sent) = self.claim_at(at);

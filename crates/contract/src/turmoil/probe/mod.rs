@@ -21,7 +21,6 @@ use super::notes::Notes;
 use super::observation::Event;
 use crate::actor::{SOON, sleep_until};
 
-/// The prefix of all keys that probes use.
 pub(super) const PROBE_KEYS: &str = "probe/";
 
 pub(super) struct Probe {

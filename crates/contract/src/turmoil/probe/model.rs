@@ -47,15 +47,14 @@ fn fits<'a>(claim: &Claim, others: impl IntoIterator<Item = &'a Entry>) -> bool 
 
 /// The claims of one probe, in the order of their first requests.
 ///
-/// Each check takes the index of a claim, the span of the request, and what the store did, such as
-/// "renewed". It returns a description of the violated rule.
+/// Each check validates one response. It takes the claim's index, the request's span, and what the
+/// store did, such as "renewed", and returns a description of any violated rule.
 #[derive(Default)]
 pub(super) struct Model {
     pub(super) entries: Vec<Entry>,
 }
 
 impl Model {
-    /// Checks a response that says that the claim still exists.
     pub(super) fn exists(&self, at: usize, span: Span, did: &str) -> Result<(), String> {
         if self.entries[at].is_gone(span.from) {
             return Err(format!("an expired or released claim was revived: the store {did} it"));
@@ -63,7 +62,6 @@ impl Model {
         Ok(())
     }
 
-    /// Checks a response that says that the claim holds.
     pub(super) fn holds(&mut self, at: usize, span: Span, did: &str) -> Result<(), String> {
         let Entry { claim, is_holder, .. } = &self.entries[at];
         let rivals = self.entries.iter().enumerate().filter(|(index, other)| {
@@ -87,7 +85,7 @@ impl Model {
         Ok(())
     }
 
-    /// Checks the new fencing tokens from `first` to `last`, which the store gave to a holder.
+    /// Checks the range of fencing tokens that the store issued to a holder.
     pub(super) fn issued(&mut self, at: usize, first: Fence, last: Fence) -> Result<(), String> {
         let Entry { claim, fence, .. } = &self.entries[at];
         let earlier = self.entries.iter().filter(|other| other.conflicts_with(claim));
