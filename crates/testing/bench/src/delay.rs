@@ -16,12 +16,12 @@ use tokio::net::tcp::OwnedWriteHalf;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 
-/// The names of the networks in the tables.
+/// The labels of the networks in the tables.
 pub(crate) const NEAR: &str = "loopback";
 pub(crate) const FAR: &str = "1 ms";
 const ROUND_TRIP: Duration = Duration::from_millis(1);
 
-/// The listen backlog. It is large because all callers connect at once.
+/// Large, because all callers connect at once.
 const BACKLOG: u32 = 4096;
 
 struct Answer {
@@ -32,14 +32,14 @@ struct Answer {
 
 /// The proxy, which stops on drop.
 pub(crate) struct Delay {
-    /// The URL of the server through the proxy.
+    /// The URL that reaches the server through the proxy.
     pub(crate) url: String,
     _port: Port,
     runtime: Option<Runtime>,
 }
 
 impl Delay {
-    /// Starts a proxy in front of the server with this URL, which has a port of 127.0.0.1.
+    /// Starts a proxy for the server at `url`, which must listen on 127.0.0.1.
     pub(crate) fn before(url: &str) -> Self {
         let (host, rest) = url.rsplit_once(':').unwrap();
         let (server, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -60,7 +60,7 @@ impl Delay {
 impl Drop for Delay {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // Tokio forbids waiting for it within another runtime.
+            // Tokio forbids a blocking shutdown inside another runtime.
             runtime.shutdown_background();
         }
     }
@@ -100,7 +100,7 @@ fn send(answer: &Answer) {
         match answer.to.try_write(rest) {
             Ok(written) => rest = &rest[written..],
             Err(error) if error.kind() == ErrorKind::WouldBlock => thread::yield_now(),
-            // The client has gone.
+            // The client has disconnected.
             Err(_) => return,
         }
     }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-/// How long the measurement takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effort {
     /// Produces meaningful results.
@@ -30,7 +29,7 @@ impl Effort {
         self.choose(3, 1)
     }
 
-    /// A number of hand-offs or processes.
+    /// Scales down a number of hand-offs or processes for a quick run.
     pub(crate) const fn count(self, full: usize) -> usize {
         self.choose(full, 2)
     }

@@ -1,4 +1,4 @@
-//! A gateway and its callers.
+//! Starts a gateway and sends it lock requests over HTTP.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::built::built;
 use crate::callers::new_key;
 use crate::turn::Caller;
 
-/// `leasehold serve`. It is killed when this value is dropped.
+/// A `leasehold serve` process, which is killed on drop.
 pub(crate) struct Gateway(Child, Port);
 
 impl Gateway {
@@ -33,11 +33,11 @@ impl Gateway {
     }
 }
 
-/// A caller with one connection that stays open.
+/// An HTTP client with one keep-alive connection.
 pub(crate) struct Http(BufReader<TcpStream>);
 
 impl Http {
-    /// Waits until the gateway listens on this port of 127.0.0.1.
+    /// Retries until the gateway is listening.
     async fn connect(port: u16) -> Self {
         loop {
             if let Ok(stream) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {

@@ -10,10 +10,8 @@ use crate::partner::Partner;
 
 /// The environment variable that makes this binary run as the waiter.
 const WAITER: &str = "LEASEHOLD_BENCH_WAITER";
-/// The key that the other process waits for.
 const KEY: &str = "hand-off";
 
-/// Whether this is the other process.
 pub(crate) fn is_waiter() -> bool {
     std::env::var_os(WAITER).is_some()
 }

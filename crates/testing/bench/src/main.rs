@@ -45,7 +45,7 @@ fn main() {
         match argument.as_str() {
             // `cargo bench` adds this, and `cargo test` does not.
             "--bench" => is_bench = true,
-            // cargo-nextest asks for a list of tests. There are none.
+            // cargo-nextest uses this to list tests, and there are none.
             "--list" => return,
             "--quick" => is_quick = true,
             "--write" => folder = Some(arguments.next().expect("--write needs a folder")),

@@ -9,20 +9,20 @@ use crate::tables::{durable, load, rivals};
 
 const RATIO: &str = "ours ÷ theirs";
 
-/// The cells of a row, by their columns.
+/// A row's cells, keyed by column name.
 type Cells<'a> = HashMap<&'static str, &'a str>;
 
-/// The part of `figures.md` about a table, from its title on.
+/// Returns a table's section in `figures.md`, starting at its title.
 pub(crate) fn section<'a>(figures: &'a str, table: &Table) -> Option<&'a str> {
     figures.split("\n## ").find(|part| part.lines().next() == Some(table.title))
 }
 
-/// The rows of a table, without those of a measurement that failed.
+/// Parses a table's rows, skipping failed measurements.
 fn rows<'a>(figures: &'a str, table: &Table) -> Vec<Cells<'a>> {
     let lines = section(figures, table).unwrap_or_default().lines();
     let lines = lines.filter(|line| line.starts_with("| ") && !line.ends_with("– |")).skip(1);
     let rows = lines.map(|line| line.trim_matches(['|', ' ']).split(" | ").collect::<Vec<_>>());
-    // The page may have rows with other columns.
+    // Skip rows that were written with a different set of columns.
     let rows = rows.filter(|cells| cells.len() == table.columns.len());
     rows.map(|cells| table.columns.iter().copied().zip(cells).collect()).collect()
 }
@@ -31,11 +31,11 @@ fn value(figure: &str) -> f64 {
     figure.replace(['≈', ','], "").parse().unwrap()
 }
 
-/// A row of the first table.
+/// A row in the performance page's first table.
 struct Line<'a> {
     load: String,
     cells: Cells<'a>,
-    /// The ratio across a network, if that is measured.
+    /// The ratio with added network latency, if it was measured.
     far: Option<&'a str>,
 }
 
@@ -119,7 +119,7 @@ fn rounded(figure: &str) -> String {
     text
 }
 
-/// The table in the README.
+/// Builds the README's table.
 pub(crate) fn headline(figures: &str) -> String {
     let row = |workload: &str, cells: &Cells| {
         let [from, peer] = ["from", "compared with"].map(|column| cells[column].to_owned());

@@ -43,14 +43,14 @@ pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
     }
 }
 
-/// The processor's model, if Linux names it.
+/// The CPU model, if Linux reports it.
 fn processor() -> Option<String> {
     let info = fs::read_to_string("/proc/cpuinfo").ok()?;
     let line = info.lines().find(|line| line.starts_with("model name"))?;
     Some(line.split_once(':')?.1.trim().replace("(R)", "").replace("(TM)", ""))
 }
 
-/// Replaces the text between the marks of a page.
+/// Replaces the text between a page's `figures` markers.
 fn replace(page: &Path, text: &str) {
     const MARKS: [&str; 2] = ["<!-- figures -->\n", "<!-- /figures -->\n"];
     let old = fs::read_to_string(page).unwrap();

@@ -1,11 +1,11 @@
-//! Another process, for measurements that need two.
+//! A child process with a line-based protocol, for measurements that span processes.
 
 use std::process::Stdio;
 
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdout, Command};
 
-/// The other process. It is killed when this value is dropped.
+/// The process is killed on drop.
 pub(crate) struct Partner {
     process: Child,
     told: BufReader<ChildStdout>,
@@ -17,7 +17,6 @@ impl Partner {
         Self::of(Command::new(std::env::current_exe().unwrap()).env(role, work))
     }
 
-    /// Starts any program with a line-based protocol.
     pub(crate) fn of(program: &mut Command) -> Self {
         let mut process = program
             .stdin(Stdio::piped())

@@ -17,8 +17,8 @@ const TTL: Duration = Duration::from_secs(30);
 const COMPARE_AND_DELETE: &str =
     "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
-/// The two commands of the published recipes for Redis, on a new key each time. They have no queue,
-/// no fencing token and no renewal. All clones share one connection, which pipelines the requests.
+/// Runs the two commands from the published Redis lock recipes, on a new key each time. There is no
+/// queue, fencing token or renewal. Clones share one connection, which pipelines requests.
 #[derive(Clone)]
 pub(crate) struct RawRedis {
     connection: MultiplexedConnection,
@@ -29,7 +29,7 @@ pub(crate) struct RawRedis {
 impl RawRedis {
     pub(crate) async fn connect(url: &str) -> Self {
         let client = redis::Client::open(url).unwrap();
-        // By default, a stall of half a second is an error.
+        // Disable the default timeout, which turns a half-second stall into an error.
         let patient = AsyncConnectionConfig::new().set_response_timeout(None);
         let connection = client.get_multiplexed_async_connection_with_config(&patient).await;
         let (mut connection, mut load) = (connection.unwrap(), redis::cmd("SCRIPT"));
@@ -50,7 +50,7 @@ impl Caller for RawRedis {
     }
 }
 
-/// The crate `rslock` with its defaults, on one server or on a quorum.
+/// The `rslock` crate with its default settings, on one server or a quorum.
 pub(crate) struct Rslock(LockManager);
 
 impl Rslock {

@@ -12,10 +12,9 @@ use crate::partner::Partner;
 use crate::peers::{Advisory, Rslock};
 use crate::turn::{Caller, figure, pairs_until};
 
-/// The number of contending processes.
 pub(crate) const PROCESSES: usize = 8;
 
-/// The locks that the processes can use, by their names in the tables.
+/// The labels of the locks that a contender can use.
 pub(crate) const LIBRARY: &str = "Rust";
 pub(crate) const LINGERING: &str = "Rust, with a linger of 10 ms";
 pub(crate) const PROGRAM: &str = "`leasehold run`";
@@ -27,7 +26,7 @@ pub(crate) const ADVISORY: &str = "`pg_advisory_lock`";
 /// and the path to `leasehold`, one per line.
 const WORK: &str = "LEASEHOLD_BENCH_LOCK";
 
-/// Whether this is one of the processes.
+/// Whether this process is a contender.
 pub(crate) fn is_member() -> bool {
     env::var_os(WORK).is_some()
 }
@@ -35,7 +34,7 @@ pub(crate) fn is_member() -> bool {
 pub(crate) struct Processes(Vec<Partner>);
 
 impl Processes {
-    /// Returns when each process has had the lock once. Only [`PROGRAM`] needs a `program`.
+    /// Returns once every process has held the lock. Only [`PROGRAM`] needs a `program`.
     pub(crate) async fn start(count: usize, lock: &str, url: &str, program: Option<&Path>) -> Self {
         let work = format!("{lock}\n{url}\n{}", program.unwrap_or(Path::new("")).display());
         let mut processes = Self((0..count).map(|_| Partner::start(WORK, &work)).collect());
@@ -74,7 +73,7 @@ pub(crate) async fn take_part() {
     let work = env::var(WORK).unwrap();
     let mut lines = work.lines();
     let [lock, url, program] = [(); 3].map(|()| lines.next().unwrap_or_default());
-    // The servers or the file.
+    // The server addresses or the file path.
     let place = url.split_once(':').unwrap().1.trim_start_matches("//");
     match lock {
         LIBRARY | LINGERING => {

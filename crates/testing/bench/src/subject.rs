@@ -1,4 +1,4 @@
-//! The measured stores, each with its server.
+//! The stores under test, and how to start their servers.
 
 use std::any::Any;
 
@@ -7,9 +7,8 @@ use leasehold_testbed::{
     SeaweedFs, ZooKeeper,
 };
 
-/// One store.
 pub(crate) struct Subject {
-    /// Its name in the tables.
+    /// The store's label in the tables.
     pub(crate) name: &'static str,
     pub(crate) url: String,
     /// The server, which stops on drop.
@@ -21,7 +20,7 @@ impl Subject {
         Self { name, url: url(&server), _server: Box::new(server) }
     }
 
-    /// Starts the same database with a flush of 2 ms. The other stores do not flush.
+    /// Starts a second server whose disk flushes take 2 ms. The other stores do not flush.
     pub(crate) fn twin_with_slow_disk(&self) -> Option<Self> {
         match self.name {
             "PostgreSQL" => Some(postgres(Postgres::options().slow_disk())),
@@ -31,10 +30,9 @@ impl Subject {
     }
 }
 
-/// Starts the server of a store.
 type Start = fn() -> Subject;
 
-/// All stores, by their names on the command line.
+/// All stores, with their command-line names.
 pub(crate) const ALL: [(&str, Start); 11] = [
     ("memory", || Subject::of("memory", (), |()| "memory:".to_owned())),
     ("sqlite", sqlite),
@@ -49,7 +47,6 @@ pub(crate) const ALL: [(&str, Start); 11] = [
     ("s3", || Subject::of("S3 (SeaweedFS)", SeaweedFs::start(), |it| it.url("bench"))),
 ];
 
-/// The names of all stores.
 pub(crate) const NAMES: [&str; ALL.len()] = {
     let (mut names, mut at) = ([""; ALL.len()], 0);
     while at < ALL.len() {

@@ -1,4 +1,4 @@
-//! A table of figures, in Markdown.
+//! Collects benchmark results and formats them as Markdown tables.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -9,26 +9,26 @@ use tokio::time::timeout;
 use crate::effort::Effort;
 use crate::subject::Subject;
 
-/// How long the rows of one store or one language may take.
+/// The timeout for measuring one store or one language.
 const LIMIT: Duration = Duration::from_mins(5);
 
-/// The columns of a table, and the way to measure it.
+/// Defines a table's columns and how to measure its rows.
 pub(crate) struct Table {
-    /// Its name on the command line.
+    /// The name that selects the table on the command line.
     pub(crate) name: &'static str,
     pub(crate) title: &'static str,
     /// The text between the title and the table.
     pub(crate) about: &'static str,
     pub(crate) columns: &'static [&'static str],
-    /// The names of its stores on the command line.
+    /// The command-line names of the stores to measure.
     pub(crate) stores: &'static [&'static str],
-    /// Adds the rows of a store.
+    /// Measures one store and adds its rows.
     pub(crate) measure: for<'a> fn(&'a mut Sheet, &'a Subject, Effort) -> LocalBoxFuture<'a, ()>,
 }
 
 pub(crate) type Row = Vec<String>;
 
-/// The rows of a table so far.
+/// The rows measured so far for a table.
 pub(crate) struct Sheet {
     pub(crate) table: &'static Table,
     rows: Vec<Row>,
@@ -40,10 +40,10 @@ impl Sheet {
         Self { table, rows: Vec::new(), has_gaps: false }
     }
 
-    /// Adds the measured rows, each with `first` in its first column. A measurement that fails or
-    /// takes too long gets a row that says so.
+    /// Adds the measured rows, with `first` in the first column. If the measurement fails or times
+    /// out, adds a row that says so.
     pub(crate) async fn add(&mut self, first: &str, measuring: impl Future<Output = Vec<Row>>) {
-        // The futures are large, so they are on the heap.
+        // Box the future, because it is large.
         match timeout(LIMIT, AssertUnwindSafe(Box::pin(measuring)).catch_unwind()).await {
             Ok(Ok(rows)) => rows.into_iter().for_each(|rest| self.push(first, rest)),
             Ok(Err(_)) => self.add_gap(first, "failed"),

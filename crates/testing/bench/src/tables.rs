@@ -11,7 +11,7 @@ mod transfers;
 
 use crate::table::Table;
 
-/// All tables, in the order of the page.
+/// All tables, in page order.
 pub(crate) const ALL: [&Table; 8] = [
     &load::TABLE,
     &durable::TABLE,

@@ -11,14 +11,13 @@ pub(crate) trait Caller: Send + 'static {
     fn pair(&mut self) -> impl Future<Output = ()> + Send;
 }
 
-/// The results of a turn.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Turn {
     /// Pairs per second.
     pub(crate) rate: f64,
-    /// The median time of a pair, in milliseconds.
+    /// The median latency of a pair, in milliseconds.
     pub(crate) median: f64,
-    /// Its 99th percentile.
+    /// The 99th percentile latency, in milliseconds.
     pub(crate) p99: f64,
 }
 
@@ -43,14 +42,14 @@ impl Turn {
         Self { rate, median, p99 }
     }
 
-    /// Reads a worker's line, whose times are in microseconds.
+    /// Parses a worker's output line, whose latencies are in microseconds.
     pub(crate) fn read(said: &str) -> Self {
         let figures: Vec<f64> = said.split(' ').map(|it| it.parse().unwrap()).collect();
         let [rate, median, p99] = figures[..] else { panic!("the worker said {said}") };
         Self { rate, median: median / 1000.0, p99: p99 / 1000.0 }
     }
 
-    /// The medians of several turns, after one that warms up.
+    /// Runs a warm-up turn, and returns the medians of several more turns.
     pub(crate) async fn typical_of<C: Caller>(mut callers: Vec<C>, effort: Effort) -> Self {
         let mut turns = Vec::new();
         for _ in 0..=effort.rounds_alone() {
@@ -59,7 +58,7 @@ impl Turn {
         Self::typical(&turns[1..])
     }
 
-    /// The median of each figure.
+    /// The median of each field.
     pub(crate) fn typical(turns: &[Self]) -> Self {
         let of = |part: fn(&Self) -> f64| median(turns.iter().map(part).collect());
         Self { rate: of(|it| it.rate), median: of(|it| it.median), p99: of(|it| it.p99) }

@@ -31,13 +31,13 @@ pub(crate) enum Language {
     /// The major version.
     Node(u8),
     Java,
-    /// The work: `locks`, `unflushed` or `ids`.
+    /// The workload: `locks`, `unflushed` or `ids`.
     Python(&'static str),
 }
 
 pub(crate) enum Worker {
     Here(Client, RawRedis),
-    /// The folder has the files that the process needs.
+    /// The directory contains the files that the process needs.
     Process(Box<Partner>, TempDir),
 }
 
@@ -59,7 +59,7 @@ impl Worker {
         Self::Process(Box::new(Partner::of(command.arg(url))), folder)
     }
 
-    /// A turn of ours, and then one of theirs.
+    /// Runs one turn with leasehold, and then one with the competitor.
     pub(crate) async fn round(&mut self, callers: usize, lasts: Duration) -> (Turn, Turn) {
         match self {
             Self::Here(ours, theirs) => (
@@ -100,7 +100,7 @@ impl Worker {
     }
 }
 
-/// The clients for Java and Go start a child process.
+/// Tells the Java and Go clients which engine binary to start.
 fn with_program(worker: &Path) -> Command {
     const PROGRAM: &str = "LEASEHOLD_PROGRAM";
     let mut command = Command::new(worker);
@@ -108,7 +108,7 @@ fn with_program(worker: &Path) -> Command {
     command
 }
 
-/// Builds the worker for Go.
+/// Builds the Go worker.
 async fn go(folder: &Path) -> PathBuf {
     let (worker, mut build) = (folder.join("worker"), Command::new("go"));
     build.args(["build", "-buildvcs=false", "-o"]).arg(&worker).env("GOWORK", "off");

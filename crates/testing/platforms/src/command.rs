@@ -10,7 +10,7 @@ use std::time::Duration;
 use leasehold_system::process::parent_id;
 use leasehold_system::signal::{ENDING, Listener};
 
-/// A maximum lifetime, so that a leaked process does not outlive the tests for long.
+/// Keeps a leaked process from outliving the tests for long.
 const LIFE: Duration = Duration::from_mins(3);
 const MOMENT: Duration = Duration::from_millis(20);
 

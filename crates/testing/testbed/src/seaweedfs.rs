@@ -26,7 +26,7 @@ const PARTS: [&str; 4] = ["master", "volume", "filer", "s3"];
 #[derive(Debug)]
 pub struct SeaweedFs {
     server: Server,
-    /// The two ports of each of [`PARTS`].
+    /// The HTTP and `gRPC` ports of each component.
     ports: [[Port; 2]; 4],
     tls_port: Port,
     certificates: Certificates,

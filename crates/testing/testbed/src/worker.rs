@@ -27,10 +27,10 @@ use tempfile::TempDir;
 
 use crate::process::{Output, Process};
 
-/// The task of a worker. Only workers have this variable.
+/// Contains a worker's task, and is only set in workers.
 const TASK: &str = "LEASEHOLD_WORKER_TASK";
 
-/// The prefix of a worker's messages, which separates them from the test harness's output.
+/// Separates a worker's messages from the test harness's output.
 const MARK: &str = "worker> ";
 
 /// The enclosing test function's path, as the test harness names it.

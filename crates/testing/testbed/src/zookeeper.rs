@@ -18,7 +18,7 @@ use crate::server::{Server, Spec};
 
 /// How long an ensemble may take to elect a leader. The machine may be busy.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// The probe timeout. A starting server may accept a connection and never respond.
+/// A starting server may accept a connection and never respond.
 const PROBE: Duration = Duration::from_secs(2);
 const JARS: &str = "/usr/share/java";
 

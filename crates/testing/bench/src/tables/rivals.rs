@@ -75,7 +75,7 @@ async fn rows(url: &str, our_lock: &str, their_lock: &str, effort: Effort) -> Ve
     rows
 }
 
-/// A figure for each turn, from the rates of its processes.
+/// Reduces each turn's per-process rates to one number.
 fn each(turns: &[Vec<f64>], figure: fn(&[f64]) -> f64) -> Vec<f64> {
     turns.iter().map(|rates| figure(rates)).collect()
 }

@@ -19,7 +19,6 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
 };
 
-/// The keys that a process holds.
 const HOLDS: u8 = 10;
 /// The unit of times in `/proc` (`USER_HZ`).
 const TICK: Duration = Duration::from_millis(10);
@@ -72,11 +71,11 @@ fn servers() -> Duration {
     let mut processes = HashMap::new();
     for entry in std::fs::read_dir("/proc").unwrap().flatten() {
         let Ok(stat) = std::fs::read_to_string(entry.path().join("stat")) else { continue };
-        // The name may contain spaces. It ends with the last parenthesis.
+        // The process name may contain spaces, and ends at the last parenthesis.
         let (head, rest) = stat.rsplit_once(") ").unwrap();
         let pid: u32 = head.split(' ').next().unwrap().parse().unwrap();
         let fields: Vec<u64> = rest.split(' ').map(|field| field.parse().unwrap_or(0)).collect();
-        // proc_pid_stat(5): ppid, then utime, stime and the times of children that have ended.
+        // See proc_pid_stat(5): ppid, then utime, stime, cutime and cstime.
         processes.insert(pid, (fields[1], fields[11..15].iter().sum::<u64>()));
     }
     let own = u64::from(std::process::id());

@@ -1,4 +1,4 @@
-//! Transfers between two accounts, under each of the calls that can lock both.
+//! Benchmarks transfers between two accounts with each API that can lock both.
 
 use leasehold_testbed::Redis;
 
@@ -27,10 +27,10 @@ pub(crate) const TABLE: Table = Table {
     measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
-/// The accounts, the processes, and the threads of each.
+/// The number of accounts, processes, and threads per process.
 const LOADS: [[usize; 3]; 3] = [[4, 3, 4], [4, 8, 1], [10_000, 2, 4]];
 
-/// The calls by their names in the worker and in the table. The first is the baseline.
+/// Each call's name in the worker and its label in the table. The first is the baseline.
 const CALLS: [(&str, &str); 4] = [
     ("nested", "nested locks"),
     ("lock_all", "`lock_all`"),
@@ -59,7 +59,7 @@ async fn rows([database, store]: [&str; 2], load: [usize; 3], effort: Effort) ->
         }
     }
     worker.ends().await;
-    // The first round warms up.
+    // Discard the warm-up round.
     let rates = |turns: &[Turn]| turns[1..].iter().map(|turn| turn.rate).collect::<Vec<_>>();
     let row = |((_, call), own): (&(&str, &str), &Vec<Turn>)| {
         let Turn { rate, median, p99 } = Turn::typical(&own[1..]);
