@@ -21,7 +21,7 @@ use crate::{Ahead, Enter, Fence, Place, Together, Waiting};
 
 /// The maximum attempts for a try-lock whose outcome stays unknown. It also limits how often an
 /// expired session is replaced without reporting an error.
-const TRIES: u32 = 4;
+const MAX_ATTEMPTS: u32 = 4;
 
 /// The next action for a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -132,13 +132,13 @@ pub struct Course {
     owner: Owner,
     question: Question,
     is_in_line: bool,
-    tries: u32,
+    attempts: u32,
 }
 
 impl Course {
     const fn new(owner: Owner, enter: Enter) -> Self {
         let question = Question { enter, is_kept: false, is_brief: false };
-        Self { owner, question, is_in_line: false, tries: 1 }
+        Self { owner, question, is_in_line: false, attempts: 1 }
     }
 
     /// Starts acquiring a task's claims in its client's session.
@@ -200,16 +200,16 @@ impl Course {
     /// Returns the step that follows a failure, or `None` if the claim has failed for good.
     pub fn after_failure(&mut self, setback: Setback) -> Option<ClaimStep> {
         let is_try = self.question.enter == Enter::Try;
-        let asks_again = match setback {
+        let should_retry = match setback {
             // A try-lock is retried only to learn the outcome of the first request.
-            Setback::Unknown => !is_try || self.tries < TRIES,
+            Setback::Unknown => !is_try || self.attempts < MAX_ATTEMPTS,
             Setback::Trouble => !is_try,
             Setback::Lapsed | Setback::Disagrees | Setback::Final => false,
         };
-        self.tries = self.tries.saturating_add(1);
+        self.attempts = self.attempts.saturating_add(1);
         // The store may just be slow, so allow the full timeout.
         self.question.is_brief = false;
-        asks_again.then_some(ClaimStep::Pause)
+        should_retry.then_some(ClaimStep::Pause)
     }
 
     /// Returns whether the store has reported the claim as waiting.
@@ -264,7 +264,7 @@ impl Rounds {
     /// Returns what to do after a claim has failed.
     pub const fn after_failure(&mut self, setback: Setback) -> Round {
         let round = match setback {
-            Setback::Lapsed if self.failures < TRIES => Round::Quietly,
+            Setback::Lapsed if self.failures < MAX_ATTEMPTS => Round::Quietly,
             Setback::Lapsed | Setback::Trouble | Setback::Unknown if self.waits => {
                 Round::AfterTrouble
             }

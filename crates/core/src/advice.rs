@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use crate::Timing;
 
-const TTLS: [u64; 14] = [1, 2, 3, 5, 10, 15, 20, 30, 60, 120, 300, 600, 1800, 3600];
+const CANDIDATE_TTL_SECS: [u64; 14] = [1, 2, 3, 5, 10, 15, 20, 30, 60, 120, 300, 600, 1800, 3600];
 
 /// A histogram of renewal delays or hold times.
 ///
@@ -50,12 +50,12 @@ impl Durations {
     /// over two days are in the last bucket.
     pub fn groups(&self) -> impl Iterator<Item = (Duration, u64)> {
         let groups = self.0.iter().enumerate().filter(|(_, count)| **count > 0);
-        groups.map(|(group, count)| (end_of(group), *count))
+        groups.map(|(group, count)| (bucket_upper_bound(group), *count))
     }
 
     /// Records a duration.
     pub fn add(&mut self, duration: Duration) {
-        let group = (0..Self::GROUPS - 1).find(|group| duration < end_of(*group));
+        let group = (0..Self::GROUPS - 1).find(|group| duration < bucket_upper_bound(*group));
         self.0[group.unwrap_or(Self::GROUPS - 1)] += 1;
     }
 
@@ -75,17 +75,18 @@ impl Durations {
     /// Returns an upper bound on the recorded durations. It is valid for durations of up to a day.
     #[must_use]
     pub fn greatest(&self) -> Duration {
-        self.0.iter().rposition(|count| *count > 0).map_or(Duration::ZERO, end_of)
+        self.0.iter().rposition(|count| *count > 0).map_or(Duration::ZERO, bucket_upper_bound)
     }
 
-    fn above(&self, limit: Duration) -> u64 {
-        let longer = self.0.iter().enumerate().filter(|(group, _)| end_of(*group) > limit);
+    fn count_above(&self, limit: Duration) -> u64 {
+        let longer =
+            self.0.iter().enumerate().filter(|(group, _)| bucket_upper_bound(*group) > limit);
         longer.fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 }
 
 /// The bounds are 1 ms, 1.5 ms, 2 ms, 3 ms, 4 ms, 6 ms and so on.
-fn end_of(group: usize) -> Duration {
+fn bucket_upper_bound(group: usize) -> Duration {
     let half_millis = (2 + group as u64 % 2) << (group / 2);
     Duration::from_micros(half_millis * 500)
 }
@@ -140,8 +141,8 @@ pub struct Choice {
 
 impl Experience {
     /// A shorter TTL is recommended only if it almost certainly stays within this loss rate.
-    const FEW: f64 = 10.0;
-    const ENOUGH_HOLDS: u64 = 20;
+    const MAX_LOSSES_PER_1000: f64 = 10.0;
+    const MIN_HOLD_SAMPLES: u64 = 20;
 
     /// Adds another holder's statistics.
     pub fn merge(&mut self, other: &Self) {
@@ -163,7 +164,7 @@ impl Experience {
         if renewals == 0 || self.holds == 0 {
             return None;
         }
-        let late = self.delays.above(timing.slack()) as f64;
+        let late = self.delays.count_above(timing.slack()) as f64;
         let hold = (self.held.as_secs_f64() / self.holds as f64).min(3600.0);
         let renewals_of_a_hold = hold / timing.renew_every().as_secs_f64();
         let of_1000 =
@@ -190,7 +191,7 @@ impl Experience {
         }
         let is_proven = |ttl: Duration| {
             let risk = Timing::new(ttl).ok().and_then(|timing| self.risk(timing));
-            risk.is_some_and(|risk| risk.at_most <= Self::FEW)
+            risk.is_some_and(|risk| risk.at_most <= Self::MAX_LOSSES_PER_1000)
         };
         let shorter = ttls(least).take_while(|ttl| *ttl < present);
         shorter.chain([present]).find(|ttl| suits(*ttl) && is_proven(*ttl))
@@ -233,14 +234,14 @@ impl Experience {
     pub fn max_hold(&self) -> Option<Duration> {
         let holds = self.lengths.count();
         // The last bucket is unbounded.
-        let mut ends = (0..Durations::GROUPS - 1).map(end_of);
-        let usual = ends.find(|end| self.lengths.above(*end) <= holds / 100)?;
-        (holds >= Self::ENOUGH_HOLDS).then_some(usual * 2)
+        let mut ends = (0..Durations::GROUPS - 1).map(bucket_upper_bound);
+        let usual = ends.find(|end| self.lengths.count_above(*end) <= holds / 100)?;
+        (holds >= Self::MIN_HOLD_SAMPLES).then_some(usual * 2)
     }
 }
 
 fn ttls(least: Duration) -> impl Iterator<Item = Duration> {
-    TTLS.into_iter().map(Duration::from_secs).filter(move |ttl| *ttl >= least)
+    CANDIDATE_TTL_SECS.into_iter().map(Duration::from_secs).filter(move |ttl| *ttl >= least)
 }
 
 #[cfg(test)]
@@ -259,7 +260,7 @@ mod tests {
             assert!(delays.groups().eq([(end, 1)]));
         }
         let mut delays = Durations::default();
-        delays.add(end_of(Durations::GROUPS - 1));
+        delays.add(bucket_upper_bound(Durations::GROUPS - 1));
         delays.add(Duration::MAX);
         assert_eq!(delays.counts().last(), Some(&2));
     }

@@ -26,15 +26,15 @@ pub enum Change<'a> {
 pub fn changes<'a>(before: Option<&'a Line>, now: &'a Line) -> Vec<Change<'a>> {
     let (was_holding, was_waiting) =
         before.map_or((&[][..], &[][..]), |line| (&line.holders[..], &line.waiters[..]));
-    let (held_before, waited_before) = (among(was_holding), among(was_waiting));
-    let (hold, wait) = (among(&now.holders), among(&now.waiters));
+    let (held_before, waited_before) = (party_ids(was_holding), party_ids(was_waiting));
+    let (hold, wait) = (party_ids(&now.holders), party_ids(&now.waiters));
 
-    let ended = was_holding.iter().filter(|party| !hold.contains(&name(party)));
+    let ended = was_holding.iter().filter(|party| !hold.contains(&party_id(party)));
     let gave_up = was_waiting
         .iter()
-        .filter(|party| !wait.contains(&name(party)) && !hold.contains(&name(party)));
-    let granted = now.holders.iter().filter(|party| !held_before.contains(&name(party)));
-    let came = now.waiters.iter().filter(|party| !waited_before.contains(&name(party)));
+        .filter(|party| !wait.contains(&party_id(party)) && !hold.contains(&party_id(party)));
+    let granted = now.holders.iter().filter(|party| !held_before.contains(&party_id(party)));
+    let came = now.waiters.iter().filter(|party| !waited_before.contains(&party_id(party)));
     let was_free = before.is_some_and(|before| before.holders.is_empty());
     let free = now.holders.is_empty() && !was_free;
 
@@ -48,12 +48,12 @@ pub fn changes<'a>(before: Option<&'a Line>, now: &'a Line) -> Vec<Change<'a>> {
 }
 
 /// Another library's client has no claim id, so its owner name identifies it.
-fn name(party: &Party) -> (Option<ClaimId>, &str) {
+fn party_id(party: &Party) -> (Option<ClaimId>, &str) {
     (party.claim, party.owner.as_str())
 }
 
-fn among(parties: &[Party]) -> HashSet<(Option<ClaimId>, &str)> {
-    parties.iter().map(name).collect()
+fn party_ids(parties: &[Party]) -> HashSet<(Option<ClaimId>, &str)> {
+    parties.iter().map(party_id).collect()
 }
 
 #[cfg(test)]

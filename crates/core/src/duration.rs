@@ -86,18 +86,18 @@ pub(crate) fn unit(name: &str) -> Option<u128> {
 /// Parses an unsigned duration into nanoseconds.
 pub(crate) fn nanos(text: &str) -> Option<u128> {
     if let Some(iso) = text.to_ascii_lowercase().strip_prefix("pt") {
-        return sum(iso, |name| unit(name).filter(|_| ["h", "m", "s"].contains(&name)));
+        return sum_parts(iso, |name| unit(name).filter(|_| ["h", "m", "s"].contains(&name)));
     }
     match text.splitn(4, ':').collect::<Vec<_>>()[..] {
-        [_] => sum(text, unit),
-        [hours, minutes, seconds] => sum(&format!("{hours}h{minutes}m{seconds}s"), unit),
+        [_] => sum_parts(text, unit),
+        [hours, minutes, seconds] => sum_parts(&format!("{hours}h{minutes}m{seconds}s"), unit),
         // `1:30` is ambiguous: either number could be the minutes.
         _ => None,
     }
 }
 
 /// The units must be strictly decreasing.
-fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
+fn sum_parts(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     let (mut total, mut last) = (0, u128::MAX);
     loop {
         let (number, tail) = rest.split_at(rest.find(|c: char| !"0123456789.,".contains(c))?);
@@ -107,7 +107,7 @@ fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
         let listed = name.trim_end().strip_suffix(',').filter(|_| !name.ends_with(','));
         let name = listed.filter(|_| !tail.is_empty()).unwrap_or(name);
         let length = unit(name.trim()).filter(|length| *length < last)?;
-        total += times(number, length)?;
+        total += multiply_decimal(number, length)?;
         if tail.is_empty() {
             return Some(total);
         }
@@ -116,7 +116,7 @@ fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
 }
 
 /// Rounds down.
-fn times(number: &str, length: u128) -> Option<u128> {
+fn multiply_decimal(number: &str, length: u128) -> Option<u128> {
     let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
     let whole =
         if whole.is_empty() && !fraction.is_empty() { 0 } else { whole.parse::<u64>().ok()? };

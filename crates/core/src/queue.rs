@@ -48,7 +48,7 @@ use crate::Moment;
 use crate::line::{self, Share};
 
 /// Only readers and semaphores can reach this limit, because two mutex requests never fit together.
-const MOST_ASKING: usize = 64;
+const MAX_PENDING_REQUESTS: usize = 64;
 
 /// Identifies a task in its queue. Tickets increase in arrival order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -65,13 +65,13 @@ pub struct Queue<W> {
     /// Claims that have been sent to the store, sorted by ticket.
     claims: Vec<(Ticket, QueuedClaim)>,
     /// Holds that can still be handed off, sorted by the end of their quantum.
-    fresh: Vec<(Moment, Ticket)>,
-    asking: usize,
-    in_line: usize,
-    /// The total weight of the pending requests and the `fresh` holds.
-    taken: u64,
+    in_quantum: Vec<(Moment, Ticket)>,
+    requesting: usize,
+    queued: usize,
+    /// The total weight of the pending requests and the `in_quantum` holds.
+    used_weight: u64,
     /// When the caller was last told to check for other waiting clients.
-    looked: Moment,
+    last_check: Moment,
     /// Boxed, because most clients do not use linger.
     linger: Option<Box<Linger>>,
 }
@@ -84,8 +84,8 @@ struct QueuedClaim {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Stage {
-    Asking,
-    InLine,
+    Requesting,
+    Queued,
     /// Granted, and can be handed off until this time.
     Holding(Moment),
 }
@@ -107,11 +107,11 @@ impl<W> Queue<W> {
             last: last_ticket,
             waiting: BTreeMap::new(),
             claims: Vec::new(),
-            fresh: Vec::new(),
-            asking: 0,
-            in_line: 0,
-            taken: 0,
-            looked: Moment::ORIGIN,
+            in_quantum: Vec::new(),
+            requesting: 0,
+            queued: 0,
+            used_weight: 0,
+            last_check: Moment::ORIGIN,
             linger: None,
         }
     }
@@ -119,25 +119,25 @@ impl<W> Queue<W> {
     /// Adds a task that sends its request immediately. Returns `None` and changes nothing if the
     /// task would have to wait.
     pub fn start(&mut self, share: Share, now: Moment) -> Option<Ticket> {
-        self.let_age(now);
-        if !self.waiting.is_empty() || !self.may_ask(share) {
+        self.expire_quanta(now);
+        if !self.waiting.is_empty() || !self.may_request(share) {
             return None;
         }
-        let ticket = self.number();
-        self.insert(ticket, QueuedClaim { share, stage: Stage::Asking });
+        let ticket = self.next_ticket();
+        self.insert(ticket, QueuedClaim { share, stage: Stage::Requesting });
         Some(ticket)
     }
 
     /// Adds a task that waits until [`Queue::next`] or [`Queue::pass`] returns it.
     pub fn join(&mut self, share: Share, waiter: W) -> Ticket {
-        let ticket = self.number();
+        let ticket = self.next_ticket();
         self.waiting.insert(ticket, (share, waiter));
         ticket
     }
 
     /// Adds a hold that the store granted to a task that bypassed the queue.
     pub fn join_holding(&mut self, share: Share, now: Moment) -> Ticket {
-        let ticket = self.number();
+        let ticket = self.next_ticket();
         // Otherwise repeated try-locks could keep waiting tasks from ever sending a request.
         let end = if self.waiting.is_empty() { now + self.quantum } else { now };
         self.insert(ticket, QueuedClaim { share, stage: Stage::Holding(end) });
@@ -147,40 +147,41 @@ impl<W> Queue<W> {
     /// Returns the next task that must send its request now. Call this until it returns `None`,
     /// after every change and at the time returned by [`Queue::look_at`].
     pub fn next(&mut self, now: Moment) -> Option<(Ticket, W)> {
-        self.let_age(now);
+        self.expire_quanta(now);
         let (share, _) = self.waiting.first_key_value()?.1;
-        if !self.may_ask(*share) {
+        if !self.may_request(*share) {
             return None;
         }
         let (ticket, (share, waiter)) = self.waiting.pop_first()?;
-        self.insert(ticket, QueuedClaim { share, stage: Stage::Asking });
+        self.insert(ticket, QueuedClaim { share, stage: Stage::Requesting });
         Some((ticket, waiter))
     }
 
-    fn may_ask(&self, share: Share) -> bool {
+    fn may_request(&self, share: Share) -> bool {
         let ours = self.claims.iter().map(|(_, claimed)| claimed.share).take(1);
         // The store rejects a mismatched limit, and the task should learn that immediately.
         if line::disagreement(ours, share.limit).is_some() {
             return true;
         }
-        let fits = self.taken == 0 || self.taken + weight(share) <= u64::from(share.limit);
-        fits && self.in_line == 0 && self.asking < MOST_ASKING
+        let fits =
+            self.used_weight == 0 || self.used_weight + weight(share) <= u64::from(share.limit);
+        fits && self.queued == 0 && self.requesting < MAX_PENDING_REQUESTS
     }
 
     /// Records that the task is waiting in the store's queue.
     pub fn stands_in_line(&mut self, ticket: Ticket) {
-        self.set_stage(ticket, Stage::InLine);
+        self.set_stage(ticket, Stage::Queued);
     }
 
     /// Records that the task lost its position in the store's queue and is retrying.
     pub fn asks_again(&mut self, ticket: Ticket) {
-        self.set_stage(ticket, Stage::Asking);
+        self.set_stage(ticket, Stage::Requesting);
     }
 
     /// Records that the store granted the hold.
     pub fn granted(&mut self, ticket: Ticket, now: Moment) {
         self.set_stage(ticket, Stage::Holding(now + self.quantum));
-        self.begins_anew();
+        self.reset_linger();
     }
 
     /// Pins a hold to its task, so that it is not handed off. The next task can then send its
@@ -208,8 +209,8 @@ impl<W> Queue<W> {
     ) -> Option<(Ticket, W)> {
         let claimed = self.claimed(from)?;
         let may_pass = match claimed.stage {
-            Stage::Holding(end) => now < end && self.in_line == 0,
-            Stage::Asking | Stage::InLine => true,
+            Stage::Holding(end) => now < end && self.queued == 0,
+            Stage::Requesting | Stage::Queued => true,
         };
         let (_, (share, waiter)) = self.waiting.first_key_value()?;
         if !may_pass || *share != claimed.share || !suits(waiter) {
@@ -226,12 +227,12 @@ impl<W> Queue<W> {
     /// Call this after each handoff. A long hold is not handed off, so it causes no checks. The
     /// result is `true` at most once per half quantum, and only if a quantum ends within that time.
     pub fn is_time_to_look(&mut self, now: Moment) -> bool {
-        self.let_age(now);
+        self.expire_quanta(now);
         let half = self.quantum / 2;
-        let ends_soon = self.fresh.first().is_some_and(|(end, _)| *end <= now + half);
-        let is_time = ends_soon && self.looked + half <= now;
+        let ends_soon = self.in_quantum.first().is_some_and(|(end, _)| *end <= now + half);
+        let is_time = ends_soon && self.last_check + half <= now;
         if is_time {
-            self.looked = now;
+            self.last_check = now;
         }
         is_time
     }
@@ -239,14 +240,14 @@ impl<W> Queue<W> {
     /// Records that a check sent at `asked` found no other waiting client. Each hold whose quantum
     /// is still running starts a new one from `asked`.
     pub fn nobody_waited(&mut self, asked: Moment, now: Moment) {
-        self.let_age(now);
+        self.expire_quanta(now);
         if let Some(linger) = &mut self.linger {
             linger.nobody_waited(asked);
         }
         let end = asked + self.quantum;
         // Each update moves the first hold behind those that end before `end`.
-        for _ in 0..self.fresh.partition_point(|(before, _)| *before < end) {
-            let (_, ticket) = self.fresh[0];
+        for _ in 0..self.in_quantum.partition_point(|(before, _)| *before < end) {
+            let (_, ticket) = self.in_quantum[0];
             self.set_stage(ticket, Stage::Holding(end));
         }
     }
@@ -270,8 +271,8 @@ impl<W> Queue<W> {
     /// has changed.
     #[must_use]
     pub fn look_at(&self) -> Option<Moment> {
-        let (end, _) = self.fresh.first()?;
-        (!self.waiting.is_empty() && self.in_line == 0).then_some(*end)
+        let (end, _) = self.in_quantum.first()?;
+        (!self.waiting.is_empty() && self.queued == 0).then_some(*end)
     }
 
     /// Returns the number of locally waiting tasks.
@@ -292,16 +293,16 @@ impl<W> Queue<W> {
         self.last
     }
 
-    fn number(&mut self) -> Ticket {
+    fn next_ticket(&mut self) -> Ticket {
         self.last += 1;
         Ticket(self.last)
     }
 
     /// Once its quantum is over, a hold no longer keeps other tasks from sending requests.
-    fn let_age(&mut self, now: Moment) {
-        let aged = self.fresh.partition_point(|(end, _)| *end <= now);
-        for (_, ticket) in self.fresh.drain(..aged).collect::<Vec<_>>() {
-            self.taken -= self.claimed(ticket).map_or(0, |claimed| weight(claimed.share));
+    fn expire_quanta(&mut self, now: Moment) {
+        let aged = self.in_quantum.partition_point(|(end, _)| *end <= now);
+        for (_, ticket) in self.in_quantum.drain(..aged).collect::<Vec<_>>() {
+            self.used_weight -= self.claimed(ticket).map_or(0, |claimed| weight(claimed.share));
         }
     }
 
@@ -320,18 +321,18 @@ impl<W> Queue<W> {
         if self.claims.capacity() == 0 {
             // A client may hold 100,000 keys, most with one claim, and a `Vec` would allocate four.
             self.claims.reserve_exact(1);
-            self.fresh.reserve_exact(1);
+            self.in_quantum.reserve_exact(1);
         }
         match claimed.stage {
-            Stage::Asking => self.asking += 1,
-            Stage::InLine => self.in_line += 1,
+            Stage::Requesting => self.requesting += 1,
+            Stage::Queued => self.queued += 1,
             Stage::Holding(end) => {
-                let at = self.fresh.partition_point(|other| *other < (end, ticket));
-                self.fresh.insert(at, (end, ticket));
+                let at = self.in_quantum.partition_point(|other| *other < (end, ticket));
+                self.in_quantum.insert(at, (end, ticket));
             }
         }
-        if claimed.stage != Stage::InLine {
-            self.taken += weight(claimed.share);
+        if claimed.stage != Stage::Queued {
+            self.used_weight += weight(claimed.share);
         }
         let at = self.claims.partition_point(|(other, _)| *other < ticket);
         self.claims.insert(at, (ticket, claimed));
@@ -341,24 +342,24 @@ impl<W> Queue<W> {
         let at = self.claims.binary_search_by_key(&ticket, |(ticket, _)| *ticket).ok()?;
         let (_, claimed) = self.claims.remove(at);
         let counts = match claimed.stage {
-            Stage::Asking => {
-                self.asking -= 1;
+            Stage::Requesting => {
+                self.requesting -= 1;
                 true
             }
-            Stage::InLine => {
-                self.in_line -= 1;
+            Stage::Queued => {
+                self.queued -= 1;
                 false
             }
-            Stage::Holding(end) => match self.fresh.binary_search(&(end, ticket)) {
+            Stage::Holding(end) => match self.in_quantum.binary_search(&(end, ticket)) {
                 Ok(at) => {
-                    self.fresh.remove(at);
+                    self.in_quantum.remove(at);
                     true
                 }
                 Err(_) => false,
             },
         };
         if counts {
-            self.taken -= weight(claimed.share);
+            self.used_weight -= weight(claimed.share);
         }
         Some(claimed)
     }

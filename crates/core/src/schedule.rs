@@ -6,17 +6,17 @@ use std::time::Duration;
 
 /// How early a trigger may fire. Triggers fire on whole minutes, so half a minute best separates
 /// early ones from late ones.
-const TOLERANCE: Duration = Duration::from_secs(30);
+const MAX_TRIGGER_SKEW: Duration = Duration::from_secs(30);
 
 /// How far a trigger's clock may be from the reference clock after `span`.
 fn tolerance_of(span: Duration) -> Duration {
-    (span / 10).min(TOLERANCE)
+    (span / 10).min(MAX_TRIGGER_SKEW)
 }
 
-const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+const RETRY_DELAY_RANGE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
 
-fn pause_after(failures: u32) -> Duration {
-    let (first, longest) = PAUSES;
+fn retry_delay(failures: u32) -> Duration {
+    let (first, longest) = RETRY_DELAY_RANGE;
     first.saturating_mul(1_u32 << failures.saturating_sub(1).min(9)).min(longest)
 }
 
@@ -70,7 +70,7 @@ impl Period {
     fn tolerance(&self) -> Duration {
         match (self.begins, self.next) {
             (Some(begins), Some(next)) => tolerance_of(next.saturating_sub(begins)),
-            _ => TOLERANCE,
+            _ => MAX_TRIGGER_SKEW,
         }
     }
 
@@ -110,11 +110,11 @@ impl LastRun<'_> {
     }
 
     /// Without this backoff, hosts that trigger at the same time would use up all retries at once.
-    fn rest(&self, now: Duration, period: &Period) -> Option<Duration> {
+    fn remaining_backoff(&self, now: Duration, period: &Period) -> Option<Duration> {
         // A new period ignores the previous period's failure. Versions have no such boundary, and
         // two of them may fail alternately.
         let counts = self.ok == Some(false) && self.period_begins == period.begins;
-        let pause = pause_after(self.failures);
+        let pause = retry_delay(self.failures);
         let left = self.ended.filter(|_| counts)?.saturating_add(pause).saturating_sub(now);
         // A longer remainder means that a clock was set back.
         (!left.is_zero() && left <= 2 * pause).then_some(left)
@@ -182,7 +182,7 @@ pub fn due(
         if covers && last.ok == Some(false) && last.failures > policy.retries {
             return Due::Failed;
         }
-        if let Some(rest) = last.rest(now, period) {
+        if let Some(rest) = last.remaining_backoff(now, period) {
             return Due::Soon(rest);
         }
         // `at_least` keeps two triggers from running a short job twice. It does not apply after a

@@ -24,26 +24,26 @@ pub struct SoleSessions(HashMap<SessionId, (ClaimId, SoleStage)>);
 #[derive(Debug, Clone)]
 enum SoleStage {
     /// No request can have opened the session yet.
-    Named(Terms),
+    Unopened(Terms),
     /// The opening request got no response and may still arrive.
-    Sent,
-    Begun,
+    Opening,
+    Open,
     /// The store confirmed that it closed the session or will never open it.
-    Ended,
+    Closed,
 }
 
 impl SoleSessions {
     /// Registers a new session that the store does not know yet.
     pub fn name(&mut self, session: SessionId, claim: ClaimId, terms: Terms) {
-        self.0.insert(session, (claim, SoleStage::Named(terms)));
+        self.0.insert(session, (claim, SoleStage::Unopened(terms)));
     }
 
     /// Returns the session's terms if this claim's next request must open it, and marks that
     /// request as sent.
     pub fn begin(&mut self, session: &SessionId, claim: ClaimId) -> Option<Terms> {
         let (_, stage) = self.0.get_mut(session).filter(|(sole, _)| *sole == claim)?;
-        match std::mem::replace(stage, SoleStage::Sent) {
-            SoleStage::Named(terms) => Some(terms),
+        match std::mem::replace(stage, SoleStage::Opening) {
+            SoleStage::Unopened(terms) => Some(terms),
             later => {
                 *stage = later;
                 None
@@ -54,13 +54,13 @@ impl SoleSessions {
     /// Returns whether the opening request may still arrive.
     #[must_use]
     pub fn is_in_doubt(&self, session: &SessionId) -> bool {
-        matches!(self.0.get(session), Some((_, SoleStage::Sent)))
+        matches!(self.0.get(session), Some((_, SoleStage::Opening)))
     }
 
     /// Records that the store has opened the session.
     pub fn begun(&mut self, session: &SessionId) {
-        if let Some((_, stage @ SoleStage::Sent)) = self.0.get_mut(session) {
-            *stage = SoleStage::Begun;
+        if let Some((_, stage @ SoleStage::Opening)) = self.0.get_mut(session) {
+            *stage = SoleStage::Open;
         }
     }
 
@@ -73,13 +73,13 @@ impl SoleSessions {
     /// Records that the store has closed the session or will never open it.
     pub fn ended(&mut self, session: &SessionId) {
         if let Some((_, stage)) = self.0.get_mut(session) {
-            *stage = SoleStage::Ended;
+            *stage = SoleStage::Closed;
         }
     }
 
     /// Stops tracking a session, and returns whether the store may still have it. This is `true`
     /// for an untracked session.
     pub fn close(&mut self, session: &SessionId) -> bool {
-        matches!(self.0.remove(session), None | Some((_, SoleStage::Sent | SoleStage::Begun)))
+        matches!(self.0.remove(session), None | Some((_, SoleStage::Opening | SoleStage::Open)))
     }
 }

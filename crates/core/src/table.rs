@@ -13,16 +13,16 @@ use crate::rate::{Order, Taken};
 use crate::record::{Provided, Record, Version, Written};
 use crate::{Claim, ClaimId, Enter, Fence, Fences, Key, Moment, SessionId, Terms, waiter};
 
-const RECHECK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Below this many records, expired ones stay until they are read.
-const MANY: usize = 64;
+const MIN_SWEEP_SIZE: usize = 64;
 
 /// All sessions, queues and records of one store.
 #[derive(Debug, Default)]
 pub struct Table {
     sessions: HashMap<SessionId, Session>,
-    lines: BTreeMap<Key, Vec<Entry>>,
+    queues: BTreeMap<Key, Vec<Entry>>,
     records: HashMap<Key, KeptRecord>,
     /// The record count at which a write sweeps out expired records.
     sweep_from: usize,
@@ -122,7 +122,7 @@ impl Table {
             return false;
         };
         let holds = |(id, key): (&ClaimId, &Key)| {
-            let mut line = self.lines.get(key).into_iter().flatten();
+            let mut line = self.queues.get(key).into_iter().flatten();
             line.any(|entry| entry.claim.id == *id && entry.grant.is_some())
         };
         let (before, short) = (session.expires, now + waiter::LEASE);
@@ -164,7 +164,7 @@ impl Table {
             if enter == Enter::Stay {
                 return Err(NoEntry::NoClaim);
             }
-            let line = self.lines.get(&claim.key).into_iter().flatten();
+            let line = self.queues.get(&claim.key).into_iter().flatten();
             let shares = line.map(|entry| Share::from(&entry.claim));
             if let Some(limit) = line::disagreement(shares, claim.limit()) {
                 return Err(NoEntry::Disagrees { limit });
@@ -174,11 +174,11 @@ impl Table {
             let session = self.live(now, id).ok_or(NoEntry::NoSession)?;
             session.claims.insert(claim.id, claim.key.clone());
             // Most queues have one claim, and a `Vec` would allocate four.
-            let line = self.lines.entry(claim.key.clone());
+            let line = self.queues.entry(claim.key.clone());
             line.or_insert_with(|| Vec::with_capacity(1)).push(entry);
         }
         self.settle(now, &claim.key);
-        let line = self.lines.get(&claim.key).map_or(&[][..], Vec::as_slice);
+        let line = self.queues.get(&claim.key).map_or(&[][..], Vec::as_slice);
         let Some(at) = line.iter().position(|entry| entry.claim.id == claim.id) else {
             // The caller broke the contract by reusing a claim id for another key.
             return Err(NoEntry::NoSession);
@@ -198,7 +198,9 @@ impl Table {
             self.leave(now, id, claim);
             return Ok(Place::Refused(ahead));
         }
-        let recheck = self.lapses_in(now, &claim.key).map_or(RECHECK, |lapse| lapse.min(RECHECK));
+        let recheck = self
+            .next_expiry_in(now, &claim.key)
+            .map_or(POLL_INTERVAL, |lapse| lapse.min(POLL_INTERVAL));
         Ok(Place::Waiting(Waiting { ahead, recheck }))
     }
 
@@ -225,7 +227,7 @@ impl Table {
                 Ok(Place::Refused(ahead) | Place::Waiting(Waiting { ahead, .. })) => {
                     Ok(Together::Refused { at, ahead })
                 }
-                Err(refusal) => Err((at, refusal)),
+                Err(rejection) => Err((at, rejection)),
             };
             // No other client ran during this step, so it is as if the claims never entered.
             for claim in fresh {
@@ -244,7 +246,7 @@ impl Table {
         if session.claims.remove(&claim.id).is_none() {
             return Left::Gone;
         }
-        let held = self.lines.get(&claim.key).is_some_and(|line| {
+        let held = self.queues.get(&claim.key).is_some_and(|line| {
             line.iter().any(|entry| entry.claim.id == claim.id && entry.grant.is_some())
         });
         self.settle(now, &claim.key);
@@ -258,7 +260,7 @@ impl Table {
             return false;
         }
         self.settle(now, &claim.key);
-        let line = self.lines.get_mut(&claim.key).into_iter().flatten();
+        let line = self.queues.get_mut(&claim.key).into_iter().flatten();
         let mut ours = line.filter(|entry| entry.claim.id == claim.id && entry.session == *id);
         let Some(entry) = ours.next().filter(|entry| entry.grant.is_some()) else {
             return false;
@@ -324,7 +326,7 @@ impl Table {
         provided: Provided<'_>,
         record: &Record,
     ) -> bool {
-        let stands = match provided {
+        let is_met = match provided {
             Provided::Unchanged(version) => {
                 self.read(now, key).map(|written| written.version) == version
             }
@@ -333,7 +335,7 @@ impl Table {
                 claim.key == *key && self.holds(now, id, claim)
             }
         };
-        if stands {
+        if is_met {
             self.last_version += 1;
             let version = Version::new(self.last_version);
             let written = Written { value: record.value().into(), version };
@@ -341,16 +343,16 @@ impl Table {
             // Scanning all records on every write would be too slow.
             if self.records.len() >= self.sweep_from {
                 self.records.retain(|_, kept| kept.until > now);
-                self.sweep_from = MANY.max(self.records.len() * 2);
+                self.sweep_from = MIN_SWEEP_SIZE.max(self.records.len() * 2);
             }
         }
-        stands
+        is_met
     }
 
     /// Forcibly removes another client's claim on `key`. Returns its session if the claim existed.
     pub fn revoke(&mut self, now: Moment, key: &Key, claim: ClaimId) -> Option<SessionId> {
         self.settle(now, key);
-        let entry = self.lines.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
+        let entry = self.queues.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
         let owner = entry.session.clone();
         self.sessions.get_mut(&owner)?.claims.remove(&claim);
         self.settle(now, key);
@@ -360,7 +362,7 @@ impl Table {
     /// Like [`Table::revoke`], but does nothing if the claim holds.
     pub fn revoke_waiter(&mut self, now: Moment, key: &Key, claim: ClaimId) -> Option<SessionId> {
         self.settle(now, key);
-        let entry = self.lines.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
+        let entry = self.queues.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
         if entry.grant.is_some() { None } else { self.revoke(now, key, claim) }
     }
 
@@ -368,7 +370,7 @@ impl Table {
     pub fn inspect(&mut self, now: Moment, key: &Key) -> Line {
         self.settle(now, key);
         let mut seen = Line::default();
-        for entry in self.lines.get(key).into_iter().flatten() {
+        for entry in self.queues.get(key).into_iter().flatten() {
             let side = if entry.grant.is_some() { &mut seen.holders } else { &mut seen.waiters };
             side.push(self.party(now, entry));
         }
@@ -379,19 +381,19 @@ impl Table {
     #[must_use]
     pub fn is_awaited(&self, key: &Key) -> bool {
         // Holders are a prefix of the queue, so checking the last claim is enough.
-        let line = self.lines.get(key).map(Vec::as_slice);
+        let line = self.queues.get(key).map(Vec::as_slice);
         matches!(line, Some([.., Entry { grant: None, .. }]))
     }
 
     /// Returns the keys under `prefix` that have a holder or waiter, in sorted order.
     pub fn keys(&mut self, now: Moment, prefix: &str) -> Vec<Key> {
         let named: Vec<Key> =
-            self.lines.keys().filter(|key| key.as_str().starts_with(prefix)).cloned().collect();
+            self.queues.keys().filter(|key| key.as_str().starts_with(prefix)).cloned().collect();
         named
             .into_iter()
             .filter(|key| {
                 self.settle(now, key);
-                self.lines.contains_key(key)
+                self.queues.contains_key(key)
             })
             .collect()
     }
@@ -402,8 +404,8 @@ impl Table {
         std::mem::take(&mut self.woken)
     }
 
-    fn lapses_in(&self, now: Moment, key: &Key) -> Option<Duration> {
-        let line = self.lines.get(key)?;
+    fn next_expiry_in(&self, now: Moment, key: &Key) -> Option<Duration> {
+        let line = self.queues.get(key)?;
         line.iter()
             .filter_map(|entry| self.sessions.get(&entry.session))
             .map(|session| session.expires.since(now))
@@ -413,7 +415,7 @@ impl Table {
     /// Whether this session's claim holds. Call [`Table::settle`] first.
     fn holds(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> bool {
         self.live(now, id).is_some()
-            && self.lines.get(&claim.key).into_iter().flatten().any(|entry| {
+            && self.queues.get(&claim.key).into_iter().flatten().any(|entry| {
                 entry.claim.id == claim.id && entry.session == *id && entry.grant.is_some()
             })
     }
@@ -428,7 +430,7 @@ impl Table {
 
     /// Removes all expired claims from the key's queue in one step, and grants those that now fit.
     fn settle(&mut self, now: Moment, key: &Key) {
-        let Some(line) = self.lines.get_mut(key) else {
+        let Some(line) = self.queues.get_mut(key) else {
             return;
         };
         line.retain(|entry| {
@@ -443,7 +445,7 @@ impl Table {
             self.woken.push(entry.claim.id);
         }
         if line.is_empty() {
-            self.lines.remove(key);
+            self.queues.remove(key);
         }
     }
 

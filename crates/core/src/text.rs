@@ -4,26 +4,26 @@
 use std::borrow::Cow;
 use std::ffi::OsStr;
 
-const VALUE: usize = 200;
-const MESSAGE: usize = 4000;
+const MAX_VALUE_CHARS: usize = 200;
+const MAX_MESSAGE_CHARS: usize = 4000;
 
 /// Formats a value or path for a message. It is escaped, and its middle is elided if it is long.
 #[must_use]
 pub fn shown(text: impl AsRef<OsStr>) -> String {
-    printable(&cut(&text.as_ref().to_string_lossy(), VALUE))
+    printable(&elide_middle(&text.as_ref().to_string_lossy(), MAX_VALUE_CHARS))
 }
 
 /// Like [`shown`], but in quotes, for a value whose boundaries matter.
 #[must_use]
 pub fn quoted(text: impl AsRef<OsStr>) -> String {
-    format!("{:?}", cut(&text.as_ref().to_string_lossy(), VALUE))
+    format!("{:?}", elide_middle(&text.as_ref().to_string_lossy(), MAX_VALUE_CHARS))
 }
 
 /// Formats a whole message, which may include text echoed by another library, as one line. A long
 /// message keeps its end, because that part says what to do.
 #[must_use]
 pub fn message(text: &str) -> String {
-    printable(&cut(text, MESSAGE))
+    printable(&elide_middle(text, MAX_MESSAGE_CHARS))
 }
 
 /// Escapes control characters and characters that reorder or hide text, without truncating.
@@ -42,12 +42,12 @@ pub fn printable(text: &str) -> String {
     shown
 }
 
-fn cut(text: &str, most: usize) -> Cow<'_, str> {
+fn elide_middle(text: &str, max_chars: usize) -> Cow<'_, str> {
     let count = text.chars().count();
-    if count <= most {
+    if count <= max_chars {
         return text.into();
     }
-    let kept = most / 3;
+    let kept = max_chars / 3;
     let head: String = text.chars().take(kept).collect();
     let tail: String = text.chars().skip(count - kept).collect();
     format!("{head}[… {} more characters …]{tail}", count - 2 * kept).into()
@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn a_long_text_keeps_its_ends() {
-        assert_eq!(shown("鍵".repeat(VALUE)), "鍵".repeat(VALUE));
+        assert_eq!(shown("鍵".repeat(MAX_VALUE_CHARS)), "鍵".repeat(MAX_VALUE_CHARS));
         let (ends, long) = ("鍵".repeat(65), format!("a{}z", "鍵".repeat(100_000)));
         assert_eq!(shown(&long), format!("a{ends}[… 99870 more characters …]{ends}z"));
         // A message passes through several layers, and only the first truncates it.

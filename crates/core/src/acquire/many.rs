@@ -10,18 +10,18 @@ use std::time::Duration;
 use crate::Key;
 
 /// Until it has waited this many times, a caller keeps its locks only briefly.
-const YIELDS: u32 = 3;
+const BRIEF_KEEP_WAITS: u32 = 3;
 
 /// This is enough for a key that others hold for milliseconds.
-const MOMENT: Duration = Duration::from_secs(1);
+const MAX_BRIEF_KEEP: Duration = Duration::from_secs(1);
 
 /// The initial and maximum time that a caller keeps a mutex while it waits for a semaphore with a
 /// smaller key. The time doubles with each wait.
-const PATIENCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(10));
+const MUTEX_KEEP_RANGE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(10));
 
 /// After this many waits, only key order applies. A caller that takes its semaphores last would
 /// starve if other callers keep all the slots while they wait for its mutex.
-const BY_KEYS: u32 = 15;
+const KEY_ORDER_ONLY_AFTER: u32 = 15;
 
 /// A lock's position in the acquisition order.
 ///
@@ -45,12 +45,14 @@ pub fn keep(held: Rank<'_>, wanted: Rank<'_>, waits: u32, spent: Duration) -> Op
     let (is_smaller, is_earlier) = (held.key < wanted.key, held < wanted);
     match waits {
         0 => Some(Duration::ZERO),
-        BY_KEYS.. if is_smaller => None,
-        YIELDS..BY_KEYS if is_earlier && is_smaller => None,
-        YIELDS..BY_KEYS if is_earlier => {
-            Some(spent.min(PATIENCE.1).min(PATIENCE.0 * (1 << (waits - YIELDS))))
-        }
-        _ => Some(MOMENT.min(spent / 8)),
+        KEY_ORDER_ONLY_AFTER.. if is_smaller => None,
+        BRIEF_KEEP_WAITS..KEY_ORDER_ONLY_AFTER if is_earlier && is_smaller => None,
+        BRIEF_KEEP_WAITS..KEY_ORDER_ONLY_AFTER if is_earlier => Some(
+            spent
+                .min(MUTEX_KEEP_RANGE.1)
+                .min(MUTEX_KEEP_RANGE.0 * (1 << (waits - BRIEF_KEEP_WAITS))),
+        ),
+        _ => Some(MAX_BRIEF_KEEP.min(spent / 8)),
     }
 }
 
@@ -67,7 +69,7 @@ mod tests {
         for (held, wanted) in ranks.iter().flat_map(|a| ranks.iter().map(move |b| (*a, *b))) {
             let kept = |waits| keep(held, wanted, waits, Duration::from_hours(10));
             assert_eq!(kept(0), Some(Duration::ZERO));
-            assert!((1..YIELDS).all(|waits| kept(waits) == Some(MOMENT)));
+            assert!((1..BRIEF_KEEP_WAITS).all(|waits| kept(waits) == Some(MAX_BRIEF_KEEP)));
             assert!((0..20).all(|waits| kept(waits).is_some() || held.key < wanted.key));
             // Otherwise a caller could starve.
             assert_eq!(kept(u32::MAX).is_none(), held.key < wanted.key);

@@ -19,7 +19,7 @@ use crate::line::Share;
 /// valid for the same time, measured from its request.
 pub const LINGER_PATIENCE: Duration = Duration::from_millis(250);
 
-const PAUSE: Duration = Duration::from_millis(100);
+const MIN_IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The caller's next action for an idle hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub enum IdleStep {
 #[derive(Debug, Clone, Default, Hash)]
 pub(super) struct Linger {
     idle: Option<Idle>,
-    others: Others,
+    others: OtherWaiters,
     /// When the last check that found no other waiters stops being valid.
     confirmed_until: Option<Moment>,
 }
@@ -47,19 +47,19 @@ struct Idle {
 }
 
 #[derive(Debug, Clone, Copy, Default, Hash)]
-enum Others {
+enum OtherWaiters {
     #[default]
     NotSeen,
     /// A check was sent at this time and is still in flight.
-    Asked(Moment),
-    Wait,
+    Checking(Moment),
+    Present,
 }
 
 impl Linger {
     pub(super) fn nobody_waited(&mut self, asked: Moment) {
         self.confirmed_until = self.confirmed_until.max(Some(asked + LINGER_PATIENCE));
-        if !matches!(self.others, Others::Asked(later) if asked < later) {
-            self.others = Others::NotSeen;
+        if !matches!(self.others, OtherWaiters::Checking(later) if asked < later) {
+            self.others = OtherWaiters::NotSeen;
         }
     }
 }
@@ -78,7 +78,7 @@ impl<W> Queue<W> {
             return false;
         }
         let Some(claimed) = self.remove(hold) else { return false };
-        let ticket = self.number();
+        let ticket = self.next_ticket();
         self.insert(ticket, claimed);
         self.linger.get_or_insert_default().idle = Some(Idle { ticket, since: now, until });
         true
@@ -86,7 +86,7 @@ impl<W> Queue<W> {
 
     /// Assigns the idle hold to a new task, if its share matches and it may still linger.
     pub fn take_idle(&mut self, share: Share, now: Moment) -> Option<Ticket> {
-        let idle = self.idle().filter(|idle| self.stays(*idle, now))?;
+        let idle = self.idle().filter(|idle| self.still_lingers(*idle, now))?;
         self.claimed(idle.ticket).filter(|claimed| claimed.share == share)?;
         self.linger.as_mut()?.idle = None;
         Some(idle.ticket)
@@ -97,8 +97,8 @@ impl<W> Queue<W> {
     /// first.
     #[must_use]
     pub fn is_confirmed(&self, hold: Ticket, now: Moment) -> bool {
-        let by_answer = self.linger.as_ref().and_then(|linger| linger.confirmed_until);
-        Some(now) < self.quantum_end(hold).max(by_answer)
+        let confirmed_by_check = self.linger.as_ref().and_then(|linger| linger.confirmed_until);
+        Some(now) < self.quantum_end(hold).max(confirmed_by_check)
     }
 
     /// Stops the idle hold from lingering, because it blocks a task that is not in this queue.
@@ -111,7 +111,7 @@ impl<W> Queue<W> {
     /// Records that another client is waiting for the key, or that the store cannot tell.
     pub fn others_wait(&mut self) {
         if let Some(linger) = &mut self.linger {
-            linger.others = Others::Wait;
+            linger.others = OtherWaiters::Present;
         }
     }
 
@@ -119,14 +119,14 @@ impl<W> Queue<W> {
     /// change and at the time returned by [`Queue::idle_step_at`].
     pub fn idle_step(&mut self, now: Moment) -> Option<IdleStep> {
         let idle = self.idle()?;
-        if !self.stays(idle, now) {
+        if !self.still_lingers(idle, now) {
             self.remove(idle.ticket);
             self.linger.as_mut()?.idle = None;
             return Some(IdleStep::GiveBack);
         }
-        self.question_at(idle).filter(|at| *at <= now)?;
-        self.looked = now;
-        self.linger.as_mut()?.others = Others::Asked(now);
+        self.next_check_at(idle).filter(|at| *at <= now)?;
+        self.last_check = now;
+        self.linger.as_mut()?.others = OtherWaiters::Checking(now);
         Some(IdleStep::Ask)
     }
 
@@ -134,14 +134,14 @@ impl<W> Queue<W> {
     #[must_use]
     pub fn idle_step_at(&self) -> Option<Moment> {
         let idle = self.idle()?;
-        let limit = self.limit(self.quantum_end(idle.ticket)?);
+        let limit = self.yield_deadline(self.quantum_end(idle.ticket)?);
         // Near the end of the linger time, a check would hardly free the key any sooner.
-        let question = self.question_at(idle).filter(|at| *at + self.quantum < idle.until);
-        [idle.until].into_iter().chain(limit).chain(question).min()
+        let next_check = self.next_check_at(idle).filter(|at| *at + self.quantum < idle.until);
+        [idle.until].into_iter().chain(limit).chain(next_check).min()
     }
 
     /// Resets what is known about other clients, unless an older hold could still be blocking them.
-    pub(super) fn begins_anew(&mut self) {
+    pub(super) fn reset_linger(&mut self) {
         if self.claims.len() == 1 {
             self.linger = None;
         }
@@ -151,13 +151,13 @@ impl<W> Queue<W> {
         self.linger.as_ref()?.idle
     }
 
-    fn stays(&self, idle: Idle, now: Moment) -> bool {
+    fn still_lingers(&self, idle: Idle, now: Moment) -> bool {
         now < idle.until && self.may_be_idle(idle.ticket, now)
     }
 
     fn may_be_idle(&self, hold: Ticket, now: Moment) -> bool {
-        let is_wanted = !self.waiting.is_empty() || self.asking + self.in_line > 0;
-        let is_in_time = |end| self.limit(end).is_none_or(|limit| now < limit);
+        let is_wanted = !self.waiting.is_empty() || self.requesting + self.queued > 0;
+        let is_in_time = |end| self.yield_deadline(end).is_none_or(|limit| now < limit);
         !is_wanted && !self.quantum.is_zero() && self.quantum_end(hold).is_some_and(is_in_time)
     }
 
@@ -170,20 +170,23 @@ impl<W> Queue<W> {
     }
 
     /// When a hold whose quantum ends at `end` must stop lingering because of other clients.
-    fn limit(&self, end: Moment) -> Option<Moment> {
+    fn yield_deadline(&self, end: Moment) -> Option<Moment> {
         match self.linger.as_ref()?.others {
-            Others::NotSeen => None,
-            Others::Asked(asked) => Some(end.max(asked + LINGER_PATIENCE)),
-            Others::Wait => Some(end),
+            OtherWaiters::NotSeen => None,
+            OtherWaiters::Checking(asked) => Some(end.max(asked + LINGER_PATIENCE)),
+            OtherWaiters::Present => Some(end),
         }
     }
 
-    fn question_at(&self, idle: Idle) -> Option<Moment> {
-        let Others::NotSeen = self.linger.as_ref()?.others else { return None };
+    fn next_check_at(&self, idle: Idle) -> Option<Moment> {
+        let OtherWaiters::NotSeen = self.linger.as_ref()?.others else { return None };
         let half = self.quantum / 2;
-        let pause =
-            if self.looked < idle.since { half } else { self.looked.since(idle.since).max(PAUSE) };
-        Some((self.quantum_end(idle.ticket)? - half).max(self.looked + pause))
+        let pause = if self.last_check < idle.since {
+            half
+        } else {
+            self.last_check.since(idle.since).max(MIN_IDLE_CHECK_INTERVAL)
+        };
+        Some((self.quantum_end(idle.ticket)? - half).max(self.last_check + pause))
     }
 }
 

@@ -324,12 +324,12 @@ fn readers_ask_together_until_one_has_to_wait() {
     while let Some((ticket, ())) = queue.next(at(0)) {
         asked.push(ticket);
     }
-    assert_eq!(asked, readers[..MOST_ASKING]);
+    assert_eq!(asked, readers[..MAX_PENDING_REQUESTS]);
     queue.stands_in_line(asked[0]);
     queue.granted(asked[1], at(0));
     assert_eq!(queue.next(at(0)), None, "a writer is ahead in the store's line");
     queue.granted(asked[0], at(1));
-    assert_eq!(queue.next(at(1)), Some((readers[MOST_ASKING], ())));
+    assert_eq!(queue.next(at(1)), Some((readers[MAX_PENDING_REQUESTS], ())));
 }
 
 #[test]
@@ -435,7 +435,7 @@ fn the_queue_of_a_lone_hold_has_room_for_one_claim() {
     let mut queue: Queue<()> = Queue::new(QUANTUM);
     let held = queue.start(Share::MUTEX, at(0)).expect("nobody else asks");
     queue.granted(held, at(1));
-    assert_eq!((queue.claims.capacity(), queue.fresh.capacity()), (1, 1));
+    assert_eq!((queue.claims.capacity(), queue.in_quantum.capacity()), (1, 1));
 }
 
 #[test]

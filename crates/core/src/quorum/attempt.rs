@@ -4,7 +4,7 @@ use super::{Vote, majority};
 use crate::Fence;
 
 /// A counter that exceeds the smallest by more than this indicates a bad clock.
-const FAR_AHEAD: u64 = 60_000_000;
+const MAX_COUNTER_SKEW_MICROS: u64 = 60_000_000;
 
 /// One claim's attempt to get a grant from a majority.
 ///
@@ -17,14 +17,14 @@ pub struct Attempt {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum ServerState {
-    Asked,
+    Pending,
     /// The value is the server's counter.
-    Stands(u64),
+    HasToken(u64),
     /// The server has our token, and was told to raise its counter from the first value to the
     /// second.
     Raising(u64, u64),
     /// The server denied the claim, failed, or lost our token.
-    Out,
+    Excluded,
 }
 
 /// The next step of an attempt.
@@ -50,16 +50,16 @@ impl Attempt {
     /// Starts an attempt whose first request has been sent to all `servers` servers.
     #[must_use]
     pub fn new(servers: usize) -> Self {
-        Self { servers: vec![ServerState::Asked; servers] }
+        Self { servers: vec![ServerState::Pending; servers] }
     }
 
     /// Records a server's response to the first request. Ignores duplicates, and responses that
     /// arrive after the server was raised or given up on.
     pub fn answered(&mut self, server: usize, vote: Vote) {
-        if self.servers[server] == ServerState::Asked {
+        if self.servers[server] == ServerState::Pending {
             self.servers[server] = match vote {
-                Vote::Granted(counter) => ServerState::Stands(counter),
-                Vote::Denied => ServerState::Out,
+                Vote::Granted(counter) => ServerState::HasToken(counter),
+                Vote::Denied => ServerState::Excluded,
             };
         }
     }
@@ -69,8 +69,8 @@ impl Attempt {
     pub fn raised(&mut self, server: usize, fence: u64, vote: Vote) {
         if matches!(self.servers[server], ServerState::Raising(_, to) if to == fence) {
             self.servers[server] = match vote {
-                Vote::Granted(counter) => ServerState::Stands(counter),
-                Vote::Denied => ServerState::Out,
+                Vote::Granted(counter) => ServerState::HasToken(counter),
+                Vote::Denied => ServerState::Excluded,
             };
         }
     }
@@ -78,8 +78,8 @@ impl Attempt {
     /// Gives up on a server that failed or timed out. Does nothing if no response from it is
     /// pending.
     pub fn gave_up(&mut self, server: usize) {
-        if matches!(self.servers[server], ServerState::Asked | ServerState::Raising(..)) {
-            self.servers[server] = ServerState::Out;
+        if matches!(self.servers[server], ServerState::Pending | ServerState::Raising(..)) {
+            self.servers[server] = ServerState::Excluded;
         }
     }
 
@@ -89,37 +89,39 @@ impl Attempt {
         let count = |wanted: &dyn Fn(&ServerState) -> bool| {
             self.servers.iter().filter(|state| wanted(state)).count()
         };
-        if count(&|state| *state != ServerState::Out) < majority {
+        if count(&|state| *state != ServerState::Excluded) < majority {
             return Step::Failed;
         }
-        let told = self.servers.iter().filter_map(|state| match state {
-            ServerState::Stands(counter) | ServerState::Raising(counter, _) => Some(*counter),
-            ServerState::Asked | ServerState::Out => None,
+        let counters = self.servers.iter().filter_map(|state| match state {
+            ServerState::HasToken(counter) | ServerState::Raising(counter, _) => Some(*counter),
+            ServerState::Pending | ServerState::Excluded => None,
         });
-        let mut told: Vec<u64> = told.collect();
-        told.sort_unstable();
+        let mut counters: Vec<u64> = counters.collect();
+        counters.sort_unstable();
         // One server with a bad clock must not raise everyone's fences while the others can still
         // agree without it.
-        let far = told.first().map_or(u64::MAX, |smallest| smallest.saturating_add(FAR_AHEAD));
-        let near = told.partition_point(|counter| *counter <= far);
-        if near + count(&|state| *state == ServerState::Asked) >= majority {
-            told.truncate(near);
+        let far = counters
+            .first()
+            .map_or(u64::MAX, |smallest| smallest.saturating_add(MAX_COUNTER_SKEW_MICROS));
+        let near = counters.partition_point(|counter| *counter <= far);
+        if near + count(&|state| *state == ServerState::Pending) >= majority {
+            counters.truncate(near);
         }
-        let Some(&fence) = told.last() else {
+        let Some(&fence) = counters.last() else {
             return Step::Wait;
         };
         // The counter must match exactly. A greater one does not prove that our token was there
         // when the counter equaled the fence.
-        if count(&|state| *state == ServerState::Stands(fence)) >= majority {
+        if count(&|state| *state == ServerState::HasToken(fence)) >= majority {
             return Step::Granted(Fence::new(fence));
         }
-        if told.len() < majority {
+        if counters.len() < majority {
             return Step::Wait;
         }
         let mut servers = Vec::new();
         for (index, state) in self.servers.iter_mut().enumerate() {
             match *state {
-                ServerState::Stands(counter) if counter < fence => {
+                ServerState::HasToken(counter) if counter < fence => {
                     *state = ServerState::Raising(counter, fence);
                     servers.push(index);
                 }
@@ -167,7 +169,7 @@ mod tests {
 
     #[test]
     fn one_wrong_clock_does_not_raise_the_fences_of_all() {
-        let ahead = 7 + FAR_AHEAD + 1;
+        let ahead = 7 + MAX_COUNTER_SKEW_MICROS + 1;
         let mut attempt = Attempt::new(3);
         attempt.answered(0, Vote::Granted(ahead));
         attempt.answered(1, Vote::Granted(7));

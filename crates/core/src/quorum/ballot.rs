@@ -33,11 +33,11 @@ impl Ballot {
     /// result.
     #[must_use]
     pub fn result(&self) -> Option<bool> {
-        let say = |wanted| self.0.iter().filter(|answer| **answer == Some(wanted)).count();
+        let count_votes = |wanted| self.0.iter().filter(|vote| **vote == Some(wanted)).count();
         let majority = majority(self.0.len());
-        if say(true) >= majority {
+        if count_votes(true) >= majority {
             Some(true)
-        } else if self.0.len() - say(false) < majority {
+        } else if self.0.len() - count_votes(false) < majority {
             Some(false)
         } else {
             None

@@ -53,26 +53,26 @@ struct Tenure {
     /// The value of `known` when the hold was last proven. If the counter still has this value, our
     /// tenure has been uninterrupted since.
     proven: u64,
-    answer: Answer,
+    response: RoundResponse,
 }
 
 impl Tenure {
     fn latest(&self) -> u64 {
-        match self.answer {
-            Answer::Beat(Beat::Extended(counter)) => counter,
+        match self.response {
+            RoundResponse::Beat(Beat::Extended(counter)) => counter,
             _ => self.known,
         }
     }
 
     /// Whether the server extended the token in this round and has had it since the last proof.
     fn counts(&self) -> bool {
-        self.answer == Answer::Beat(Beat::Extended(self.proven))
+        self.response == RoundResponse::Beat(Beat::Extended(self.proven))
     }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Answer {
-    Awaited,
+enum RoundResponse {
+    Pending,
     None,
     Beat(Beat),
 }
@@ -100,7 +100,7 @@ impl Renewal {
         let at = fence.get();
         Self {
             fence,
-            tenures: vec![Tenure { known: at, proven: at, answer: Answer::None }; servers],
+            tenures: vec![Tenure { known: at, proven: at, response: RoundResponse::None }; servers],
         }
     }
 
@@ -115,18 +115,18 @@ impl Renewal {
     pub fn again(&mut self) {
         for tenure in &mut self.tenures {
             tenure.known = tenure.latest();
-            tenure.answer = Answer::Awaited;
+            tenure.response = RoundResponse::Pending;
         }
     }
 
     /// Records a server's response. Ignores a second response in the same round, and a response
     /// from a server that was given up on.
     pub fn told(&mut self, server: usize, beat: Beat) {
-        if self.tenures[server].answer != Answer::Awaited {
+        if self.tenures[server].response != RoundResponse::Pending {
             return;
         }
         let was_kept = self.step() == Verdict::Kept;
-        self.tenures[server].answer = Answer::Beat(beat);
+        self.tenures[server].response = RoundResponse::Beat(beat);
         // This round proves nothing about later responses, because another claim may hold in
         // between. Nor does it prove a previously unknown tenure, which may have started after the
         // round was sent.
@@ -140,8 +140,8 @@ impl Renewal {
     /// Gives up on a server for this round, because it failed or timed out. The request may still
     /// have taken effect.
     pub fn gave_up(&mut self, server: usize) {
-        if self.tenures[server].answer == Answer::Awaited {
-            self.tenures[server].answer = Answer::None;
+        if self.tenures[server].response == RoundResponse::Pending {
+            self.tenures[server].response = RoundResponse::None;
         }
     }
 
@@ -168,7 +168,7 @@ impl Renewal {
 
     /// Returns the servers that reported the token missing in this round.
     pub fn without(&self) -> impl Iterator<Item = usize> + '_ {
-        let gone = |tenure: &Tenure| tenure.answer == Answer::Beat(Beat::Gone);
+        let gone = |tenure: &Tenure| tenure.response == RoundResponse::Beat(Beat::Gone);
         self.tenures.iter().enumerate().filter(move |(_, it)| gone(it)).map(|(server, _)| server)
     }
 
@@ -176,14 +176,14 @@ impl Renewal {
     /// should still record late responses to this round, so that those servers count later.
     #[must_use]
     pub fn step(&self) -> Verdict {
-        let (mut kept, mut gone, mut awaited) = (0, 0, 0);
+        let (mut kept, mut gone, mut pending) = (0, 0, 0);
         for tenure in &self.tenures {
-            match tenure.answer {
+            match tenure.response {
                 _ if tenure.counts() => kept += 1,
-                Answer::Awaited => awaited += 1,
-                Answer::Beat(Beat::Gone) => gone += 1,
+                RoundResponse::Pending => pending += 1,
+                RoundResponse::Beat(Beat::Gone) => gone += 1,
                 // The token is there, but our tenure may have been interrupted.
-                Answer::Beat(Beat::Extended(_)) | Answer::None => {}
+                RoundResponse::Beat(Beat::Extended(_)) | RoundResponse::None => {}
             }
         }
         let majority = majority(self.tenures.len());
@@ -191,7 +191,7 @@ impl Renewal {
             Verdict::Kept
         } else if self.tenures.len() - gone < majority {
             Verdict::Lost
-        } else if awaited > 0 {
+        } else if pending > 0 {
             Verdict::Wait
         } else {
             Verdict::Unknown

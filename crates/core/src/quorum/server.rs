@@ -10,7 +10,7 @@ pub const PROPOSAL_AHEAD: u64 = 10_000_000;
 
 /// How far a client's reserved fences may be ahead of its proposals. Without this margin, it could
 /// not reserve fences after a client whose clock is slightly ahead.
-const RESERVED_AHEAD: u64 = 1_000_000;
+const RESERVE_MARGIN_MICROS: u64 = 1_000_000;
 
 /// A server's response to an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -47,7 +47,7 @@ pub const fn proposal(clock: u64) -> u64 {
 /// because the next grant could then not be proposed above them.
 #[must_use]
 pub fn block(last: Fence, count: NonZeroU32, clock: u64) -> Option<Fences> {
-    let most = proposal(clock).saturating_add(RESERVED_AHEAD);
+    let most = proposal(clock).saturating_add(RESERVE_MARGIN_MICROS);
     let room = u32::try_from(most.saturating_sub(last.get())).unwrap_or(u32::MAX);
     let count = NonZeroU32::new(room)?.min(count);
     Some(Fences { first: Fence::new(last.get() + 1), count })
@@ -68,7 +68,7 @@ mod tests {
             first: Fence::new(first),
             count: NonZeroU32::new(count).unwrap(),
         };
-        let most = proposal(7) + RESERVED_AHEAD;
+        let most = proposal(7) + RESERVE_MARGIN_MICROS;
         let block = |last| block(Fence::new(last), NonZeroU32::new(3).unwrap(), 7);
         assert_eq!(block(most - 4), Some(fences(most - 3, 3)));
         assert_eq!(block(most - 2), Some(fences(most - 1, 2)));

@@ -7,10 +7,10 @@ use super::order::Order;
 use super::quota::{ANSWER, Quota, window};
 use crate::Moment;
 
-const SOON: Duration = Duration::from_nanos(1);
+const MIN_RETRY_AFTER: Duration = Duration::from_nanos(1);
 
 /// Below this many calls per batch interval, the process takes exactly what callers request.
-const MANY: u32 = 8;
+const PREFETCH_MIN_CALLS: u32 = 8;
 
 /// How long a process relies on the last state that it saw in the store. After that, another client
 /// may have changed the rate or deleted the record.
@@ -28,9 +28,9 @@ pub struct Batch {
     seen: Option<SeenMeter>,
     /// The last response time, or half the previous value if that is longer. A batch that was sized
     /// for a slow response must last as long after a fast one.
-    answer: Duration,
+    response_time: Duration,
     /// When the process started waiting for the store. `None` once it has responded.
-    asked: Option<Moment>,
+    waiting_since: Option<Moment>,
     demand: Demand,
 }
 
@@ -45,18 +45,18 @@ struct SeenMeter {
 #[derive(Debug, Clone, Copy, Default)]
 struct Demand {
     since: Moment,
-    present: AskedPermits,
-    before: AskedPermits,
+    present: CallCounts,
+    before: CallCounts,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-struct AskedPermits {
+struct CallCounts {
     calls: u32,
     permits: u32,
 }
 
-impl AskedPermits {
-    fn each(self) -> u32 {
+impl CallCounts {
+    fn permits_per_call(self) -> u32 {
         self.permits.checked_div(self.calls).unwrap_or_default().max(1)
     }
 }
@@ -70,16 +70,16 @@ impl Batch {
             stock: 0,
             until: Moment::ORIGIN,
             seen: None,
-            answer: Duration::ZERO,
-            asked: None,
+            response_time: Duration::ZERO,
+            waiting_since: None,
             demand: Demand::default(),
         }
     }
 
     /// Records a call for `permits`, whether or not it succeeds.
     pub fn hear(&mut self, now: Moment, permits: u32) {
-        let pace = self.pace();
-        self.demand.turn(now, pace);
+        let interval = self.interval();
+        self.demand.advance(now, interval);
         self.demand.present.calls = self.demand.present.calls.saturating_add(1);
         self.demand.present.permits = self.demand.present.permits.saturating_add(permits);
     }
@@ -114,40 +114,40 @@ impl Batch {
     #[must_use]
     pub fn refused(&self, now: Moment, left: u32, permits: u32) -> Decision {
         // The store has accrued permits since it responded, but this caller cannot have them.
-        let wait = self.wait_for(now, permits.saturating_sub(left), 0).unwrap_or(SOON);
-        self.describe(now, left, wait.max(SOON))
+        let wait = self.wait_for(now, permits.saturating_sub(left), 0).unwrap_or(MIN_RETRY_AFTER);
+        self.describe(now, left, wait.max(MIN_RETRY_AFTER))
     }
 
     /// Rejects a call for `permits` because this process must not contact the store before `until`.
     #[must_use]
     pub fn held_back(&self, now: Moment, permits: u32, until: Moment) -> Decision {
         let wait = self.estimate(now).map_or(Duration::ZERO, |meter| meter.wait_for(permits));
-        self.describe(now, self.stock(now), wait.max(until.since(now)).max(SOON))
+        self.describe(now, self.stock(now), wait.max(until.since(now)).max(MIN_RETRY_AFTER))
     }
 
     /// Returns how long until it is worth requesting `permits`, while callers are waiting for
     /// `queued` permits. Returns `None` if the process has no recent state from the store.
     #[must_use]
     pub fn wait_for(&self, now: Moment, permits: u32, queued: u32) -> Option<Duration> {
-        let wanted = permits.max(self.worth(queued)).saturating_sub(self.stock(now));
+        let wanted = permits.max(self.min_order_size(queued)).saturating_sub(self.stock(now));
         // The store never has more than the burst, so callers at the back wait for a later request.
         Some(self.estimate(now)?.wait_for(wanted.min(self.quota.burst())))
     }
 
     /// The number of permits that justifies a request to the store.
-    fn worth(&self, queued: u32) -> u32 {
+    fn min_order_size(&self, queued: u32) -> u32 {
         let pressure = self.demand.heavy().permits.max(queued);
-        pressure.min(self.earned()).min(self.quota.burst() / 2)
+        pressure.min(self.accrued_per_interval()).min(self.quota.burst() / 2)
     }
 
     /// How long a batch should last: half its window. A slow response takes just as long, so the
     /// next batch accrues while it is in flight.
-    fn pace(&self) -> Duration {
-        window(self.answer) / 2
+    fn interval(&self) -> Duration {
+        window(self.response_time) / 2
     }
 
-    fn earned(&self) -> u32 {
-        let (given, burst) = (self.quota.rate().gives(self.pace()), self.quota.burst());
+    fn accrued_per_interval(&self) -> u32 {
+        let (given, burst) = (self.quota.rate().permits_in(self.interval()), self.quota.burst());
         u32::try_from(given).map_or(burst, |given| given.min(burst))
     }
 
@@ -162,16 +162,16 @@ impl Batch {
         now: Moment,
         queue: impl ExactSizeIterator<Item = u32>,
     ) -> (Order, usize) {
-        self.asked.get_or_insert(now);
+        self.waiting_since.get_or_insert(now);
         let all = queue.len();
         // Some of the stock may expire before the response arrives.
-        let (order, covered) = Order::new(self.quota, queue, self.stock(now + self.answer));
+        let (order, covered) = Order::new(self.quota, queue, self.stock(now + self.response_time));
         if covered < all {
             return (order, covered);
         }
         let heavy = self.demand.heavy();
-        let each = heavy.each();
-        (order.ahead(heavy.calls.min(self.earned() / each), each), covered)
+        let each = heavy.permits_per_call();
+        (order.ahead(heavy.calls.min(self.accrued_per_interval() / each), each), covered)
     }
 
     /// Records the response to a request that started at `began`, and returns the permits available
@@ -181,10 +181,13 @@ impl Batch {
     /// [`Batch::keep`] to stock the rest.
     pub fn arrive(&mut self, now: Moment, began: Moment, meter: Meter, taken: u32) -> u32 {
         self.seen = Some(SeenMeter { meter, began });
-        self.answer = now.since(began).min(ANSWER).max(self.answer / 2);
+        self.response_time = now.since(began).min(ANSWER).max(self.response_time / 2);
         // Exclude the time spent waiting for the store, during which a caller cannot call again.
         // Otherwise its demand would look low, and it would get one permit per response.
-        let waited = self.asked.take().map_or(Duration::ZERO, |asked| now.since(asked));
+        let waited = self
+            .waiting_since
+            .take()
+            .map_or(Duration::ZERO, |waiting_since| now.since(waiting_since));
         self.demand.since = now.min(self.demand.since + waited);
         let stock = self.stock(now);
         self.stock = 0;
@@ -194,7 +197,7 @@ impl Batch {
     /// Stocks the `left` unspent permits from a request that started at `began` and took `taken`.
     pub fn keep(&mut self, began: Moment, left: u32, taken: u32) {
         if taken > 0 {
-            self.until = began + window(self.answer);
+            self.until = began + window(self.response_time);
             // Permits beyond `taken` are from an older batch. Their lifetime must not be extended,
             // so they are dropped.
             self.stock = left.min(taken);
@@ -229,20 +232,22 @@ impl Batch {
 }
 
 impl Demand {
-    fn turn(&mut self, now: Moment, pace: Duration) {
+    fn advance(&mut self, now: Moment, interval: Duration) {
         let passed = now.since(self.since);
-        if passed >= 2 * pace {
+        if passed >= 2 * interval {
             *self = Self { since: now, ..Self::default() };
-        } else if passed >= pace {
-            let (since, before) = (self.since + pace, self.present);
-            *self = Self { since, present: AskedPermits::default(), before };
+        } else if passed >= interval {
+            let (since, before) = (self.since + interval, self.present);
+            *self = Self { since, present: CallCounts::default(), before };
         }
     }
 
     /// The calls in one batch interval, or zero if there were only a few.
-    fn heavy(&self) -> AskedPermits {
-        let many = [self.present, self.before].into_iter().filter(|asked| asked.calls >= MANY);
-        many.max_by_key(|asked| asked.permits).unwrap_or_default()
+    fn heavy(&self) -> CallCounts {
+        let many = [self.present, self.before]
+            .into_iter()
+            .filter(|counts| counts.calls >= PREFETCH_MIN_CALLS);
+        many.max_by_key(|counts| counts.permits).unwrap_or_default()
     }
 }
 

@@ -86,17 +86,21 @@ fn a_certain_refusal_needs_no_store_for_a_while() {
 #[test]
 fn only_many_calls_take_permits_ahead_of_demand() {
     let mut batch = Batch::new(quota("1000/s", 1_000));
-    for _ in 1..MANY {
+    for _ in 1..PREFETCH_MIN_CALLS {
         batch.hear(at(0), 3);
     }
     assert_eq!(ahead(&mut batch, at(0), 500), 0);
     batch.hear(at(1), 3);
-    assert_eq!(ahead(&mut batch, at(1), 500), 3 * MANY);
+    assert_eq!(ahead(&mut batch, at(1), 500), 3 * PREFETCH_MIN_CALLS);
     assert_eq!(ahead(&mut batch, at(1), 17), 6, "whole calls, from half of the permits");
     batch.hear(at(60), 3);
-    assert_eq!(ahead(&mut batch, at(60), 500), 3 * MANY, "as many as just before");
+    assert_eq!(ahead(&mut batch, at(60), 500), 3 * PREFETCH_MIN_CALLS, "as many as just before");
     batch.hear(at(70), 3);
-    assert_eq!(ahead(&mut batch, at(70), 500), 3 * MANY, "until the time of this batch is over");
+    assert_eq!(
+        ahead(&mut batch, at(70), 500),
+        3 * PREFETCH_MIN_CALLS,
+        "until the time of this batch is over"
+    );
     batch.hear(at(200), 3);
     assert_eq!(ahead(&mut batch, at(200), 500), 0, "the demand was long ago");
 }
@@ -118,12 +122,15 @@ fn no_more_is_taken_ahead_than_the_rate_soon_replaces() {
 fn a_lone_caller_of_a_slow_store_has_many_calls_too() {
     let quota = quota("1000/s", 1_000);
     let (mut batch, meter) = (Batch::new(quota), Meter::new(quota, 0));
-    for call in 1..=MANY {
+    for call in 1..=PREFETCH_MIN_CALLS {
         let (called, began, answered) = (at(100 * call), at(100 * call + 50), at(100 * call + 100));
         batch.hear(called, 1);
         let _ = batch.order(called, [1].into_iter());
         let (order, _) = batch.order(began, [1].into_iter());
-        assert_eq!(order.pick(500), if call < MANY { 1 } else { 1 + MANY });
+        assert_eq!(
+            order.pick(500),
+            if call < PREFETCH_MIN_CALLS { 1 } else { 1 + PREFETCH_MIN_CALLS }
+        );
         assert_eq!(batch.arrive(answered, began, meter, 1), 1);
         batch.keep(began, 0, 1);
     }

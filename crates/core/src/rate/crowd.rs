@@ -5,8 +5,8 @@ use std::time::Duration;
 use crate::Moment;
 use crate::backoff::Random;
 
-const SHORTEST: Duration = Duration::from_millis(1);
-const LEVELS: u32 = 8;
+const MIN_DELAY: Duration = Duration::from_millis(1);
+const MAX_LEVEL: u32 = 8;
 
 /// The adaptive delay between one process's requests for permits.
 ///
@@ -22,7 +22,7 @@ pub struct Crowd {
 
 impl Crowd {
     /// The maximum delay.
-    pub const LONGEST: Duration = Duration::from_millis(1 << LEVELS);
+    pub const LONGEST: Duration = Duration::from_millis(1 << MAX_LEVEL);
 
     /// Starts with no delay. The seed adds jitter between processes that lose at the same time.
     #[must_use]
@@ -32,8 +32,8 @@ impl Crowd {
 
     /// Records that other processes took the permits first.
     pub fn lost(&mut self, now: Moment) {
-        let pause = SHORTEST * (1 << self.level);
-        self.level = (self.level + 1).min(LEVELS);
+        let pause = MIN_DELAY * (1 << self.level);
+        self.level = (self.level + 1).min(MAX_LEVEL);
         self.until = now + pause.mul_f64(0.5 + 0.5 * self.random.fraction());
     }
 
@@ -62,15 +62,15 @@ mod tests {
             crowd.until(now).map(|until| until.since(now)).unwrap_or_default()
         };
         for level in 0..20 {
-            let full = SHORTEST * (1 << LEVELS.min(level));
+            let full = MIN_DELAY * (1 << MAX_LEVEL.min(level));
             let paused = pause(&mut crowd);
             assert!(paused >= full / 2 && paused <= full, "{level}: {paused:?}");
             assert!(paused <= Crowd::LONGEST);
         }
-        for _ in 0..LEVELS {
+        for _ in 0..MAX_LEVEL {
             crowd.won();
         }
-        assert!(pause(&mut crowd) <= SHORTEST);
+        assert!(pause(&mut crowd) <= MIN_DELAY);
         assert_eq!(crowd.until(crowd.until(now).unwrap()), None, "then the store may be asked");
     }
 

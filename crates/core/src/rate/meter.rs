@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::quota::{MICRO, Quota, Rate, whole_nanos};
+use super::quota::{NANOS_PER_MICRO, Quota, Rate, saturating_u64};
 use crate::Record;
 
 /// The debt for the permits issued so far, and the time at which it was recorded.
@@ -68,7 +68,7 @@ pub struct Parts {
 ///
 /// For a smaller step, the meter's time stands still. Otherwise alternating between two servers
 /// with slightly different clocks would issue too many permits.
-const SET_BACK: u64 = 1_000_000_000;
+const CLOCK_RESET_NANOS: u64 = 1_000_000_000;
 
 impl Meter {
     /// The largest debt that a limiter can write to a record, in microseconds.
@@ -93,10 +93,13 @@ impl Meter {
     pub fn opened(quota: Quota, written: Option<Self>, now: Now) -> (Self, bool) {
         let (Now::Store(time) | Now::Own(time)) = now;
         // Records have microsecond precision.
-        let nanos = whole_nanos(time.as_micros() * u128::from(MICRO)) / MICRO * MICRO;
+        let nanos = saturating_u64(time.as_micros() * u128::from(NANOS_PER_MICRO))
+            / NANOS_PER_MICRO
+            * NANOS_PER_MICRO;
         let Some(mut written) = written else { return (Self::new(quota, nanos), false) };
         // If each client uses its own clock, one slow clock must not set the others back.
-        let set_back = matches!(now, Now::Store(_)) && nanos.saturating_add(SET_BACK) < written.at;
+        let set_back =
+            matches!(now, Now::Store(_)) && nanos.saturating_add(CLOCK_RESET_NANOS) < written.at;
         if set_back {
             written.at = nanos;
         }
@@ -105,10 +108,10 @@ impl Meter {
         if from == to {
             return (Self { quota, ..stands }, set_back);
         }
-        let debt = exchanged(stands.debt, from, to);
-        if debt > quota.full() && from.is_faster_than(to) {
+        let debt = convert_debt(stands.debt, from, to);
+        if debt > quota.burst_debt() && from.is_faster_than(to) {
             // No permit is available, so only clients with the old rate write the record.
-            return (Self { quota, debt: quota.full(), ..stands }, false);
+            return (Self { quota, debt: quota.burst_debt(), ..stands }, false);
         }
         (Self { quota, debt, ..stands }, true)
     }
@@ -124,7 +127,7 @@ impl Meter {
     /// Returns the meter advanced by `span`.
     #[must_use]
     pub fn drained_by(self, span: Duration) -> Self {
-        self.drained_to(self.at.saturating_add(whole_nanos(span.as_nanos())))
+        self.drained_to(self.at.saturating_add(saturating_u64(span.as_nanos())))
     }
 
     /// Returns the meter's quota.
@@ -136,7 +139,7 @@ impl Meter {
     /// Returns how many permits are available at the meter's time.
     #[must_use]
     pub fn available(&self) -> u32 {
-        let left = self.quota.full().saturating_sub(self.debt);
+        let left = self.quota.burst_debt().saturating_sub(self.debt);
         u32::try_from(left / u128::from(self.quota.rate.period)).unwrap_or(u32::MAX)
     }
 
@@ -145,13 +148,13 @@ impl Meter {
     #[must_use]
     pub fn wait_for(&self, permits: u32) -> Duration {
         let after = self.debt + self.quota.cost(permits);
-        self.quota.time_of(after.saturating_sub(self.quota.full()))
+        self.quota.time_to_repay(after.saturating_sub(self.quota.burst_debt()))
     }
 
     /// Returns how long after the meter's time the debt is paid off.
     #[must_use]
     pub fn reset_after(&self) -> Duration {
-        self.quota.time_of(self.debt)
+        self.quota.time_to_repay(self.debt)
     }
 
     /// Returns a decision without taking permits. `stock` is the number of permits taken earlier
@@ -166,12 +169,12 @@ impl Meter {
         if permits > self.available() {
             return self.decision(0, self.wait_for(permits));
         }
-        self.owe(permits);
+        self.add_debt(permits);
         self.decision(0, Duration::ZERO)
     }
 
     /// Adds the debt even if the permits have not accrued yet.
-    pub(super) fn owe(&mut self, permits: u32) {
+    pub(super) fn add_debt(&mut self, permits: u32) {
         self.debt += self.quota.cost(permits);
     }
 
@@ -218,8 +221,8 @@ impl Meter {
     #[must_use]
     pub fn parts(&self) -> Parts {
         let Quota { rate: Rate { permits, period }, burst } = self.quota;
-        let (owed, rest) = self.quota.parted(self.debt);
-        Parts { permits, period, burst, at: self.at / MICRO, owed, rest }
+        let (owed, rest) = self.quota.split_debt(self.debt);
+        Parts { permits, period, burst, at: self.at / NANOS_PER_MICRO, owed, rest }
     }
 
     /// Builds a meter from a record's fields. Returns `None` if no limiter could have written them.
@@ -230,12 +233,12 @@ impl Meter {
         let quota = Quota::new(rate, burst).ok()?;
         let debt = u128::from(owed) * u128::from(rate.per_us()) + u128::from(rest);
         let sound = owed <= Self::MOST_OWED_US && rest < rate.per_us();
-        sound.then_some(Self { quota, at: at.checked_mul(MICRO)?, debt })
+        sound.then_some(Self { quota, at: at.checked_mul(NANOS_PER_MICRO)?, debt })
     }
 }
 
 /// Keeps the number of permits owed, rounding up.
-fn exchanged(debt: u128, from: Rate, to: Rate) -> u128 {
+fn convert_debt(debt: u128, from: Rate, to: Rate) -> u128 {
     let (from, to) = (u128::from(from.period), u128::from(to.period));
     // Convert whole permits first, because debt × period could overflow. Another program can write
     // a debt so large that even permits × period does.

@@ -69,7 +69,7 @@ fn nothing_overflows_at_the_bounds() {
         (Rate::new(1, Rate::MAX_PERIOD).unwrap(), 4),
     ] {
         let quota = Quota::new(rate, burst).unwrap();
-        for at in [0, 1_800_000_000 * SECOND, u64::MAX / MICRO * MICRO] {
+        for at in [0, 1_800_000_000 * SECOND, u64::MAX / NANOS_PER_MICRO * NANOS_PER_MICRO] {
             let mut meter = Meter::new(quota, at);
             assert!(meter.take(burst).allowed && !meter.take(1).allowed);
             assert!(!meter.take(u32::MAX).allowed);
@@ -144,9 +144,9 @@ fn a_raised_rate_holds_at_once() {
 fn a_debt_under_another_rate_is_rounded_up() {
     let [slow, fast] = ["3/3us", "1/us"].map(|rate| quota(rate, 10).rate);
     // Without rounding up, clients that alternate between two rates would pay nothing.
-    assert_eq!(exchanged(1, slow, fast), 1);
-    assert_eq!(exchanged(3_001, slow, fast), 1_001);
-    assert_eq!(exchanged(3_000, slow, fast), 1_000);
+    assert_eq!(convert_debt(1, slow, fast), 1);
+    assert_eq!(convert_debt(3_001, slow, fast), 1_001);
+    assert_eq!(convert_debt(3_000, slow, fast), 1_000);
 }
 
 #[test]
@@ -224,7 +224,7 @@ proptest! {
             if decision.allowed {
                 watch.taken(now, permits, quota.rate());
                 // Records have microsecond precision.
-                let at = (now / MICRO * MICRO, meter);
+                let at = (now / NANOS_PER_MICRO * NANOS_PER_MICRO, meter);
                 written = Some(Meter::from_parts(meter.parts()).unwrap());
                 prop_assert_eq!((at.0, written.unwrap()), (meter.at, at.1));
             } else {
@@ -239,7 +239,7 @@ proptest! {
                 }
             }
         }
-        prop_assert!(watch.most <= quota.full());
+        prop_assert!(watch.most <= quota.burst_debt());
     }
 
     #[test]

@@ -176,7 +176,7 @@ impl Order {
     pub fn draw(&self, written: Option<Meter>, now: Now) -> (Drawn, Option<Record>) {
         let (mut meter, turned) = Meter::opened(self.quota, written, now);
         let taken = self.pick(meter.available());
-        meter.owe(taken);
+        meter.add_debt(taken);
         let burst = written.map(|meter| meter.quota().burst());
         let record = (taken > 0 || turned).then(|| meter.record()).flatten();
         (Drawn { meter, taken, burst }, record)
@@ -193,8 +193,8 @@ impl Order {
     #[must_use]
     pub fn numbers(&self) -> Numbers {
         let per_us = self.quota.rate().per_us();
-        let (each, each_rest) = self.quota.parted(self.quota.cost(1));
-        let (full, full_rest) = self.quota.parted(self.quota.full());
+        let (each, each_rest) = self.quota.split_debt(self.quota.cost(1));
+        let (full, full_rest) = self.quota.split_debt(self.quota.burst_debt());
         Numbers { burst: self.quota.burst(), per_us, each, each_rest, full, full_rest }
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::Record;
 use crate::duration::{self, exact};
 
-pub(super) const MICRO: u64 = 1_000;
+pub(super) const NANOS_PER_MICRO: u64 = 1_000;
 
 /// How long a batch of permits stays valid, measured from the start of its request.
 ///
@@ -111,7 +111,7 @@ impl Rate {
         if !(Self::MIN_PERIOD..=Self::MAX_PERIOD).contains(&period) {
             return Err(RateError::Period { period });
         }
-        Ok(Self { permits, period: whole_nanos(period.as_nanos()) })
+        Ok(Self { permits, period: saturating_u64(period.as_nanos()) })
     }
 
     /// Returns the permits per period.
@@ -128,11 +128,11 @@ impl Rate {
 
     /// The units of debt that one microsecond pays off, which a record calls parts.
     pub(super) fn per_us(self) -> u64 {
-        u64::from(self.permits) * MICRO
+        u64::from(self.permits) * NANOS_PER_MICRO
     }
 
-    pub(super) fn gives(self, span: Duration) -> u64 {
-        whole_nanos(span.as_nanos() * u128::from(self.permits) / u128::from(self.period))
+    pub(super) fn permits_in(self, span: Duration) -> u64 {
+        saturating_u64(span.as_nanos() * u128::from(self.permits) / u128::from(self.period))
     }
 
     pub(super) fn is_faster_than(self, other: Self) -> bool {
@@ -158,7 +158,7 @@ impl Quota {
             return Err(RateError::Burst { burst });
         }
         let quota = Self { rate, burst };
-        if quota.time_of(quota.full()) > Self::MAX_REFILL {
+        if quota.time_to_repay(quota.burst_debt()) > Self::MAX_REFILL {
             return Err(RateError::Refill { burst, rate });
         }
         Ok(quota)
@@ -185,11 +185,11 @@ impl Quota {
     /// largest skew between the processes' clocks.
     #[must_use]
     pub fn overshoot(self, slowest_answer: Duration, clocks_apart: Duration) -> u64 {
-        self.rate.gives(window(slowest_answer) + clocks_apart).saturating_add(1)
+        self.rate.permits_in(window(slowest_answer) + clocks_apart).saturating_add(1)
     }
 
     /// The result is in [`Meter`](super::Meter) units.
-    pub(super) fn full(self) -> u128 {
+    pub(super) fn burst_debt(self) -> u128 {
         self.cost(self.burst)
     }
 
@@ -198,18 +198,18 @@ impl Quota {
     }
 
     /// Splits a debt into whole microseconds and the remaining parts.
-    pub(super) fn parted(self, debt: u128) -> (u64, u64) {
+    pub(super) fn split_debt(self, debt: u128) -> (u64, u64) {
         let per_us = u128::from(self.rate.per_us());
-        (whole_nanos(debt / per_us), whole_nanos(debt % per_us))
+        (saturating_u64(debt / per_us), saturating_u64(debt % per_us))
     }
 
-    pub(super) fn time_of(self, debt: u128) -> Duration {
-        Duration::from_nanos(whole_nanos(debt.div_ceil(u128::from(self.rate.permits))))
+    pub(super) fn time_to_repay(self, debt: u128) -> Duration {
+        Duration::from_nanos(saturating_u64(debt.div_ceil(u128::from(self.rate.permits))))
     }
 }
 
 /// `u64::MAX` nanoseconds is over 500 years.
-pub(super) fn whole_nanos(number: u128) -> u64 {
+pub(super) fn saturating_u64(number: u128) -> u64 {
     u64::try_from(number).unwrap_or(u64::MAX)
 }
 
@@ -227,7 +227,7 @@ impl FromStr for Rate {
         }
         let permits: u64 = permits.parse().map_err(|_| bad())?;
         let permits = u32::try_from(permits).map_err(|_| RateError::Permits { permits })?;
-        Self::new(permits, Duration::from_nanos(whole_nanos(period)))
+        Self::new(permits, Duration::from_nanos(saturating_u64(period)))
     }
 }
 
@@ -243,7 +243,7 @@ impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/", self.permits)?;
         let units = duration::UNITS.iter();
-        let mut units = units.map(|(names, length)| (names[0], whole_nanos(length.as_nanos())));
+        let mut units = units.map(|(names, length)| (names[0], saturating_u64(length.as_nanos())));
         let whole = units.find(|(_, unit)| self.period.is_multiple_of(*unit));
         let (name, unit) = whole.unwrap_or(("ns", 1));
         match self.period / unit {
@@ -257,7 +257,7 @@ impl fmt::Display for Rate {
 mod tests {
     use super::*;
 
-    const MILLI: u64 = 1_000 * MICRO;
+    const MILLI: u64 = 1_000 * NANOS_PER_MICRO;
     const SECOND: u64 = 1_000 * MILLI;
     const MINUTE: u64 = 60 * SECOND;
     const HOUR: u64 = 60 * MINUTE;
@@ -277,9 +277,9 @@ mod tests {
             ("5/1h, 30m", 5, 90 * MINUTE, "5/90min"),
             ("5/PT1.5S", 5, 1_500 * MILLI, "5/1500ms"),
             ("50/week", 50, 7 * DAY, "50/w"),
-            ("3/1001us", 3, 1_001 * MICRO, "3/1001us"),
+            ("3/1001us", 3, 1_001 * NANOS_PER_MICRO, "3/1001us"),
             ("3/1001ns", 3, 1_001, "3/1001ns"),
-            ("1000000000/us", 1_000_000_000, MICRO, "1000000000/us"),
+            ("1000000000/us", 1_000_000_000, NANOS_PER_MICRO, "1000000000/us"),
             ("1/366d", 1, 366 * DAY, "1/366d"),
         ] {
             let rate: Rate = text.parse().unwrap_or_else(|error| panic!("{text}: {error}"));

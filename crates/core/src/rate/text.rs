@@ -10,7 +10,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use super::meter::{Meter, Parts};
-use super::quota::{MICRO, Rate};
+use super::quota::{NANOS_PER_MICRO, Rate};
 
 /// The kind of record that a limiter writes.
 pub const KIND: &str = "limiter/1";
@@ -44,7 +44,7 @@ impl Meter {
                 u128::from(Rate::new(permits, Duration::from_nanos(period)).ok()?.per_us());
             let [owed, rest] = [debt / per_us, debt % per_us].map(|part| part.try_into().ok());
             // Rounding the time up pays off less debt, so it creates no extra permits.
-            (at.div_ceil(MICRO), owed?, rest?, r#""}"#)
+            (at.div_ceil(NANOS_PER_MICRO), owed?, rest?, r#""}"#)
         } else {
             let at = number(text, r#","at_us":"#)?;
             (at, number(text, r#","owed_us":"#)?, number(text, r#","rest":"#)?, "}")

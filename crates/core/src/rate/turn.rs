@@ -20,10 +20,10 @@ use super::quota::{ANSWER, Quota, WINDOW};
 use crate::{Moment, Record};
 
 /// This is measured from when the call reaches the front of its queue.
-const PATIENCE: Duration = Duration::from_millis(250);
+const MIN_WAIT_TO_RESERVE: Duration = Duration::from_millis(250);
 /// The longest backlog of other reservations that a waiter may join. Several killed waiters
 /// therefore block the key for up to this much longer than one would.
-const HORIZON: Duration = Duration::from_secs(10);
+const MAX_BACKLOG: Duration = Duration::from_secs(10);
 /// Time spent behind other reservations earns credit this many times more slowly. It must earn
 /// some, or a stream of small reservations would starve a large one. With this value, a process in
 /// a crash loop leaves the others about half of the rate.
@@ -31,7 +31,7 @@ const BLOCKED_DISCOUNT: u32 = 8;
 /// The longest wait that may be reserved without a compare-and-set. If waiters reserve at the same
 /// instant and are then killed, each can block the key for this much longer, but no more than it
 /// had waited.
-const UNCHECKED: Duration = Duration::from_mins(1);
+const MAX_UNCHECKED_WAIT: Duration = Duration::from_mins(1);
 
 /// The waiting state of the first call in one process's queue.
 #[derive(Debug, Clone, Default)]
@@ -42,7 +42,7 @@ pub struct Turn {
     /// How long the meter had no backlog during this wait, up to the last response. This is the
     /// main source of credit. Otherwise crash-looping processes would each reserve just as
     /// another's reservation ran out, and starve everyone else.
-    open: Duration,
+    unblocked: Duration,
     is_overtaken: bool,
     reservation: Option<Reservation>,
 }
@@ -52,7 +52,7 @@ pub struct Turn {
 pub struct Booking {
     quota: Quota,
     permits: u32,
-    horizon: Duration,
+    allowed_backlog: Duration,
     left: Duration,
     /// How far ahead the reservation may reach.
     credit: Duration,
@@ -71,13 +71,13 @@ impl Turn {
         if self.since.is_none() {
             self.since = Some(now);
             // Permits that others took before the wait did not overtake this call.
-            self.seen = self.seen.filter(|(_, at)| now.since(*at) < PATIENCE);
+            self.seen = self.seen.filter(|(_, at)| now.since(*at) < MIN_WAIT_TO_RESERVE);
         }
     }
 
     /// Finishes the wait and returns its reservation, if any.
     pub const fn end(&mut self) -> Option<Reservation> {
-        (self.since, self.open, self.is_overtaken) = (None, Duration::ZERO, false);
+        (self.since, self.unblocked, self.is_overtaken) = (None, Duration::ZERO, false);
         self.reservation.take()
     }
 
@@ -92,7 +92,8 @@ impl Turn {
     #[must_use]
     pub fn suits(&self, permits: u32) -> bool {
         self.reservation.is_none_or(|reservation| {
-            (permits..=permits.max(group(reservation.meter.quota()))).contains(&reservation.permits)
+            (permits..=permits.max(max_group_permits(reservation.meter.quota())))
+                .contains(&reservation.permits)
         })
     }
 
@@ -106,24 +107,26 @@ impl Turn {
         until: Option<Moment>,
     ) -> Option<Booking> {
         let ((meter, at), waited) = (self.seen?, now.since(self.since?));
-        if !self.is_overtaken || waited < PATIENCE || self.reservation.is_some() {
+        if !self.is_overtaken || waited < MIN_WAIT_TO_RESERVE || self.reservation.is_some() {
             return None;
         }
         let (quota, mut permits) = (meter.quota(), queue.next()?);
         for next in queue {
-            if permits.saturating_add(next) > group(quota) {
+            if permits.saturating_add(next) > max_group_permits(quota) {
                 break;
             }
             permits += next;
         }
         let left = until.map_or(Duration::MAX, |until| until.since(now));
-        let credit = (self.open + self.open_since_seen(now)).max(waited / BLOCKED_DISCOUNT);
-        let booking = Booking { quota, permits, horizon: horizon(waited), left, credit };
+        let credit =
+            (self.unblocked + self.unblocked_since_seen(now)).max(waited / BLOCKED_DISCOUNT);
+        let booking =
+            Booking { quota, permits, allowed_backlog: allowed_backlog(waited), left, credit };
         booking.fits(&meter.drained_by(now.since(at))).then_some(booking)
     }
 
     /// The time waited since the last response, excluding that response's backlog.
-    fn open_since_seen(&self, now: Moment) -> Duration {
+    fn unblocked_since_seen(&self, now: Moment) -> Duration {
         let seen = self.seen.zip(self.since);
         seen.map_or(Duration::ZERO, |((meter, at), since)| {
             now.since(since.max(at + meter.backlog()))
@@ -134,17 +137,19 @@ impl Turn {
     #[must_use]
     pub fn next_look(&self, now: Moment, permits: u32) -> Option<Moment> {
         let since = self.since?;
-        let Some((meter, at)) = self.seen else { return (permits > 1).then(|| since + PATIENCE) };
+        let Some((meter, at)) = self.seen else {
+            return (permits > 1).then(|| since + MIN_WAIT_TO_RESERVE);
+        };
         if let Some(Reservation { meter: written, .. }) = self.reservation {
             return Some(at + written.backlog().saturating_sub(meter.since(&written)).min(RECHECK));
         }
-        let regular = at + at.since(since).clamp(PATIENCE, RECHECK);
+        let regular = at + at.since(since).clamp(MIN_WAIT_TO_RESERVE, RECHECK);
         if !self.is_overtaken {
             return (permits > 1).then_some(regular);
         }
-        let allowed = at + meter.backlog().saturating_sub(horizon(now.since(since)));
-        let earned = at + meter.wait_for(permits).saturating_sub(self.open);
-        let allowed = allowed.max(since + PATIENCE).max(earned);
+        let allowed = at + meter.backlog().saturating_sub(allowed_backlog(now.since(since)));
+        let earned = at + meter.wait_for(permits).saturating_sub(self.unblocked);
+        let allowed = allowed.max(since + MIN_WAIT_TO_RESERVE).max(earned);
         Some(if allowed > now { allowed.min(regular) } else { regular })
     }
 
@@ -153,7 +158,7 @@ impl Turn {
     pub fn answered(&mut self, now: Moment, drawn: Drawn, uncertainty: Duration) -> u32 {
         let Drawn { meter, taken, .. } = drawn;
         if meter.backlog().is_zero() {
-            self.open += self.open_since_seen(now);
+            self.unblocked += self.unblocked_since_seen(now);
         }
         let before = self.seen.replace((meter, now));
         if taken > 0 {
@@ -187,23 +192,25 @@ impl Turn {
 }
 
 /// Limits how many permits several small calls reserve together.
-fn group(quota: Quota) -> u32 {
-    u32::try_from(quota.rate().gives(PATIENCE)).unwrap_or(u32::MAX).min(quota.burst())
+fn max_group_permits(quota: Quota) -> u32 {
+    u32::try_from(quota.rate().permits_in(MIN_WAIT_TO_RESERVE))
+        .unwrap_or(u32::MAX)
+        .min(quota.burst())
 }
 
-/// The result grows towards [`HORIZON`], so older waiters reserve first.
-fn horizon(waited: Duration) -> Duration {
-    HORIZON.mul_f64(waited.div_duration_f64(waited + HORIZON))
+/// The result grows towards [`MAX_BACKLOG`], so older waiters reserve first.
+fn allowed_backlog(waited: Duration) -> Duration {
+    MAX_BACKLOG.mul_f64(waited.div_duration_f64(waited + MAX_BACKLOG))
 }
 
 impl Booking {
     fn fits(&self, meter: &Meter) -> bool {
         let wait = meter.wait_for(self.permits);
-        meter.backlog() <= self.horizon
+        meter.backlog() <= self.allowed_backlog
             && wait <= self.credit
             && wait + WINDOW <= self.left
             // A record with a debt above `Meter::MOST_OWED_US` is treated as corrupt.
-            && wait + self.quota.time_of(self.quota.full()) <= Quota::MAX_REFILL / 2
+            && wait + self.quota.time_to_repay(self.quota.burst_debt()) <= Quota::MAX_REFILL / 2
     }
 
     /// Returns the order for a meter that was just read. It takes nothing if the backlog is too
@@ -217,7 +224,7 @@ impl Booking {
     /// atomically. That always wins against small calls, but does not recheck the backlog.
     #[must_use]
     pub fn may_insist(&self, meter: &Meter) -> bool {
-        meter.backlog().is_zero() && meter.wait_for(self.permits) <= UNCHECKED
+        meter.backlog().is_zero() && meter.wait_for(self.permits) <= MAX_UNCHECKED_WAIT
     }
 }
 

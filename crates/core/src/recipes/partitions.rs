@@ -24,10 +24,10 @@ use crate::{Line, Party};
 /// A handover that takes this long is reported.
 pub const STUCK: Duration = Duration::from_secs(10);
 /// This applies separately to each kind of warning.
-const QUIET: Duration = Duration::from_mins(1);
+const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 /// If a partition stays free for this many pauses, another worker adopts it, even beyond its quota.
 /// The worker that lacks it may be blocked, for example by old work that still runs after a loss.
-const ORPHANED: u32 = 4;
+const ORPHAN_PAUSES: u32 = 4;
 
 /// Returns how many of `partitions` belong to the worker with this `rank` among `workers`. Quotas
 /// differ by at most one and add up to `partitions`.
@@ -80,7 +80,7 @@ pub struct Group<'a> {
     /// The members in rank order.
     listed: Vec<Member<'a>>,
     /// The members that have confirmed the newest generation, plus this worker.
-    living: Vec<Member<'a>>,
+    live: Vec<Member<'a>>,
 }
 
 impl<'a> Group<'a> {
@@ -108,23 +108,23 @@ impl<'a> Group<'a> {
             Some(own) => Member { generation: newest, ..*own },
             None => Member { id, joined: next, generation: next, needs_help: false },
         };
-        let mut living = listed.clone();
-        living.retain(|member| is_mixed || member.generation == newest || member.id == id);
+        let mut live = listed.clone();
+        live.retain(|member| is_mixed || member.generation == newest || member.id == id);
         let obstacle = line.holders.iter().chain(&line.waiters).find(is_whole);
-        Self { obstacle, own, listed, living }
+        Self { obstacle, own, listed, live }
     }
 
     /// Whether this worker joined last and an earlier member may have crashed.
     fn may_have_restarted(&self) -> bool {
-        self.own.joined == self.own.generation && self.living.len() < self.listed.len()
+        self.own.joined == self.own.generation && self.live.len() < self.listed.len()
     }
 
-    fn place(&self, members: &[Member<'_>]) -> Option<(usize, usize)> {
+    fn size_and_rank(&self, members: &[Member<'_>]) -> Option<(usize, usize)> {
         Some((members.len(), members.iter().position(|member| member.id == self.own.id)?))
     }
 
     fn quota(&self, partitions: usize, members: &[Member<'_>]) -> Option<usize> {
-        self.place(members).map(|(workers, rank)| quota(partitions, workers, rank))
+        self.size_and_rank(members).map(|(workers, rank)| quota(partitions, workers, rank))
     }
 }
 
@@ -219,7 +219,7 @@ impl Worker {
     /// worker does not own.
     pub fn observe(&mut self, now: &Situation<'_>) -> bool {
         if let Some(group) = &now.group {
-            self.share = group.quota(now.partitions, &group.living);
+            self.share = group.quota(now.partitions, &group.live);
         }
         let helps = now.needs_help();
         self.adopted =
@@ -233,7 +233,7 @@ impl Worker {
     /// How many partitions the worker wants. Members get a few steps to confirm a generation, or
     /// every join would make every worker read all partitions.
     fn limit(&self, now: &Situation<'_>, share: usize) -> usize {
-        let is_early = self.searches < ORPHANED as usize;
+        let is_early = self.searches < ORPHAN_PAUSES as usize;
         let group = now.group.as_ref().filter(|group| is_early && !group.may_have_restarted());
         group.and_then(|group| group.quota(now.partitions, &group.listed)).unwrap_or(share)
     }
@@ -250,7 +250,7 @@ impl Worker {
         let all = |state| seen.iter().filter(move |(_, it)| **it == state).map(|(at, _)| *at);
         let (blocked, free): (Vec<_>, Vec<_>) =
             all(Seen::Free).partition(|it| now.stopping.contains(it));
-        let mut plan = self.share_out(now, &free, seen);
+        let mut plan = self.rebalance(now, &free, seen);
         let lacks = self.share.is_none_or(|share| now.owned.len() < share);
         self.blocked = self.blocked.or(blocked.first().copied());
         self.searches = if lacks || now.needs_help() { self.searches.wrapping_add(1) } else { 0 };
@@ -278,14 +278,14 @@ impl Worker {
         for (warning, quiet) in warnings.into_iter().zip(&mut self.quiet) {
             if let Some(warning) = warning.filter(|_| *quiet <= self.age) {
                 plan.warnings.push(warning);
-                *quiet = self.age.saturating_add(QUIET);
+                *quiet = self.age.saturating_add(WARNING_INTERVAL);
             }
         }
         plan.again = if is_first && plan.join.is_some() {
             Duration::from_millis(1)
         } else if !lacks && now.needs_help() {
             // A helper reads all partitions, so it polls less often.
-            now.pause * ORPHANED
+            now.pause * ORPHAN_PAUSES
         } else {
             now.pause
         };
@@ -293,7 +293,7 @@ impl Worker {
         plan
     }
 
-    fn share_out(
+    fn rebalance(
         &mut self,
         now: &Situation<'_>,
         free: &[usize],
@@ -304,11 +304,11 @@ impl Worker {
         self.orphan = orphan.copied().or_else(|| Some((*free.first()?, self.age)));
         let Some(share) = self.share else { return Plan::default() };
         let free_for = self.orphan.map(|(_, since)| self.age.saturating_sub(since));
-        let is_orphaned = free_for >= Some(now.pause * ORPHANED);
+        let is_orphaned = free_for >= Some(now.pause * ORPHAN_PAUSES);
         let group = now.group.as_ref();
         let counted = now.owned.iter().copied().filter(|it| !self.adopted.contains(it));
         let release = counted.skip(share).collect();
-        let (workers, rank) = group.and_then(|it| it.place(&it.living)).unwrap_or_default();
+        let (workers, rank) = group.and_then(|it| it.size_and_rank(&it.live)).unwrap_or_default();
         let mut acquire: Vec<_> = order(free.len(), workers, rank).map(|at| free[at]).collect();
         // A failed attempt aborts the step, so the same partition must not always come first.
         acquire.rotate_left(self.searches % free.len().max(1));

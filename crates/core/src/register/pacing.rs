@@ -21,10 +21,10 @@ use super::writer::Writer;
 use crate::Moment;
 
 /// A holder that is far from its server gets two round trips more.
-const LONGEST_WINDOW: Duration = Duration::from_secs(3);
+const MAX_QUIET_WINDOW: Duration = Duration::from_secs(3);
 /// This many sessions may queue regardless of how slow their writes are, so that one service stall
 /// does not break the order of a short queue.
-const FEW: usize = 8;
+const SHORT_QUEUE_SESSIONS: usize = 8;
 
 impl Writer {
     /// Returns the end of the quiet window, during which this client delays any write that can
@@ -55,7 +55,8 @@ impl Writer {
         // One write renews all claims of a session.
         let sessions: BTreeMap<_, _> = waiters.map(|entry| (entry.session, entry.ttl)).collect();
         let trips = state.line.iter().map(|entry| view.pace(entry.beat).trip);
-        let measured = trips.min().filter(|_| sessions.len() >= FEW).unwrap_or_default();
+        let measured =
+            trips.min().filter(|_| sessions.len() >= SHORT_QUEUE_SESSIONS).unwrap_or_default();
         let cost = self.write_interval.max(measured);
         let used: f64 = sessions.values().map(|ttl| cost.div_duration_f64(*ttl * 3 / 10)).sum();
         used < 1.0 / 3.0
@@ -68,7 +69,7 @@ impl Writer {
 /// The first window opens early for a slow holder, which has time for only a few attempts. There
 /// are gaps between the windows, because the holder may have crashed.
 fn window(ttl: Duration, trip: Duration, age: Duration) -> Option<Range<Duration>> {
-    let (late, length) = (ttl * 2 / 5, (ttl / 4).min(LONGEST_WINDOW) + trip * 2);
+    let (late, length) = (ttl * 2 / 5, (ttl / 4).min(MAX_QUIET_WINDOW) + trip * 2);
     let period = length + length.max(ttl / 10);
     let number = age.saturating_sub(late).as_nanos().checked_div(period.as_nanos())?;
     let start = late + period * u32::try_from(number).ok()?;

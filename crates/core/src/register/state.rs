@@ -7,11 +7,11 @@ use crate::record::Written;
 use crate::{ClaimId, Fence, Note};
 
 /// A queue of this size and a record together fit in a 256 KiB Kubernetes object.
-const LINE_BYTES: usize = 128 * 1024;
+const MAX_QUEUE_BYTES: usize = 128 * 1024;
 /// This excludes the claim's strings.
-const ENTRY_BYTES: usize = 320;
+const MAX_ENTRY_BYTES: usize = 320;
 /// The maximum size of one string byte after JSON escaping.
-const ESCAPED: usize = 6;
+const ESCAPED_BYTE_SIZE: usize = 6;
 
 /// Everything that the store keeps for a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -142,11 +142,12 @@ impl RegisterState {
     /// Whether one more claim of any size fits in the queue.
     pub(super) fn has_room(&self, longest_line: usize) -> bool {
         let texts = self.line.iter().flat_map(|entry| [&entry.owner, &entry.note]);
-        let size = |byte: u8| if byte < b' ' || b"\"\\".contains(&byte) { ESCAPED } else { 1 };
+        let size =
+            |byte: u8| if byte < b' ' || b"\"\\".contains(&byte) { ESCAPED_BYTE_SIZE } else { 1 };
         let used: usize = texts.flat_map(|text| text.as_str().bytes()).map(size).sum();
-        let further = 2 * Note::MAX_BYTES * ESCAPED;
+        let further = 2 * Note::MAX_BYTES * ESCAPED_BYTE_SIZE;
         self.line.len() < longest_line
-            && used + further + (self.line.len() + 1) * ENTRY_BYTES <= LINE_BYTES
+            && used + further + (self.line.len() + 1) * MAX_ENTRY_BYTES <= MAX_QUEUE_BYTES
     }
 }
 

@@ -14,7 +14,7 @@ use crate::waiter::LEASE;
 use crate::{Ahead, ClaimId, Enter, Fence, Fences, Left, Line, Moment, Place, Terms, Waiting};
 
 /// A waiter learns of its turn by reading, but re-enters after this time at the latest.
-const RECHECK: Duration = Duration::from_mins(1);
+const REENTER_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The result of [`decide`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -99,10 +99,10 @@ impl Writer {
         beat: u64,
     ) -> Plan {
         let mut step = Transaction::begin(self, view, bounds, now, beat);
-        let (mut answers, mut needs_line, mut leaves) = (Vec::new(), false, false);
+        let (mut responses, mut needs_line, mut leaves) = (Vec::new(), false, false);
         for (index, operation) in operations.into_iter().enumerate() {
             let is_for_waiter = self.only_for_waiters.contains(&index);
-            answers.push(match operation {
+            responses.push(match operation {
                 Operation::Revoke(id) if is_for_waiter && step.state.is_granted(*id) => {
                     Response::Done(false)
                 }
@@ -115,10 +115,10 @@ impl Writer {
             leaves |= matches!(operation, Operation::Leave(_));
         }
         let may_be_stale = bounds.stale_reads || self.must_confirm || view.is_behind();
-        let confirms = may_be_stale && !answers.is_empty();
+        let confirms = may_be_stale && !responses.is_empty();
         let Some(before) = &view.state else {
             if !confirms && step.state == RegisterState::default() {
-                return Plan::Answer(answers);
+                return Plan::Answer(responses);
             }
             let written = view.latest(now, bounds);
             let state = RegisterState { written, ..RegisterState::default() };
@@ -127,10 +127,10 @@ impl Writer {
         // An inspection also writes if it omits an expired claim. Otherwise an in-flight renewal
         // could revive a claim that a client has already seen disappear.
         let changes = step.renews || (needs_line && step.state != *before);
-        if changes || leaves || confirms || (self.is_in_doubt && !answers.is_empty()) {
-            Plan::Write(step.end(), answers)
+        if changes || leaves || confirms || (self.is_in_doubt && !responses.is_empty()) {
+            Plan::Write(step.end(), responses)
         } else {
-            Plan::Answer(answers)
+            Plan::Answer(responses)
         }
     }
 
@@ -166,7 +166,7 @@ struct Transaction<'a> {
     /// Another program's holder, which is at the front of the queue and takes all units.
     foreign: Option<&'a Foreign>,
     renews: bool,
-    leads: bool,
+    updates_hold: bool,
 }
 
 impl<'a> Transaction<'a> {
@@ -185,8 +185,17 @@ impl<'a> Transaction<'a> {
             state.line.iter_mut().for_each(|entry| entry.is_ousted = entry.fence.is_some());
         }
         let foreign = view.foreign(bounds).filter(|(_, lapse)| *lapse > now).map(|(it, _)| it);
-        let mut step =
-            Self { writer, view, bounds, now, beat, state, foreign, renews: false, leads: false };
+        let mut step = Self {
+            writer,
+            view,
+            bounds,
+            now,
+            beat,
+            state,
+            foreign,
+            renews: false,
+            updates_hold: false,
+        };
         step.grant();
         step
     }
@@ -203,15 +212,16 @@ impl<'a> Transaction<'a> {
         // The identity omits the claim id, because other programs log it.
         let name = |entry: &LineEntry| Some(format!("{}#{}", entry.owner.as_str(), entry.fence?));
         let identity = self.state.holders().find_map(name).unwrap_or_default();
-        let changes_shown =
-            self.leads || identity != self.state.identity || self.view.is_overwritten(self.bounds);
+        let changes_shown = self.updates_hold
+            || identity != self.state.identity
+            || self.view.is_overwritten(self.bounds);
         Update { state: RegisterState { identity, foreign: None, ..self.state }, changes_shown }
     }
 
     fn apply(&mut self, operation: &Operation) -> Response {
         match operation {
             Operation::Enter(ticket, enter, terms) => {
-                self.restamp();
+                self.repair_expiries();
                 self.enter(ticket, *enter, terms.as_ref()).unwrap_or_else(Response::NoEntry)
             }
             Operation::Renew(ticket) => self.change(self.usable(ticket), Self::renew),
@@ -223,7 +233,7 @@ impl<'a> Transaction<'a> {
                 entry.share.units = entry.share.units.min(ticket.claim.units());
             }),
             Operation::Reserve(ticket, count) => {
-                Response::Reserved(self.held(ticket).map(|_| self.draw(*count)))
+                Response::Reserved(self.held(ticket).map(|_| self.issue_fences(*count)))
             }
             Operation::Revoke(id) => {
                 let at = self.state.line.iter().position(|entry| entry.id == *id);
@@ -273,7 +283,9 @@ impl<'a> Transaction<'a> {
                 self.state.line.remove(at);
                 return Ok(Response::Place(Place::Refused(self.ahead(Some(at)))));
             }
-            None => Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: RECHECK }),
+            None => {
+                Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: REENTER_INTERVAL })
+            }
         };
         // The caller measures its lease from this request, so the response needs a write.
         self.renew(at);
@@ -320,7 +332,7 @@ impl<'a> Transaction<'a> {
         entry.renewed = self.view.earliest(self.now);
         entry.until = latest.saturating_add(entry.ttl);
         self.renews = true;
-        self.leads |= entry.fence.is_some();
+        self.updates_hold |= entry.fence.is_some();
     }
 
     /// Renews a waiting claim for the short lease only. Its TTL is kept for the next renewal.
@@ -348,7 +360,7 @@ impl<'a> Transaction<'a> {
             Condition::Held(ticket) => self.held(ticket).is_some(),
         };
         if is_true {
-            let version = Version::new(self.draw(NonZeroU32::MIN).first.get());
+            let version = Version::new(self.issue_fences(NonZeroU32::MIN).first.get());
             let written = Written { value: record.value().into(), version };
             let until = self.latest() + record.keep();
             self.state.record = Some(StoredRecord { written, until });
@@ -358,7 +370,7 @@ impl<'a> Transaction<'a> {
 
     /// Sets `until` for a foreign holder, and for claims whose `until` is impossibly far ahead
     /// because the server's clock was set back. Otherwise new clients would be rejected forever.
-    fn restamp(&mut self) {
+    fn repair_expiries(&mut self) {
         let (latest, delay) = (self.latest(), self.bounds.lapse_delay());
         let is_possible = |until, ttl: Duration| until <= (latest + ttl * 2).saturating_add(delay);
         for entry in &mut self.state.line {
@@ -379,10 +391,10 @@ impl<'a> Transaction<'a> {
         }
         for at in 0..line::holders(self.state.line.iter().map(|entry| entry.share)) {
             if self.state.line[at].fence.is_none() {
-                let fence = self.draw(NonZeroU32::MIN).first;
+                let fence = self.issue_fences(NonZeroU32::MIN).first;
                 let entry = &mut self.state.line[at];
                 (entry.fence, entry.since) = (Some(fence), self.view.estimate(self.now));
-                self.leads = true;
+                self.updates_hold = true;
             }
         }
     }
@@ -390,7 +402,7 @@ impl<'a> Transaction<'a> {
     /// Issues up to `count` fencing tokens. They end at a time that the server's clock has shown,
     /// so tokens issued after a deletion are greater. A coarse clock's reading covers its whole
     /// tick.
-    fn draw(&mut self, count: NonZeroU32) -> Fences {
+    fn issue_fences(&mut self, count: NonZeroU32) -> Fences {
         let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or_default();
         let time = micros(self.writer.presumed_time.unwrap_or(self.view.stamp.time));
         let end_of_step = time.saturating_add(micros(self.bounds.resolution).saturating_sub(1));

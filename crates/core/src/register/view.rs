@@ -10,7 +10,7 @@ use crate::{ClaimId, Moment, Note, Party};
 pub const IDLE: Duration = Duration::from_mins(10);
 
 /// This bound is an assumption. Cleanup never deletes a register this soon.
-const STALEST: Duration = Duration::from_mins(5);
+const MAX_READ_STALENESS: Duration = Duration::from_mins(5);
 
 /// The limits of a service that the rules depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,7 +74,7 @@ pub struct View {
     pub(super) stamp: Timestamp,
     /// The estimated server time when the response arrived. With a coarse clock, several responses
     /// give a better estimate than one.
-    likely: Duration,
+    estimated_time: Duration,
     beats: Vec<(ClaimId, u64, Moment)>,
     shown_since: Moment,
     /// The latency hints that came with beats.
@@ -122,13 +122,13 @@ impl View {
             self.shown_since = stamp.answered;
         }
         let at_sending = self.estimate(stamp.sent).min(stamp.time + bounds.resolution);
-        self.likely = stamp.time.max(at_sending + stamp.answered.since(stamp.sent));
+        self.estimated_time = stamp.time.max(at_sending + stamp.answered.since(stamp.sent));
         let beats = &self.beats;
         let is_in_line = |beat: u64| beats.iter().any(|(_, it, _)| *it == beat);
         self.paces.retain(|(beat, _)| is_in_line(*beat));
         self.own_beats.retain(|beat| is_in_line(*beat));
         self.is_behind = self.own_write.is_some_and(|own| {
-            stamp.time < own.time + STALEST
+            stamp.time < own.time + MAX_READ_STALENESS
                 && !state.as_ref().is_some_and(|state| own.precedes(state, bounds))
         });
         self.greatest_fence = self.greatest_fence.max(state.as_ref().map_or(0, |it| it.fence));
@@ -190,7 +190,7 @@ impl View {
     /// it.
     #[must_use]
     pub fn estimate(&self, now: Moment) -> Duration {
-        self.likely + now.since(self.stamp.answered)
+        self.estimated_time + now.since(self.stamp.answered)
     }
 
     /// Returns the range in which the server's clock should be when a write sent now arrives. Only
@@ -235,8 +235,8 @@ impl View {
     /// Returns the unexpired claims as other clients see them. Holders have a fencing token.
     pub fn parties<'a>(&'a self, bounds: &'a Bounds) -> impl Iterator<Item = Party> + 'a {
         let (line, now) = (self.state.iter().flat_map(|state| &state.line), self.answered());
-        let living = line.filter(move |entry| self.lapses_at(entry, bounds) > now);
-        living.map(move |entry| self.party(entry, now, bounds))
+        let live = line.filter(move |entry| self.lapses_at(entry, bounds) > now);
+        live.map(move |entry| self.party(entry, now, bounds))
     }
 
     /// An upper bound on the responding server's clock, which may run 10% faster than ours.
@@ -299,9 +299,9 @@ impl View {
         let certain =
             (entry.renewed + entry.ttl).min(entry.until).saturating_sub(latest).min(entry.ttl);
         // A coarse clock would report a lease as expired while it still has seconds left.
-        let is_telling = bounds.is_exact() || certain > bounds.lapse_delay();
+        let is_meaningful = bounds.is_exact() || certain > bounds.lapse_delay();
         let left = if self.is_usable(entry) {
-            is_telling.then_some(certain)
+            is_meaningful.then_some(certain)
         } else {
             Some(Duration::ZERO)
         };

@@ -45,10 +45,10 @@ fn a_lease_ends_at_its_ttl_and_not_before() {
     table.enter(start, &session, &exclusive(1), Enter::Wait).unwrap();
     let last = start + TTL - Duration::from_nanos(1);
     assert_eq!(table.inspect(last, &exclusive(1).key).holders.len(), 1);
-    assert_eq!(table.lapses_in(last, &exclusive(1).key), Some(Duration::from_nanos(1)));
+    assert_eq!(table.next_expiry_in(last, &exclusive(1).key), Some(Duration::from_nanos(1)));
     assert_eq!(table.inspect(start + TTL, &exclusive(1).key).holders.len(), 0);
     assert_eq!(table.renew(start + TTL, &session, &[]), Renewed::Ended, "never revived");
-    assert_eq!(table.lapses_in(start + TTL, &exclusive(1).key), None);
+    assert_eq!(table.next_expiry_in(start + TTL, &exclusive(1).key), None);
 }
 
 #[test]
@@ -188,20 +188,24 @@ fn a_read_looks_at_one_record_and_old_ones_do_not_pile_up() {
     let later = Moment::ORIGIN + TTL;
     assert_eq!(table.read(later, &key(0)), None);
     assert_eq!(table.records.len(), 9, "the others were not looked at");
-    for number in 10..10 * MANY {
+    for number in 10..10 * MIN_SWEEP_SIZE {
         write(&mut table, later + TTL * u32::try_from(number).unwrap(), number);
     }
-    assert!(table.records.len() <= MANY, "{}", table.records.len());
+    assert!(table.records.len() <= MIN_SWEEP_SIZE, "{}", table.records.len());
 }
 
 #[test]
 fn a_write_seldom_looks_at_the_records_of_all_keys() {
     let (mut table, record) = (Table::default(), Record::new(b"x", TTL).unwrap());
-    for number in 0..2 * MANY {
+    for number in 0..2 * MIN_SWEEP_SIZE {
         let key = Key::new(&format!("k/{number}")).unwrap();
         assert!(table.write(Moment::ORIGIN, &key, Provided::Unchanged(None), &record));
     }
-    assert_eq!(table.sweep_from, 4 * MANY, "the next look comes after as many new records");
+    assert_eq!(
+        table.sweep_from,
+        4 * MIN_SWEEP_SIZE,
+        "the next look comes after as many new records"
+    );
 }
 
 /// With 100,000 holds, each queue must not allocate room for four claims.
@@ -210,5 +214,5 @@ fn the_line_of_a_lone_hold_has_room_for_one_claim() {
     let mut table = Table::default();
     let session = opened(&mut table, Moment::ORIGIN, "s", TTL);
     table.enter(Moment::ORIGIN, &session, &exclusive(1), Enter::Wait).unwrap();
-    assert_eq!(table.lines[&exclusive(1).key].capacity(), 1);
+    assert_eq!(table.queues[&exclusive(1).key].capacity(), 1);
 }
