@@ -29,15 +29,15 @@ use super::failure::Failure;
 use crate::error::ErrorKind;
 
 /// The next request is batched if this many are in flight, or if the last batch was useful.
-const BUSY: usize = 2;
+const BUSY_THRESHOLD: usize = 2;
 /// Below this size, individual requests cost the server less than a batch.
-const FEWEST: usize = 4;
+const MIN_BATCH_SIZE: usize = 4;
 /// With this many requests in flight, the server stays busy while a batch waits its turn.
-const BACKLOG: usize = 16;
+const BACKLOG_THRESHOLD: usize = 16;
 
 /// When a batch waits for the previous batch.
 #[derive(Clone, Copy)]
-enum Turns {
+enum WaitPolicy {
     Never,
     BehindBacklog,
     Always,
@@ -52,13 +52,13 @@ pub type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
 /// Batches requests of type `Q`, whose responses are of type `A`. For `S`, see [`Failure`].
 pub struct Batches<Q, A, S> {
     most: usize,
-    turns: Turns,
-    under_way: AtomicUsize,
+    wait_policy: WaitPolicy,
+    in_flight: AtomicUsize,
     /// Each completed batch keeps a weak reference to this until its callers have run.
-    answered: Arc<()>,
+    completed: Arc<()>,
     /// Whether the last finished batch had several responses. Its callers resume together, and the
     /// first of them would otherwise see no other request in flight.
-    was_worth_it: AtomicBool,
+    last_was_useful: AtomicBool,
     /// Oldest first. Finished batches are removed when the next one starts.
     begun: Mutex<Vec<Batch<Q, A, S>>>,
 }
@@ -92,7 +92,7 @@ struct BatchTask<Q, A, S> {
 struct BatchContent<Q, A, S> {
     /// `None` after the task has taken the requests.
     requests: Mutex<Option<Vec<Q>>>,
-    answers: OnceLock<BatchAnswers<A, S>>,
+    responses: OnceLock<BatchAnswers<A, S>>,
 }
 
 /// Counts a batched or individual request as in flight until this is dropped.
@@ -118,16 +118,16 @@ where
     #[must_use]
     /// Creates batches of at most `most` requests.
     pub fn of_at_most(most: usize) -> Self {
-        let (under_way, was_worth_it) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let (answered, begun) = (Arc::default(), Mutex::default());
-        Self { most, turns: Turns::Never, under_way, answered, was_worth_it, begun }
+        let (in_flight, last_was_useful) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let (completed, begun) = (Arc::default(), Mutex::default());
+        Self { most, wait_policy: WaitPolicy::Never, in_flight, completed, last_was_useful, begun }
     }
 
     /// Creates batches for group commit. Each is sent when the previous one has its response,
     /// however small it is, so a batch must never wait for a key.
     #[must_use]
     pub fn in_turns(most: usize) -> Self {
-        Self { turns: Turns::Always, ..Self::of_at_most(most) }
+        Self { wait_policy: WaitPolicy::Always, ..Self::of_at_most(most) }
     }
 
     /// Creates batches for a server that responds to a backlog one request at a time.
@@ -137,14 +137,15 @@ where
     /// batch must never wait for a key.
     #[must_use]
     pub fn in_turns_behind_backlog(most: usize) -> Self {
-        Self { turns: Turns::BehindBacklog, ..Self::of_at_most(most) }
+        Self { wait_policy: WaitPolicy::BehindBacklog, ..Self::of_at_most(most) }
     }
 
     /// Counts a request as in flight. Call this for every request of this type.
     pub fn begin(&self) -> UnderWay<'_> {
-        let others = self.under_way.fetch_add(1, Ordering::Relaxed);
-        let is_among_many = others >= BUSY || self.was_worth_it.load(Ordering::Relaxed);
-        UnderWay { count: &self.under_way, is_among_many }
+        let others = self.in_flight.fetch_add(1, Ordering::Relaxed);
+        let is_among_many =
+            others >= BUSY_THRESHOLD || self.last_was_useful.load(Ordering::Relaxed);
+        UnderWay { count: &self.in_flight, is_among_many }
     }
 
     /// Adds a claim's request to a batch and waits for its response. Returns `None` if the request
@@ -163,10 +164,10 @@ where
     {
         let (task, at) = self.join(claim, request, send);
         task.ended.cancelled().await;
-        match task.content.answers.get() {
-            Some(Ok(answers)) => {
-                self.was_worth_it.store(answers.len() > 1, Ordering::Relaxed);
-                Ok(answers.get(at).cloned().flatten())
+        match task.content.responses.get() {
+            Some(Ok(responses)) => {
+                self.last_was_useful.store(responses.len() > 1, Ordering::Relaxed);
+                Ok(responses.get(at).cloned().flatten())
             }
             Some(Err(failure)) => Err(failure.clone()),
             None => {
@@ -215,22 +216,22 @@ where
         }
         begun.retain(|batch| !batch.ended.is_cancelled());
         let mut before = begun.iter().rfind(|batch| batch.runtime == runtime);
-        let takes_turn = match self.turns {
-            Turns::Never => false,
-            Turns::BehindBacklog => {
+        let takes_turn = match self.wait_policy {
+            WaitPolicy::Never => false,
+            WaitPolicy::BehindBacklog => {
                 // One batch per round trip would leave a distant server idle.
                 before = before.filter(|batch| batch.claims.len() < self.most);
-                self.under_way.load(Ordering::Relaxed) >= BACKLOG
+                self.in_flight.load(Ordering::Relaxed) >= BACKLOG_THRESHOLD
             }
-            Turns::Always => true,
+            WaitPolicy::Always => true,
         };
         let turn = takes_turn.then(|| {
             let failed = before.and_then(|batch| Some(batch.turn.as_ref()?.failed.clone()));
             let failed = failed.filter(|failed| !failed.is_cancelled()).unwrap_or_default();
             BatchTurn { after: before.map(|batch| batch.ended.clone()), failed }
         });
-        let answered = Arc::clone(&self.answered);
-        let task = Arc::new(BatchTask::begin(request, self.most, turn.clone(), answered, send));
+        let completed = Arc::clone(&self.completed);
+        let task = Arc::new(BatchTask::begin(request, self.most, turn.clone(), completed, send));
         let (mut claims, ended) = (Vec::with_capacity(self.most), task.ended.clone());
         claims.push(claim);
         begun.push(Batch { runtime, claims, ended, turn, task: Arc::downgrade(&task) });
@@ -243,7 +244,7 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
         first: Q,
         most: usize,
         turn: Option<BatchTurn>,
-        answered: Arc<()>,
+        completed: Arc<()>,
         send: impl FnOnce(Vec<Q>) -> F + Send + 'static,
     ) -> Self
     where
@@ -252,7 +253,7 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
         let mut requests = Vec::with_capacity(most);
         requests.push(first);
         let requests = Mutex::new(Some(requests));
-        let content = Arc::new(BatchContent { requests, answers: OnceLock::new() });
+        let content = Arc::new(BatchContent { requests, responses: OnceLock::new() });
         let ended = CancellationToken::new();
         let (own, ends) = (Arc::clone(&content), ended.clone().drop_guard());
         let task = tokio::spawn(async move {
@@ -262,21 +263,21 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
             // Tokio runs a new task before the other ready tasks, which may have requests too.
             yield_now().await;
             let requests = own.requests.lock().take().unwrap_or_default();
-            let answers = if requests.len() < FEWEST && turn.is_none() {
+            let responses = if requests.len() < MIN_BATCH_SIZE && turn.is_none() {
                 Ok(Vec::new())
             } else {
                 // Boxed, because Tokio copies a new task's future several times.
                 Box::pin(send(requests)).await
             };
-            if let (Err(_), Some(turn)) = (&answers, &turn) {
+            if let (Err(_), Some(turn)) = (&responses, &turn) {
                 turn.failed.cancel();
             }
             // Yield instead of queueing, so that a stalled runtime cannot block the others.
-            let (ahead, _counted) = (Arc::weak_count(&answered), Arc::downgrade(&answered));
+            let (ahead, _counted) = (Arc::weak_count(&completed), Arc::downgrade(&completed));
             for _ in 0..ahead {
                 yield_now().await;
             }
-            own.answers.get_or_init(|| answers);
+            own.responses.get_or_init(|| responses);
             drop(ends);
             // Stay counted until this batch's callers have run.
             yield_now().await;
@@ -324,16 +325,16 @@ mod tests {
     fn a_request_goes_alone_while_few_are_under_way() {
         let batches = Numbers::of_at_most(MOST);
         for _ in 0..2 {
-            let under_way = [(); 4].map(|()| batches.begin());
-            assert_eq!(under_way.map(|request| request.is_among_many), [false, false, true, true]);
+            let in_flight = [(); 4].map(|()| batches.begin());
+            assert_eq!(in_flight.map(|request| request.is_among_many), [false, false, true, true]);
         }
     }
 
     #[tokio::test]
     async fn each_request_of_a_moment_gets_its_own_answer() {
         let batches = Numbers::of_at_most(MOST);
-        let answers = join_all((0..70).map(|number| ask(&batches, number))).await;
-        for (number, answer) in (0_u8..).zip(answers) {
+        let responses = join_all((0..70).map(|number| ask(&batches, number))).await;
+        for (number, answer) in (0_u8..).zip(responses) {
             let size = if usize::from(number) < MOST { MOST } else { 70 - MOST };
             assert_eq!(answer, number.is_multiple_of(2).then_some((number, size)));
         }
@@ -418,7 +419,7 @@ mod tests {
     async fn requests_that_come_one_by_one_form_a_batch_behind_a_backlog() {
         let batches = Numbers::in_turns_behind_backlog(MOST);
         assert_eq!(ask(&batches, 0).await, None, "without a backlog, it goes alone");
-        let _backlog = [(); BACKLOG].map(|()| batches.begin());
+        let _backlog = [(); BACKLOG_THRESHOLD].map(|()| batches.begin());
         let (answer, mut callers) = (CancellationToken::new(), Vec::new());
         let answered = answer.clone();
         let send = async move |numbers: Vec<u8>| {
@@ -433,11 +434,15 @@ mod tests {
                 yield_now().await;
             }
         }
-        let later = join_all([200; FEWEST].map(|number| ask(&batches, number))).await;
-        assert_eq!(later, [Some((200, FEWEST)); FEWEST], "no batch waits for a full one");
+        let later = join_all([200; MIN_BATCH_SIZE].map(|number| ask(&batches, number))).await;
+        assert_eq!(
+            later,
+            [Some((200, MIN_BATCH_SIZE)); MIN_BATCH_SIZE],
+            "no batch waits for a full one"
+        );
         answer.cancel();
-        let answers = join_all(callers).await.into_iter();
-        let sizes: Vec<_> = answers.map(|answer| answer.unwrap().unwrap().1).collect();
+        let responses = join_all(callers).await.into_iter();
+        let sizes: Vec<_> = responses.map(|answer| answer.unwrap().unwrap().1).collect();
         assert_eq!(sizes, [&[1][..], &[MOST; MOST]].concat());
     }
 
@@ -482,8 +487,8 @@ mod tests {
         assert!(idle.block_on(async { poll!(&mut stalled) }).is_pending());
         busy.block_on(async {
             let asking = join_all((0..8).map(|number| ask(&batches, number)));
-            let answers = tokio::time::timeout(std::time::Duration::from_mins(1), asking).await;
-            assert_eq!(answers.expect("they have a batch of their own")[0], Some((0, 8)));
+            let responses = tokio::time::timeout(std::time::Duration::from_mins(1), asking).await;
+            assert_eq!(responses.expect("they have a batch of their own")[0], Some((0, 8)));
         });
         drop(stalled);
         assert_eq!(batches.outwait(id(100)).now_or_never(), Some(()), "its batch is never sent");

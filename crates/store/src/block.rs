@@ -16,13 +16,13 @@ use leasehold_core::{Fence, Fences};
 /// The number of fencing tokens per commit.
 pub const EACH: u32 = 256;
 /// The first commit that owns only one token.
-const SINGLE: u64 = 1 << 44;
+const SINGLE_FENCE_FROM: u64 = 1 << 44;
 
 /// Returns the fencing token for the grant that this commit proves.
 #[must_use]
 pub fn first(commit: i64) -> Fence {
     let number = commit.unsigned_abs();
-    let after = number.saturating_sub(SINGLE);
+    let after = number.saturating_sub(SINGLE_FENCE_FROM);
     Fence::new((number - after) * u64::from(EACH) + after)
 }
 
@@ -43,7 +43,7 @@ pub fn spare(fence: Fence) -> Option<Fences> {
 /// Returns the commit that owns this token.
 #[must_use]
 pub fn commit(fence: Fence) -> i64 {
-    let after = fence.get().saturating_sub(SINGLE * u64::from(EACH));
+    let after = fence.get().saturating_sub(SINGLE_FENCE_FROM * u64::from(EACH));
     let number = (fence.get() - after) / u64::from(EACH) + after;
     i64::try_from(number).unwrap_or(i64::MAX)
 }
@@ -52,7 +52,7 @@ pub fn commit(fence: Fence) -> i64 {
 mod tests {
     use super::*;
 
-    const ONCE: i64 = SINGLE.cast_signed();
+    const ONCE: i64 = SINGLE_FENCE_FROM.cast_signed();
 
     #[test]
     fn the_fences_of_a_commit_end_before_the_next_one() {

@@ -54,13 +54,13 @@ pub fn wall() -> Duration {
 /// Tokio's timers do not count suspended time, so this checks the clock every second. It is cancel
 /// safe.
 pub async fn sleep_until(moment: Moment) {
-    const LOOK: Duration = Duration::from_secs(1);
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
     loop {
         let left = moment.since(now());
         if left.is_zero() {
             return;
         }
-        tokio::time::sleep(left.min(LOOK)).await;
+        tokio::time::sleep(left.min(POLL_INTERVAL)).await;
     }
 }
 
@@ -79,7 +79,7 @@ mod simulated {
     use tokio::time::Instant;
 
     /// Simulations start around 2020, because fencing tokens and jobs follow the wall clock.
-    const BEGINS: Duration = Duration::from_hours(24 * 365 * 50);
+    const START_TIME: Duration = Duration::from_hours(24 * 365 * 50);
 
     thread_local! {
         static SINCE: Cell<Option<Instant>> = const { Cell::new(None) };
@@ -110,7 +110,7 @@ mod simulated {
 
     pub(super) fn now() -> Option<Moment> {
         let since = SINCE.get()?;
-        Some(Moment::ORIGIN + BEGINS + Instant::now().saturating_duration_since(since))
+        Some(Moment::ORIGIN + START_TIME + Instant::now().saturating_duration_since(since))
     }
 }
 

@@ -3,12 +3,12 @@
 //! The application supplies a [`CredentialsProvider`], or the URL names a file. A store performs
 //! every login through its [`Authenticator`].
 
-mod answer;
 mod authenticator;
+mod output;
 mod provider;
 mod schedule;
 mod source;
 
-pub use self::answer::Credentials;
 pub use self::authenticator::{Account, Authenticator};
+pub use self::output::Credentials;
 pub use self::provider::CredentialsProvider;

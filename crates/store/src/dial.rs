@@ -37,11 +37,15 @@ pub async fn dial_with_ends(
     let ends = stream.local_addr().ok().zip(stream.peer_addr().ok());
     match tls {
         None => Ok((Box::new(stream), ends)),
-        Some(tls) => Ok((secure(stream, host, tls).await?, ends)),
+        Some(tls) => Ok((tls_handshake(stream, host, tls).await?, ends)),
     }
 }
 
-async fn secure(stream: TcpStream, host: &str, tls: &Tls) -> Result<Box<dyn Stream>, Failure> {
+async fn tls_handshake(
+    stream: TcpStream,
+    host: &str,
+    tls: &Tls,
+) -> Result<Box<dyn Stream>, Failure> {
     let name = url::without_zone(host).to_owned();
     let name = ServerName::try_from(name).map_err(|error| {
         let detail = format!("{host:?} is not a valid name for a TLS certificate");
@@ -51,20 +55,20 @@ async fn secure(stream: TcpStream, host: &str, tls: &Tls) -> Result<Box<dyn Stre
     let verifier = tls::verifier(tls.ca.as_deref(), "ca", &provider)?;
     let config = tls::client(provider, verifier, tls.identity.as_ref())?;
     let stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await;
-    Ok(Box::new(stream.map_err(insecure)?))
+    Ok(Box::new(stream.map_err(handshake_failure)?))
 }
 
 /// Converts an I/O error from a connection that failed or was closed.
 #[must_use]
 pub fn unreachable(error: io::Error) -> Failure {
-    explained(error, NO_CONNECTION)
+    classify_io_error(error, NO_CONNECTION)
 }
 
-fn insecure(error: io::Error) -> Failure {
-    explained(error, "the TLS handshake failed. Check that this port uses TLS")
+fn handshake_failure(error: io::Error) -> Failure {
+    classify_io_error(error, "the TLS handshake failed. Check that this port uses TLS")
 }
 
-fn explained(error: io::Error, otherwise: &str) -> Failure {
+fn classify_io_error(error: io::Error, otherwise: &str) -> Failure {
     let failure = match tls::refused_certificate(&error, "ca") {
         Some(detail) => Failure::new(ErrorKind::Denied, detail),
         None => Failure::new(ErrorKind::Unavailable, otherwise),

@@ -9,7 +9,7 @@ use crate::clock;
 use crate::error::Result;
 
 /// This is enough for a median, but few enough for a server on another continent.
-const EXCHANGES: u32 = 8;
+const ROUND_TRIP_SAMPLES: u32 = 8;
 
 /// Lets a store check its own servers.
 #[async_trait]
@@ -221,19 +221,19 @@ impl Examined {
     where
         F: Future<Output = Result<Option<u64>, E>>,
     {
-        let mut spans = [Duration::ZERO; EXCHANGES as usize];
+        let mut spans = [Duration::ZERO; ROUND_TRIP_SAMPLES as usize];
         for span in &mut spans {
             let (wall, sent) = (clock::wall_micros(), clock::now());
-            let told = exchange().await?;
+            let server_time = exchange().await?;
             *span = clock::now().since(sent);
-            let offset = told.map(|told| offset(wall, *span, told));
+            let offset = server_time.map(|server_time| offset(wall, *span, server_time));
             let offsets = self.clock.into_iter().chain(offset);
             self.clock = offsets.min_by_key(|offset| offset.uncertainty);
         }
         spans.sort_unstable();
         let [min, .., max] = spans;
         let median = spans[(spans.len() - 1) / 2];
-        self.round_trip = Some(RoundTrip { exchanges: EXCHANGES, min, median, max });
+        self.round_trip = Some(RoundTrip { exchanges: ROUND_TRIP_SAMPLES, min, median, max });
         Ok(self)
     }
 }
@@ -289,10 +289,10 @@ pub struct Probe {
 }
 
 /// Estimates a clock's offset from a round trip that started at `wall` and took `span`.
-fn offset(wall: u64, span: Duration, told: u64) -> ClockOffset {
+fn offset(wall: u64, span: Duration, server_time: u64) -> ClockOffset {
     let half = span / 2;
     let middle = i128::from(wall) + i128::try_from(half.as_micros()).unwrap_or(i128::MAX);
-    let ahead = i128::from(told) - middle;
+    let ahead = i128::from(server_time) - middle;
     let limit = if ahead < 0 { i64::MIN + 1 } else { i64::MAX };
     ClockOffset {
         ahead_micros: i64::try_from(ahead).unwrap_or(limit),

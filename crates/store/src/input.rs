@@ -41,9 +41,9 @@ pub fn read_text(from: impl Read) -> io::Result<String> {
 /// Like [`read_text`], but without UTF-8 validation, for formats that allow any encoding in
 /// comments.
 pub fn read_bytes(from: impl Read) -> io::Result<Vec<u8>> {
-    let (mut bytes, most) = (Vec::new(), MAX_MIB << 20);
-    from.take(most as u64 + 1).read_to_end(&mut bytes)?;
-    if bytes.len() > most {
+    let (mut bytes, max_bytes) = (Vec::new(), MAX_MIB << 20);
+    from.take(max_bytes as u64 + 1).read_to_end(&mut bytes)?;
+    if bytes.len() > max_bytes {
         return Err(invalid(format!("it exceeds the limit of {MAX_MIB} MiB")));
     }
     // Without a byte order mark, detect UTF-16 by the zero bytes in the first two characters.
@@ -120,10 +120,10 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
     let (words, name) = (name.to_lowercase(), letters(name));
     let distance = |known: &str| {
         let known_letters = letters(known);
-        let slips = strsim::osa_distance(&name, &known_letters);
+        let edits = strsim::osa_distance(&name, &known_letters);
         let is_longer = words.strip_prefix(known).is_some_and(|end| end.starts_with(['_', '-']));
         let is_shorter = name.len() > 3 && known_letters.starts_with(&name);
-        (slips <= known_letters.len().div_ceil(5) || is_longer || is_shorter).then_some(slips)
+        (edits <= known_letters.len().div_ceil(5) || is_longer || is_shorter).then_some(edits)
     };
     known.into_iter().filter_map(|known| Some((distance(known)?, known))).min().map(|(_, it)| it)
 }

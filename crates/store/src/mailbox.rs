@@ -18,7 +18,7 @@ pub struct Mailbox {
 /// response and the call to `changed` is not lost.
 #[derive(Debug, Default)]
 struct Slot {
-    told: Notify,
+    changed: Notify,
     nudged: Notify,
     place: Mutex<Option<Place>>,
 }
@@ -40,14 +40,14 @@ impl Mailbox {
     /// server may have forgotten a grant that it announced.
     pub fn expect(&self, claim: ClaimId) {
         if let Some(old) = self.claims.lock().insert(claim, Arc::default()) {
-            old.told.notify_waiters();
+            old.changed.notify_waiters();
         }
     }
 
     /// Stops buffering notifications for a claim that was granted, rejected or removed.
     pub fn forget(&self, claim: ClaimId) {
         if let Some(slot) = self.claims.lock().remove(&claim) {
-            slot.told.notify_waiters();
+            slot.changed.notify_waiters();
         }
     }
 
@@ -65,7 +65,7 @@ impl Mailbox {
     pub fn tell(&self, claim: ClaimId, place: Option<Place>) {
         if let Some(slot) = self.claims.lock().get(&claim) {
             *slot.place.lock() = place;
-            slot.told.notify_one();
+            slot.changed.notify_one();
         }
     }
 
@@ -73,12 +73,12 @@ impl Mailbox {
     /// another task reads. If the claim has re-entered by then, the status may be stale and is
     /// omitted.
     pub fn tell_later(self: &Arc<Self>, claim: ClaimId) -> impl FnOnce(Option<Place>) + use<> {
-        let (mailbox, asked) = (Arc::clone(self), self.claims.lock().get(&claim).cloned());
+        let (mailbox, original) = (Arc::clone(self), self.claims.lock().get(&claim).cloned());
         move |place| {
             if let Some(slot) = mailbox.claims.lock().get(&claim) {
-                let is_same = asked.is_some_and(|asked| Arc::ptr_eq(&asked, slot));
+                let is_same = original.is_some_and(|original| Arc::ptr_eq(&original, slot));
                 *slot.place.lock() = place.filter(|_| is_same);
-                slot.told.notify_one();
+                slot.changed.notify_one();
             }
         }
     }
@@ -105,7 +105,7 @@ impl Mailbox {
     pub fn tell_all(&self) {
         for slot in self.claims.lock().values() {
             *slot.place.lock() = None;
-            slot.told.notify_one();
+            slot.changed.notify_one();
         }
         self.disturb_all();
     }
@@ -113,7 +113,7 @@ impl Mailbox {
     /// Resolves when the claim is notified, or immediately for an unknown claim.
     pub async fn told(&self, claim: ClaimId) -> Option<Place> {
         let slot = self.claims.lock().get(&claim).cloned()?;
-        slot.told.notified().await;
+        slot.changed.notified().await;
         slot.place.lock().take()
     }
 

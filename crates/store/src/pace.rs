@@ -16,15 +16,15 @@ use tokio::sync::Notify;
 use crate::{clock, random};
 
 /// Most failures are a single broken connection, so the first attempts have no delay.
-const FREE: u32 = 3;
+const UNTHROTTLED_ATTEMPTS: u32 = 3;
 
-const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const BACKOFF_RANGE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 /// This applies while a hold depends on the connection.
-const HURRIED: Duration = Duration::from_millis(20);
+const MAX_URGENT_DELAY: Duration = Duration::from_millis(20);
 
 /// If no new connection was needed for this long, the last one is assumed to have worked.
-const QUIET: Duration = Duration::from_secs(10);
+const RESET_AFTER: Duration = Duration::from_secs(10);
 
 /// Throttles connection attempts to one server. Clones share their state.
 #[derive(Debug, Clone, Default)]
@@ -77,7 +77,7 @@ impl Pace {
             let mut changed = pin!(self.urgency.changed.notified());
             changed.as_mut().enable();
             let Err(mut wait) = self.take_turn(clock::now()) else { return true };
-            if !self.is_hurried() {
+            if !self.is_urgent() {
                 wait = wait.min(patience.saturating_sub(clock::now().since(began)));
                 if wait.is_zero() {
                     return false;
@@ -109,30 +109,31 @@ impl Pace {
     #[must_use]
     pub fn is_pausing(&self) -> bool {
         let pauses = |attempts: &Attempts| clock::now() < attempts.last + attempts.pause;
-        !self.is_hurried() && self.attempts.lock().as_ref().is_some_and(pauses)
+        !self.is_urgent() && self.attempts.lock().as_ref().is_some_and(pauses)
     }
 
-    fn is_hurried(&self) -> bool {
+    fn is_urgent(&self) -> bool {
         self.urgency.requests.load(Ordering::Acquire) > 0
     }
 
     /// Counts an attempt, or returns the remaining delay.
     fn take_turn(&self, now: Moment) -> Result<(), Duration> {
         let mut attempts = self.attempts.lock();
-        attempts.take_if(|attempts| now.since(attempts.last) >= QUIET);
+        attempts.take_if(|attempts| now.since(attempts.last) >= RESET_AFTER);
         let attempts = attempts.get_or_insert_with(|| Attempts {
             count: 0,
             last: now,
             pause: Duration::ZERO,
-            backoff: random::backoff(PAUSES),
+            backoff: random::backoff(BACKOFF_RANGE),
         });
-        let pause = if self.is_hurried() { attempts.pause.min(HURRIED) } else { attempts.pause };
+        let pause =
+            if self.is_urgent() { attempts.pause.min(MAX_URGENT_DELAY) } else { attempts.pause };
         let rest = (attempts.last + pause).since(now);
         if !rest.is_zero() {
             return Err(rest);
         }
         (attempts.count, attempts.last) = (attempts.count.saturating_add(1), now);
-        if attempts.count >= FREE {
+        if attempts.count >= UNTHROTTLED_ATTEMPTS {
             attempts.pause = attempts.backoff.next_wait();
         }
         Ok(())
@@ -159,7 +160,10 @@ mod tests {
         let [one, other] = [(); 2].map(|()| attempts(&Pace::default(), Moment::ORIGIN, 20));
         assert_eq!(one[..3], [Moment::ORIGIN; 3]);
         for pair in one[9..].windows(2) {
-            assert!((PAUSES.1 / 2..=PAUSES.1).contains(&pair[1].since(pair[0])), "{pair:?}");
+            assert!(
+                (BACKOFF_RANGE.1 / 2..=BACKOFF_RANGE.1).contains(&pair[1].since(pair[0])),
+                "{pair:?}"
+            );
         }
         assert_ne!(one, other);
     }
@@ -171,15 +175,15 @@ mod tests {
         let last = attempts(&server, Moment::ORIGIN, 20)[19];
         assert_eq!(handle.take_turn(last), Ok(()), "each server has its own pauses");
         let hurry = handle.hurry();
-        assert_eq!(server.take_turn(last), Err(HURRIED));
+        assert_eq!(server.take_turn(last), Err(MAX_URGENT_DELAY));
         drop(hurry);
-        assert!(server.take_turn(last).is_err_and(|rest| rest >= PAUSES.1 / 2));
+        assert!(server.take_turn(last).is_err_and(|rest| rest >= BACKOFF_RANGE.1 / 2));
     }
 
     #[test]
     fn a_served_request_or_a_quiet_time_ends_the_pauses() {
         let pace = Pace::default();
-        let later = attempts(&pace, Moment::ORIGIN, 20)[19] + QUIET;
+        let later = attempts(&pace, Moment::ORIGIN, 20)[19] + RESET_AFTER;
         assert_eq!(attempts(&pace, later, 3), [later; 3]);
         pace.reset();
         assert_eq!(attempts(&pace, later, 3), [later; 3]);

@@ -11,7 +11,7 @@ mod port;
 pub use port::Port;
 
 /// RFC 8305, section 5, recommends this value.
-const STAGGER: Duration = Duration::from_millis(250);
+const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 /// Connects to any responsive address of `host`. The caller is responsible for the timeout.
 pub async fn tcp(host: &str, port: u16) -> io::Result<TcpStream> {
@@ -55,7 +55,7 @@ where
                 Ok(found) => return Ok(found),
                 Err(failure) => failures.push(failure),
             },
-            () = tokio::time::sleep(STAGGER), if more => {}
+            () = tokio::time::sleep(CONNECTION_ATTEMPT_DELAY), if more => {}
         }
     }
 }

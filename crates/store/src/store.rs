@@ -213,7 +213,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// Returns `false`, and has no effect, if the claim does not hold. This is idempotent.
     async fn amend(&self, _session: &SessionId, claim: &Claim) -> Result<bool> {
         let detail = "this store cannot modify a hold. Use a different store";
-        lacking(self, "modify the hold on", detail, &claim.key)
+        unsupported(self, "modify the hold on", detail, &claim.key)
     }
 
     /// Reserves fencing tokens for a hold that is handed from task to task within its process.
@@ -240,7 +240,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// Returns a key's record and the store's time. A record is independent of its key's queue,
     /// except for [`Provided::Held`].
     async fn read(&self, key: &Key) -> Result<Reading> {
-        lacking(self, "read the record of", NO_RECORDS, key)
+        unsupported(self, "read the record of", NO_RECORDS, key)
     }
 
     /// Atomically writes a key's record if the `provided` condition is met, and returns whether it
@@ -248,7 +248,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     ///
     /// This is not idempotent. After an unknown outcome, read the record and compare.
     async fn write(&self, key: &Key, _provided: Provided<'_>, _record: &Record) -> Result<bool> {
-        lacking(self, "write the record of", NO_RECORDS, key)
+        unsupported(self, "write the record of", NO_RECORDS, key)
     }
 
     /// Atomically writes the key's record and releases the hold, if the mutex `claim` holds the
@@ -258,7 +258,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// writer uses the same bytes. The store may discard the key's last fencing token, so that only
     /// the record takes up space.
     async fn seal(&self, _session: &SessionId, claim: &Claim, _record: &Record) -> Result<bool> {
-        lacking(self, "seal", "this store cannot do this atomically", &claim.key)
+        unsupported(self, "seal", "this store cannot do this atomically", &claim.key)
     }
 
     /// Returns the keys under `prefix` that have a record, in any order, each with an upper bound
@@ -298,7 +298,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// Like [`Store::revoke`], but only if the claim is waiting. The check and the removal are
     /// atomic, so a hold is never revoked. Returns `false` if the claim holds or is gone.
     async fn revoke_waiter(&self, key: &Key, _claim: &ClaimId) -> Result<bool> {
-        lacking(self, "remove a waiter for", "this store cannot do this atomically", key)
+        unsupported(self, "remove a waiter for", "this store cannot do this atomically", key)
     }
 
     /// Returns a key's holders and waiters.
@@ -344,7 +344,7 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
 
 const NO_RECORDS: &str = "this store does not keep records. Use a different store";
 
-fn lacking<T>(
+fn unsupported<T>(
     store: &(impl fmt::Display + ?Sized),
     attempt: &'static str,
     detail: &'static str,

@@ -15,11 +15,11 @@ use crate::error::ErrorKind;
 use crate::input::{self, shown};
 
 mod form;
-mod refusal;
+mod rejection;
 mod trust;
 
 pub use form::{conversion, explicit_curve};
-pub use refusal::refused_certificate;
+pub use rejection::refused_certificate;
 use trust::Trust;
 pub use trust::{any_certificate, any_name, any_server};
 
@@ -45,7 +45,7 @@ pub fn verifier(
         None => (system_authorities(option)?, Vec::new()),
         Some(path) => {
             let named = certificates(path)?;
-            (trusting(path, &named)?, named)
+            (root_store(path, &named)?, named)
         }
     };
     let chain = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
@@ -91,7 +91,7 @@ pub fn client(
     })
 }
 
-fn trusting(path: &Path, named: &[CertificateDer<'static>]) -> Result<RootCertStore, Failure> {
+fn root_store(path: &Path, named: &[CertificateDer<'static>]) -> Result<RootCertStore, Failure> {
     let mut roots = RootCertStore::empty();
     for certificate in named {
         roots.add(certificate.clone()).map_err(|error| unreadable(path, error))?;

@@ -140,7 +140,7 @@ impl<'a> StoreUrl<'a> {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let name =
                 known.iter().chain(unlisted).find(|ours| is_same(ours, name)).ok_or_else(|| {
-                    let hint = hint::instead_of(name, self.scheme, self.secure, known)
+                    let hint = hint::for_unknown_option(name, self.scheme, self.secure, known)
                         .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
                     let hint = hint.map(|hint| format!(". {hint}")).unwrap_or_default();
                     let (at, known) = (at + 1, known.join(", "));

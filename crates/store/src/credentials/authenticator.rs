@@ -11,8 +11,8 @@ use secrecy::{ExposeSecret, SecretString};
 use serde_json::Value;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::answer::Credentials;
-use super::provider::{CredentialsProvider, SLOW};
+use super::output::Credentials;
+use super::provider::{CredentialsProvider, SLOW_FETCH};
 use super::schedule::Schedule;
 use super::source::Source;
 use crate::error::{ErrorKind, Result};
@@ -22,7 +22,7 @@ use crate::url::{Options, StoreUrl, doubt_of};
 use crate::{clock, input};
 
 /// How long a fetch may delay a login that could use the cached credentials.
-const PATIENCE: Duration = Duration::from_millis(250);
+const MAX_LOGIN_DELAY: Duration = Duration::from_millis(250);
 
 /// The user and password for one login.
 #[derive(Debug, Clone, Default)]
@@ -53,11 +53,11 @@ impl PartialEq for Account {
 /// connection inside [`log_in`](Self::log_in).
 #[derive(Debug, Clone, Default)]
 pub struct Authenticator {
-    given: Account,
+    configured: Account,
     provider: Option<CredentialsProvider>,
     can_change: bool,
     needs_user: bool,
-    made: Option<Moment>,
+    created: Option<Moment>,
     logins: Arc<Logins>,
 }
 
@@ -123,7 +123,7 @@ impl Authenticator {
     /// Creates an authenticator whose credentials never change.
     #[must_use]
     pub fn fixed(user: Option<String>, password: Option<SecretString>) -> Self {
-        Self { given: Account { user, password }, ..Self::default() }
+        Self { configured: Account { user, password }, ..Self::default() }
     }
 
     /// Reads the password from the file that an option names. Only `credentials_file` may contain
@@ -145,7 +145,7 @@ impl Authenticator {
                 "the URL has both {first} and {name}. Use only one of them"
             )));
         }
-        Ok(Self { provider: Some(provider), made: Some(clock::now()), ..self.changing() })
+        Ok(Self { provider: Some(provider), created: Some(clock::now()), ..self.changing() })
     }
 
     /// Declares that the store has its own source that may change, such as `.pgpass`.
@@ -158,13 +158,13 @@ impl Authenticator {
     /// changes the name.
     #[must_use]
     pub fn user(&self) -> Option<&str> {
-        self.given.user.as_deref()
+        self.configured.user.as_deref()
     }
 
     /// Returns whether there is a password or a source for one.
     #[must_use]
     pub fn has_password(&self) -> bool {
-        self.given.password.is_some() || self.provider.is_some()
+        self.configured.password.is_some() || self.provider.is_some()
     }
 
     /// Returns whether a later login may use different credentials.
@@ -200,11 +200,12 @@ impl Authenticator {
     pub async fn account(&self) -> Result<Account, Failure> {
         let Some(provider) = &self.provider else { return self.last() };
         let is_stale = provider.0.cache.lock().schedule.is_stale(clock::now());
-        let is_due = is_stale || (provider.0.source.is_file() && !self.is_first_try());
+        let is_due = is_stale || (provider.0.source.is_file() && !self.is_first_attempt());
         if is_due && let Some((began, fetching)) = provider.begin() {
             if provider.last().is_ok() {
                 let _ =
-                    tokio::time::timeout((began + PATIENCE).since(clock::now()), fetching).await;
+                    tokio::time::timeout((began + MAX_LOGIN_DELAY).since(clock::now()), fetching)
+                        .await;
             } else {
                 fetching.await;
             }
@@ -236,31 +237,33 @@ impl Authenticator {
         let mut account = self.account().await.map_err(|failure| {
             let failure =
                 Failure { source: failure.source, ..Failure::new(failure.kind, failure.detail) };
-            self.judge(failure)
+            self.classify_rejection(failure)
         })?;
-        let mut may_repeat = !self.is_first_try();
+        let mut may_retry = !self.is_first_attempt();
         loop {
-            let mut refusal = match Box::pin(attempt(account.clone())).await {
+            let mut rejection = match Box::pin(attempt(account.clone())).await {
                 Err(failure) if failure.kind == ErrorKind::Denied => failure,
                 outcome => return outcome.inspect(|_| self.accepted()),
             };
-            let Some(provider) = &self.provider else { return Err(self.judge(refusal)) };
+            let Some(provider) = &self.provider else {
+                return Err(self.classify_rejection(rejection));
+            };
             if !self.is_outdated(&account) {
-                provider.0.cache.lock().refused();
-                if may_repeat {
+                provider.0.cache.lock().rejected();
+                if may_retry {
                     provider.fetch().await;
                 }
             }
-            if let Some(next) = self.last().ok().filter(|next| may_repeat && *next != account) {
-                (account, may_repeat) = (next, false);
+            if let Some(next) = self.last().ok().filter(|next| may_retry && *next != account) {
+                (account, may_retry) = (next, false);
                 continue;
             }
             let failed = provider.0.cache.lock().failure.as_ref().map(Failure::in_full);
             let more = failed.or_else(|| self.doubt(&account));
             let more =
                 more.unwrap_or_else(|| format!("the password came from {}", provider.0.source));
-            refusal.detail = format!("{} ({more})", refusal.detail);
-            return Err(self.judge(refusal));
+            rejection.detail = format!("{} ({more})", rejection.detail);
+            return Err(self.classify_rejection(rejection));
         }
     }
 
@@ -276,10 +279,11 @@ impl Authenticator {
             return failure;
         }
         let is_replaced = || self.last().is_ok_and(|last| last.user != used.user);
-        let asks = !is_replaced() && (source.is_file() || provider.0.cache.lock().denied());
-        let is_open = asks && Box::pin(tokio::time::timeout(SLOW, provider.fetch())).await.is_err();
-        if is_open || is_replaced() {
-            let state = if is_open { "is being queried for" } else { "names" };
+        let should_fetch = !is_replaced() && (source.is_file() || provider.0.cache.lock().denied());
+        let is_pending = should_fetch
+            && Box::pin(tokio::time::timeout(SLOW_FETCH, provider.fetch())).await.is_err();
+        if is_pending || is_replaced() {
+            let state = if is_pending { "is being queried for" } else { "names" };
             failure.detail =
                 format!("the user lacks a permission, and {source} {state} another user");
             failure.kind = ErrorKind::Unavailable;
@@ -317,20 +321,22 @@ impl Authenticator {
     }
 
     /// Whether the source has just responded for the first login, so that a refetch is pointless.
-    fn is_first_try(&self) -> bool {
-        let Some((provider, made)) = self.provider.as_ref().zip(self.made) else { return false };
-        !self.has_logged_in() && provider.0.cache.lock().schedule.is_fresh(clock::now(), made)
+    fn is_first_attempt(&self) -> bool {
+        let Some((provider, created)) = self.provider.as_ref().zip(self.created) else {
+            return false;
+        };
+        !self.has_logged_in() && provider.0.cache.lock().schedule.is_fresh(clock::now(), created)
     }
 
     fn last(&self) -> Result<Account, Failure> {
-        let Some(provider) = &self.provider else { return Ok(self.given.clone()) };
+        let Some(provider) = &self.provider else { return Ok(self.configured.clone()) };
         self.account_of(provider.last()?).inspect_err(|_| {
-            provider.0.cache.lock().refused();
+            provider.0.cache.lock().rejected();
         })
     }
 
     fn account_of(&self, credentials: Credentials) -> Result<Account, Failure> {
-        let user = credentials.user.or_else(|| self.given.user.clone());
+        let user = credentials.user.or_else(|| self.configured.user.clone());
         if self.needs_user && user.is_none() {
             let detail = "no user is set in the credentials or the URL. Write USER@HOST";
             return Err(Failure::new(ErrorKind::Invalid, detail));
@@ -350,11 +356,11 @@ impl Authenticator {
         }
     }
 
-    fn judge<S>(&self, mut failure: Failure<S>) -> Failure<S> {
+    fn classify_rejection<S>(&self, mut failure: Failure<S>) -> Failure<S> {
         if self.can_change && self.has_logged_in() {
             failure.kind = ErrorKind::Unavailable;
-            let warns = self.logins.warnings.lock().warns(clock::now());
-            if warns {
+            let should_warn = self.logins.warnings.lock().should_warn(clock::now());
+            if should_warn {
                 tracing::warn!("waiting for new credentials: {}", input::message(&failure.detail));
             }
         }

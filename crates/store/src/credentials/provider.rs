@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use super::answer::Credentials;
+use super::output::Credentials;
 use super::schedule::Schedule;
 use super::source::Source;
 use crate::clock;
@@ -20,7 +20,7 @@ use crate::failure::Failure;
 use crate::flight::{self, Flight};
 
 /// A fetch that takes longer than this may be hung.
-pub(super) const SLOW: Duration = Duration::from_secs(2);
+pub(super) const SLOW_FETCH: Duration = Duration::from_secs(2);
 
 /// The source of a store's password: a callback, command or file. Clones share one cache.
 ///
@@ -48,22 +48,22 @@ pub(super) struct Cache {
     pub(super) schedule: Schedule,
     fetching: Option<(Moment, Flight<()>)>,
     /// Cancelled if rejections start while a fetch is in flight.
-    overtaken: CancellationToken,
+    invalidated: CancellationToken,
 }
 
 impl Cache {
-    pub(super) fn refused(&mut self) {
-        if self.schedule.refused(clock::now()) {
-            self.overtaken.cancel();
+    pub(super) fn rejected(&mut self) {
+        if self.schedule.rejected(clock::now()) {
+            self.invalidated.cancel();
         }
     }
 
     /// Records a denied request, and returns whether it justifies a fetch.
     pub(super) fn denied(&mut self) -> bool {
         if self.schedule.denied(clock::now()) {
-            self.overtaken.cancel();
+            self.invalidated.cancel();
         }
-        self.schedule.doubts_denial()
+        self.schedule.should_fetch_after_denial()
     }
 
     /// Whether logins depend on the fetch in flight.
@@ -138,24 +138,26 @@ impl CredentialsProvider {
         let (mut cache, now) = (self.0.cache.lock(), clock::now());
         // A fetch may have been dropped along with another client's runtime.
         cache.fetching.take_if(|(_, fetching)| fetching.clone().now_or_never().is_some());
-        let may_ask = self.0.source.is_file() || now >= cache.schedule.not_before();
-        if cache.fetching.is_none() && may_ask {
+        let may_fetch = self.0.source.is_file() || now >= cache.schedule.not_before();
+        if cache.fetching.is_none() && may_fetch {
             let (source, provider) = (Arc::clone(&self.0.source), Arc::downgrade(&self.0));
-            cache.overtaken = CancellationToken::new();
-            let overtaken = cache.overtaken.clone().cancelled_owned();
-            let asking = async move {
+            cache.invalidated = CancellationToken::new();
+            let invalidated = cache.invalidated.clone().cancelled_owned();
+            let request = async move {
                 // A hold cannot wait for a hung refresh to time out, so a rejected login restarts
                 // the fetch once, as soon as it has become slow.
-                let answer = tokio::select! {
+                let response = tokio::select! {
                     biased;
-                    answer = source.ask() => answer,
-                    () = overtaken.then(|()| clock::sleep_until(now + SLOW)) => source.ask().await,
+                    response = source.fetch() => response,
+                    () = invalidated.then(|()| clock::sleep_until(now + SLOW_FETCH)) => {
+                        source.fetch().await
+                    }
                 };
                 if let Some(provider) = provider.upgrade() {
-                    provider.keep(answer);
+                    provider.cache_result(response);
                 }
             };
-            cache.fetching = Some((now, flight::begin(asking)));
+            cache.fetching = Some((now, flight::begin(request)));
         }
         cache.fetching.clone()
     }
@@ -179,17 +181,17 @@ impl CredentialsProvider {
 }
 
 impl Provider {
-    fn keep(&self, answer: Result<Credentials, Failure>) {
+    fn cache_result(&self, response: Result<Credentials, Failure>) {
         let (mut cache, now) = (self.cache.lock(), clock::now());
-        (cache.fetching, cache.failure) = (None, answer.as_ref().err().cloned());
-        match answer {
+        (cache.fetching, cache.failure) = (None, response.as_ref().err().cloned());
+        match response {
             Ok(credentials) => {
-                cache.schedule.answered(now, credentials.lifetime);
+                cache.schedule.succeeded(now, credentials.lifetime);
                 cache.credentials = Some(credentials);
             }
             Err(failure) => {
                 cache.schedule.failed(now);
-                if cache.credentials.is_some() && cache.schedule.warns(now) {
+                if cache.credentials.is_some() && cache.schedule.should_warn(now) {
                     drop(cache);
                     tracing::warn!("{}. The previous credentials remain in use", failure.in_full());
                 }

@@ -5,23 +5,24 @@ use std::time::Duration;
 use leasehold_core::Moment;
 
 /// The delay between fetches while logins or fetches are failing.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
+const RETRY_DELAY_RANGE: (Duration, Duration) =
+    (Duration::from_millis(100), Duration::from_secs(30));
 /// These delays are longer, because most denials are intentional.
-const DENIAL_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(1));
+const DENIAL_DELAY_RANGE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(1));
 /// Some tools return the same token until it expires, so its lifetime shrinks with each fetch.
-const LEAST_REFRESH: Duration = Duration::from_secs(1);
+const MIN_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// For a first login, credentials this recent are assumed not to be expired or replaced.
-const FRESH: Duration = Duration::from_secs(10);
-const WARN_EVERY: Duration = Duration::from_secs(10);
+const MAX_FRESH_AGE: Duration = Duration::from_secs(10);
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Schedule {
     /// When the last fetch finished.
-    asked: Option<Moment>,
-    answered: Option<Moment>,
+    last_fetch: Option<Moment>,
+    last_success: Option<Moment>,
     lifetime: Option<Duration>,
-    is_refused: bool,
-    refused_since: Option<Moment>,
+    is_rejected: bool,
+    rejected_since: Option<Moment>,
     failing_since: Option<Moment>,
     /// The first and last denial in a series.
     denials: Option<(Moment, Moment)>,
@@ -29,75 +30,77 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    pub(super) fn answered(&mut self, now: Moment, lifetime: Option<Duration>) {
-        (self.asked, self.answered) = (Some(now), Some(now));
-        (self.is_refused, self.failing_since) = (false, None);
+    pub(super) fn succeeded(&mut self, now: Moment, lifetime: Option<Duration>) {
+        (self.last_fetch, self.last_success) = (Some(now), Some(now));
+        (self.is_rejected, self.failing_since) = (false, None);
         // An expiry in the past may be due to a wrong clock, so let the server decide.
         self.lifetime = lifetime.filter(|lifetime| !lifetime.is_zero());
     }
 
     pub(super) fn failed(&mut self, now: Moment) {
-        self.asked = Some(now);
+        self.last_fetch = Some(now);
         self.failing_since.get_or_insert(now);
     }
 
     /// Returns whether this is the first rejection since a successful login.
-    pub(super) fn refused(&mut self, now: Moment) -> bool {
-        self.is_refused = true;
-        let is_first = self.refused_since.is_none();
+    pub(super) fn rejected(&mut self, now: Moment) -> bool {
+        self.is_rejected = true;
+        let is_first = self.rejected_since.is_none();
         if is_first {
             // The first rejection usually indicates a rotation, so fetch without delay.
-            (self.refused_since, self.asked) = (Some(now), None);
+            (self.rejected_since, self.last_fetch) = (Some(now), None);
         }
         is_first
     }
 
     /// Returns whether this denied request starts a series.
     pub(super) fn denied(&mut self, now: Moment) -> bool {
-        let series = self.denials.filter(|(_, last)| now.since(*last) < DENIAL_PAUSES.1);
+        let series = self.denials.filter(|(_, last)| now.since(*last) < DENIAL_DELAY_RANGE.1);
         self.denials = Some((series.map_or(now, |(first, _)| first), now));
-        self.asked = series.and(self.asked);
+        self.last_fetch = series.and(self.last_fetch);
         series.is_none()
     }
 
-    pub(super) fn doubts_denial(&self) -> bool {
-        self.asked.zip(self.denials).is_none_or(|(asked, (first, last))| {
-            last >= asked + (asked.since(first) / 4).clamp(DENIAL_PAUSES.0, DENIAL_PAUSES.1)
+    pub(super) fn should_fetch_after_denial(&self) -> bool {
+        self.last_fetch.zip(self.denials).is_none_or(|(last_fetch, (first, last))| {
+            last >= last_fetch
+                + (last_fetch.since(first) / 4).clamp(DENIAL_DELAY_RANGE.0, DENIAL_DELAY_RANGE.1)
         })
     }
 
     pub(super) fn accepted(&mut self) {
-        (self.is_refused, self.refused_since) = (false, None);
+        (self.is_rejected, self.rejected_since) = (false, None);
     }
 
     /// Whether there are no cached credentials that are likely to work.
     pub(super) fn is_stale(&self, now: Moment) -> bool {
         let is_expired = |at: Moment| self.lifetime.is_some_and(|lifetime| at + lifetime <= now);
-        self.is_refused || self.answered.is_none_or(is_expired)
+        self.is_rejected || self.last_success.is_none_or(is_expired)
     }
 
     /// Whether the source responded recently, and not before `since`.
     pub(super) fn is_fresh(&self, now: Moment, since: Moment) -> bool {
-        self.answered.is_some_and(|at| at >= since && now.since(at) < FRESH)
+        self.last_success.is_some_and(|at| at >= since && now.since(at) < MAX_FRESH_AGE)
     }
 
     /// The earliest time for the next fetch, which may cost money or create a user. The delay is a
     /// quarter of the outage so far, so it prolongs the outage by at most a quarter.
     pub(super) fn not_before(&self) -> Moment {
-        let trouble = self.refused_since.into_iter().chain(self.failing_since).min();
-        self.asked.zip(trouble).map_or(Moment::ORIGIN, |(asked, since)| {
-            asked + (asked.since(since) / 4).clamp(PAUSES.0, PAUSES.1)
+        let outage_start = self.rejected_since.into_iter().chain(self.failing_since).min();
+        self.last_fetch.zip(outage_start).map_or(Moment::ORIGIN, |(last_fetch, since)| {
+            last_fetch
+                + (last_fetch.since(since) / 4).clamp(RETRY_DELAY_RANGE.0, RETRY_DELAY_RANGE.1)
         })
     }
 
     pub(super) fn refresh_at(&self) -> Option<Moment> {
-        let due = self.answered? + (self.lifetime? / 3 * 2).max(LEAST_REFRESH);
+        let due = self.last_success? + (self.lifetime? / 3 * 2).max(MIN_REFRESH_INTERVAL);
         Some(due.max(self.not_before()))
     }
 
     /// Returns whether a warning is due, and if so records it as logged.
-    pub(super) fn warns(&mut self, now: Moment) -> bool {
-        let is_due = self.warned.is_none_or(|at| now.since(at) >= WARN_EVERY);
+    pub(super) fn should_warn(&mut self, now: Moment) -> bool {
+        let is_due = self.warned.is_none_or(|at| now.since(at) >= WARNING_INTERVAL);
         if is_due {
             self.warned = Some(now);
         }

@@ -15,17 +15,17 @@ use parking_lot::Mutex;
 use secrecy::ExposeSecret as _;
 use tokio::sync::oneshot;
 
-use super::answer::{self, Credentials};
+use super::output::{self, Credentials};
 use crate::error::{ErrorKind, in_full};
 use crate::failure::Failure;
 use crate::input::{self, shown};
 use crate::{clock, url};
 
-const LIMIT: Duration = Duration::from_secs(30);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 /// A thread that is stuck in a read cannot be killed.
-const MOST_THREADS: usize = 16;
+const MAX_THREADS: usize = 16;
 /// Written after a command exits, because a background helper may keep the pipe open.
-const END: &[u8] = b"\0the command has exited\n";
+const END_MARKER: &[u8] = b"\0the command has exited\n";
 
 pub(super) type Outcome = Result<Credentials, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -43,38 +43,38 @@ impl Source {
         matches!(self, Self::PasswordFile(_) | Self::File(_))
     }
 
-    pub(super) async fn ask(self: &Arc<Self>) -> Result<Credentials, Failure> {
-        let asking = async {
-            let Self::Callback(callback) = &**self else { return self.ask_on_thread().await };
+    pub(super) async fn fetch(self: &Arc<Self>) -> Result<Credentials, Failure> {
+        let request = async {
+            let Self::Callback(callback) = &**self else { return self.fetch_on_thread().await };
             let called = AssertUnwindSafe(async { callback().await }).catch_unwind().await;
             let called = called.map_err(|_| self.failed("it panicked"))?;
             called.map_err(|error| self.failed(in_full(&*error)))
         };
-        let Ok(answer) = tokio::time::timeout(LIMIT, asking).await else {
-            return Err(self.unavailable(format!("it did not respond within {LIMIT:?}")));
+        let Ok(response) = tokio::time::timeout(FETCH_TIMEOUT, request).await else {
+            return Err(self.unavailable(format!("it did not respond within {FETCH_TIMEOUT:?}")));
         };
-        let answer = answer?;
-        if answer.password.expose_secret().is_empty() {
+        let response = response?;
+        if response.password.expose_secret().is_empty() {
             return Err(self.failed("its password is empty"));
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// Avoids `spawn_blocking`, because runtime shutdown would wait for a hung task.
-    async fn ask_on_thread(self: &Arc<Self>) -> Result<Credentials, Failure> {
-        if Arc::strong_count(self) > MOST_THREADS {
+    async fn fetch_on_thread(self: &Arc<Self>) -> Result<Credentials, Failure> {
+        if Arc::strong_count(self) > MAX_THREADS {
             return Err(self.unavailable("earlier reads of it are still blocked"));
         }
-        let ((tell, told), running) = (oneshot::channel(), KillOnDrop::default());
+        let ((sender, receiver), running) = (oneshot::channel(), KillOnDrop::default());
         let (source, process) = (Arc::clone(self), Arc::clone(&running.0));
         let thread = std::thread::Builder::new().name("leasehold-login".to_owned());
         let spawned = thread.spawn(move || {
-            drop(tell.send(source.read(&process)));
+            drop(sender.send(source.read(&process)));
             let killed = process.lock().kill();
             drop(killed.map(|mut child| child.wait()));
         });
         spawned.map_err(|error| self.unavailable(error))?;
-        told.await.map_err(|_| self.failed("its thread panicked"))?
+        receiver.await.map_err(|_| self.failed("its thread panicked"))?
     }
 
     /// Blocks until the file has been read or the command has finished.
@@ -90,7 +90,7 @@ impl Source {
             Self::Callback(_) => Err("this store cannot call it".to_owned()),
         };
         let text = text.map_err(|why| self.failed(why))?;
-        answer::parse(&text, clock::wall()).map_err(|why| self.failed(why))
+        output::parse(&text, clock::wall()).map_err(|why| self.failed(why))
     }
 
     fn failed(&self, why: impl fmt::Display) -> Failure {
@@ -118,13 +118,13 @@ impl fmt::Display for Source {
 #[derive(Default)]
 pub(super) struct Process {
     child: Option<Child>,
-    is_given_up: bool,
+    is_cancelled: bool,
 }
 
 impl Process {
     /// Kills the process and its group, and returns it for reaping.
     fn kill(&mut self) -> Option<Child> {
-        self.is_given_up = true;
+        self.is_cancelled = true;
         self.child.take().inspect(|child| drop(Victim::group(child.id()).kill()))
     }
 }
@@ -147,10 +147,10 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
     control::lead_group(command.stdin(Stdio::null()).stdout(stdout).stderr(Stdio::null()));
     let child = command.spawn().map_err(unstarted)?;
     process.lock().child = Some(child);
-    if process.lock().is_given_up {
+    if process.lock().is_cancelled {
         return Err("it was cancelled".to_owned());
     }
-    // Keep the read end open, so that writing `END` cannot raise SIGPIPE.
+    // Keep the read end open, so that writing `END_MARKER` cannot raise SIGPIPE.
     let copy = output.try_clone().map_err(unstarted)?;
     let thread = std::thread::Builder::new().name("leasehold-login".to_owned());
     let reading = thread.spawn(|| read_output(copy)).map_err(unstarted)?;
@@ -163,7 +163,7 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
         };
         process.child = None;
         drop(process);
-        pipe.write_all(END).map_err(|error| format!("its output: {error}"))?;
+        pipe.write_all(END_MARKER).map_err(|error| format!("its output: {error}"))?;
         match ended {
             Ok(status) if !status.success() => {
                 return Err(format!(
@@ -179,8 +179,8 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
 }
 
 fn read_output(output: impl Read) -> io::Result<String> {
-    let most = (input::MAX_MIB as u64 + 1) << 20;
-    let (mut output, mut bytes) = (BufReader::new(output.take(most)), Vec::new());
-    while !bytes.ends_with(END) && output.read_until(b'\n', &mut bytes)? > 0 {}
-    input::read_text(bytes.strip_suffix(END).unwrap_or(&bytes))
+    let max_bytes = (input::MAX_MIB as u64 + 1) << 20;
+    let (mut output, mut bytes) = (BufReader::new(output.take(max_bytes)), Vec::new());
+    while !bytes.ends_with(END_MARKER) && output.read_until(b'\n', &mut bytes)? > 0 {}
+    input::read_text(bytes.strip_suffix(END_MARKER).unwrap_or(&bytes))
 }

@@ -21,22 +21,22 @@ use crate::error::ErrorKind;
 use crate::failure::Failure;
 use crate::url;
 
-const LIMIT: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A probe takes up to three connections. Without a cache, a server that closes every connection
 /// would be probed on every attempt.
-const REMEMBERED: Duration = Duration::from_secs(30);
+const CACHE_TTL: Duration = Duration::from_secs(30);
 
 /// A protocol's name, and the prefix of its URL schemes.
-type Spoken = (&'static str, &'static str);
+type Protocol = (&'static str, &'static str);
 
 /// A host, a port, and whether the URL uses TLS.
-type Question = (String, u16, bool);
+type CacheKey = (String, u16, bool);
 
-static ANSWERED: Mutex<Vec<(Question, Moment, Option<Spoken>)>> = Mutex::new(Vec::new());
+static CACHE: Mutex<Vec<(CacheKey, Moment, Option<Protocol>)>> = Mutex::new(Vec::new());
 
 /// Both a ZooKeeper command and a line that Redis and HTTP servers respond to.
-const LINE: &[u8] = b"srvr / HTTP/1.0\r\n\r\n";
+const TEXT_PROBE: &[u8] = b"srvr / HTTP/1.0\r\n\r\n";
 
 const SSL_REQUEST: &[u8] = b"\x00\x00\x00\x08\x04\xd2\x16\x2f";
 
@@ -52,7 +52,7 @@ const CLIENT_HELLO_BYTES: usize = 5 + 0x0a00;
 const TLS: &str = "TLS";
 
 /// A response prefix, its protocol, and the prefix of that protocol's URL schemes.
-const ANSWERS: &[(&str, &str, &str)] = &[
+const RESPONSE_PREFIXES: &[(&str, &str, &str)] = &[
     ("-", "Redis", "red"),
     ("HTTP/", "HTTP", "etcd"),
     ("Zoo", "ZooKeeper", "zoo"),
@@ -113,8 +113,9 @@ impl Port<'_> {
         let Self { scheme, secure, host, number } = self;
         let tls = url::tls_of(scheme, secure);
         let wants_tls = matches!(tls, Some((true, _)));
-        let asked = tokio::time::timeout(LIMIT, recall(host, number, wants_tls)).await;
-        let (protocol, schemes) = asked.ok()??;
+        let probed =
+            tokio::time::timeout(PROBE_TIMEOUT, probe_cached(host, number, wants_tls)).await;
+        let (protocol, schemes) = probed.ok()??;
         let is_ours = scheme.starts_with(schemes);
         let detail = match tls {
             Some((true, plain)) if is_ours => format!("does not use TLS. Use {plain}://"),
@@ -130,29 +131,29 @@ impl Port<'_> {
     }
 }
 
-async fn recall(host: &str, port: u16, wants_tls: bool) -> Option<Spoken> {
-    let question = (host.to_owned(), port, wants_tls);
+async fn probe_cached(host: &str, port: u16, wants_tls: bool) -> Option<Protocol> {
+    let cache_key = (host.to_owned(), port, wants_tls);
     {
-        let (mut answered, now) = (ANSWERED.lock(), clock::now());
-        answered.retain(|(_, at, _)| now.since(*at) < REMEMBERED);
-        if let Some((.., spoken)) = answered.iter().find(|(asked, ..)| *asked == question) {
-            return *spoken;
+        let (mut cache, now) = (CACHE.lock(), clock::now());
+        cache.retain(|(_, at, _)| now.since(*at) < CACHE_TTL);
+        if let Some((.., detected)) = cache.iter().find(|(probed, ..)| *probed == cache_key) {
+            return *detected;
         }
     }
-    let spoken = ask(host, port, wants_tls).await.ok()?;
-    ANSWERED.lock().push((question, clock::now(), spoken));
-    spoken
+    let detected = probe(host, port, wants_tls).await.ok()?;
+    CACHE.lock().push((cache_key, clock::now(), detected));
+    detected
 }
 
 /// Probes a port's protocol. Fails if the port does not accept connections.
 ///
 /// Each greeting is sent on its own connection until one gets a response, so a server that hangs
 /// receives only one.
-async fn ask(host: &str, port: u16, wants_tls: bool) -> std::io::Result<Option<Spoken>> {
+async fn probe(host: &str, port: u16, wants_tls: bool) -> std::io::Result<Option<Protocol>> {
     let mut hello = CLIENT_HELLO.to_vec();
     hello.resize(CLIENT_HELLO_BYTES, 0);
     // PostgreSQL 17 also responds to a `ClientHello`, so `SSL_REQUEST` goes first.
-    let mut greetings: [&[u8]; 3] = [LINE, SSL_REQUEST, &hello];
+    let mut greetings: [&[u8]; 3] = [TEXT_PROBE, SSL_REQUEST, &hello];
     if wants_tls {
         // The port may speak both, like ZooKeeper with `client.portUnification`.
         greetings.rotate_right(1);
@@ -164,9 +165,11 @@ async fn ask(host: &str, port: u16, wants_tls: bool) -> std::io::Result<Option<S
         };
         // The server may have sent something even if it disconnects during the write.
         let _ = stream.write_all(greeting).await;
-        let mut said = [0; 8];
-        let length = stream.read(&mut said).await.unwrap_or(0);
-        let known = ANSWERS.iter().find(|(begin, ..)| said[..length].starts_with(begin.as_bytes()));
+        let mut response = [0; 8];
+        let length = stream.read(&mut response).await.unwrap_or(0);
+        let known = RESPONSE_PREFIXES
+            .iter()
+            .find(|(begin, ..)| response[..length].starts_with(begin.as_bytes()));
         if let Some(&(_, protocol, schemes)) = known {
             return Ok(Some((protocol, schemes)));
         }

@@ -69,11 +69,11 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let ask = |other: &dyn ServerCertVerifier| {
+        let verify_with = |other: &dyn ServerCertVerifier| {
             other.verify_server_cert(certificate, intermediates, name, ocsp, now)
         };
         match &self.trust {
-            Trust::Authorities { chain, named } => match ask(&**chain) {
+            Trust::Authorities { chain, named } => match verify_with(&**chain) {
                 // The dates were already checked, and have their own errors.
                 Err(Error::InvalidCertificate(CertificateError::Other(_)))
                     if named.iter().any(|named| named.as_ref() == certificate.as_ref()) =>
@@ -84,7 +84,7 @@ impl ServerCertVerifier for Verifier {
                 verified => verified,
             },
             // The name is checked last, after the chain was accepted.
-            Trust::AnyName(authorities) => match ask(&**authorities) {
+            Trust::AnyName(authorities) => match verify_with(&**authorities) {
                 Err(Error::InvalidCertificate(
                     CertificateError::NotValidForName
                     | CertificateError::NotValidForNameContext { .. },

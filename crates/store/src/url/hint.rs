@@ -5,7 +5,7 @@ use crate::input::nearest;
 
 /// Our names for an option (a store has at most one of them), and other clients' names for it, in
 /// lowercase without `_`, `-` or `.`.
-const OTHERS: &[(&[&str], &str)] = &[
+const EQUIVALENT_OPTIONS: &[(&[&str], &str)] = &[
     (&["sslmode"], "tls usessl usetls secure tlsmode requiressl"),
     (&["ca", "sslrootcert"], "ca cacert cacerts cafile sslca sslcacerts sslrootcert tlscafile"),
     (&["cert", "sslcert"], "cert certfile sslcert sslcertfile tlscertfile"),
@@ -16,7 +16,7 @@ const OTHERS: &[(&[&str], &str)] = &[
 ];
 
 /// The advice never quotes `name`, since it may be part of a password.
-pub(super) fn instead_of(
+pub(super) fn for_unknown_option(
     name: &str,
     scheme: &str,
     secure: Option<&str>,
@@ -25,7 +25,10 @@ pub(super) fn instead_of(
     let known = || known.iter().copied().chain(["prefix"]);
     let plain = name.to_lowercase().replace(['_', '-', '.'], "");
     let is_among = |names: &str| names.split(' ').any(|other| other == plain);
-    let ours = OTHERS.iter().filter(|(_, others)| is_among(others)).flat_map(|(ours, _)| *ours);
+    let ours = EQUIVALENT_OPTIONS
+        .iter()
+        .filter(|(_, others)| is_among(others))
+        .flat_map(|(ours, _)| *ours);
     if let Some(ours) = ours.copied().find(|ours| known().any(|known| known == *ours)) {
         return Some(format!("This option is called `{ours}` here"));
     }

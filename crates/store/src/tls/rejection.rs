@@ -8,14 +8,14 @@ use rustls::{AlertDescription, CertificateError, Error};
 /// Explains why a certificate was rejected, or returns `None` for other errors. `option` is the
 /// name of the URL option for the CA file.
 pub fn refused_certificate(error: &(dyn StdError + 'static), option: &str) -> Option<String> {
-    match of_rustls(error)? {
-        Error::InvalidCertificate(reason) => Some(servers(reason, option)),
-        Error::AlertReceived(alert) => ours(*alert),
+    match find_rustls_error(error)? {
+        Error::InvalidCertificate(reason) => Some(explain_server_certificate(reason, option)),
+        Error::AlertReceived(alert) => explain_client_certificate(*alert),
         _ => None,
     }
 }
 
-fn of_rustls<'a>(mut error: &'a (dyn StdError + 'static)) -> Option<&'a Error> {
+fn find_rustls_error<'a>(mut error: &'a (dyn StdError + 'static)) -> Option<&'a Error> {
     loop {
         if let Some(found) = error.downcast_ref::<Error>() {
             return Some(found);
@@ -28,23 +28,23 @@ fn of_rustls<'a>(mut error: &'a (dyn StdError + 'static)) -> Option<&'a Error> {
     }
 }
 
-fn servers(reason: &CertificateError, option: &str) -> String {
+fn explain_server_certificate(reason: &CertificateError, option: &str) -> String {
     use CertificateError as Reason;
     match reason {
         Reason::ExpiredContext { time, not_after } => format!(
             "the server's certificate expired {} ago. Renew it, or check this machine's clock",
-            span(time.as_secs().saturating_sub(not_after.as_secs()))
+            format_duration(time.as_secs().saturating_sub(not_after.as_secs()))
         ),
         Reason::Expired => "the server's certificate has expired. Renew it on the server".into(),
         Reason::NotValidYetContext { time, not_before } => format!(
             "the server's certificate is not valid for another {}. Check this machine's clock",
-            span(not_before.as_secs().saturating_sub(time.as_secs()))
+            format_duration(not_before.as_secs().saturating_sub(time.as_secs()))
         ),
         Reason::NotValidYet => {
             "the server's certificate is not valid yet. Check this machine's clock".into()
         }
         Reason::NotValidForNameContext { expected, presented } => {
-            let presented: Vec<_> = presented.iter().map(|name| plain(name)).collect();
+            let presented: Vec<_> = presented.iter().map(|name| bare_name(name)).collect();
             let names = match presented.len() {
                 0 => "lists no host names (the common name is ignored)".to_owned(),
                 _ => format!("is for {}", presented.join(", ")),
@@ -80,7 +80,7 @@ fn servers(reason: &CertificateError, option: &str) -> String {
     }
 }
 
-fn ours(alert: AlertDescription) -> Option<String> {
+fn explain_client_certificate(alert: AlertDescription) -> Option<String> {
     let detail = match alert {
         AlertDescription::CertificateRequired => {
             "the server requires a client certificate, but the URL does not specify one"
@@ -102,12 +102,12 @@ fn ours(alert: AlertDescription) -> Option<String> {
 }
 
 /// Extracts the name from `DnsName("h")` or `IpAddress(::1)`.
-fn plain(name: &str) -> &str {
+fn bare_name(name: &str) -> &str {
     let within = name.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')')).unwrap_or(name);
     within.trim_matches('"')
 }
 
-fn span(seconds: u64) -> String {
+fn format_duration(seconds: u64) -> String {
     match seconds {
         0..7_200 => format!("{} minutes", seconds / 60),
         7_200..172_800 => format!("{} hours", seconds / 3_600),
