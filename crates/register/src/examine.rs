@@ -13,11 +13,11 @@ use parking_lot::Mutex;
 use crate::format::{self, Nonces};
 use crate::register::{Loaded, Profile, Register, Swapped, Value};
 use crate::service::nonce;
-use crate::throttle::patiently;
+use crate::throttle::retry_if_throttled;
 
 /// The key is fixed, because some services cannot delete it.
-const SCRATCH: &str = "leasehold:doctor";
-const RACERS: usize = 8;
+const RACE_KEY: &str = "leasehold:doctor";
+const CONCURRENT_WRITES: usize = 8;
 
 /// Measures a server, compares the timestamps in its responses, and races eight conditional writes.
 /// Call this from a backend's [`Examine`](leasehold_store::findings::Examine) implementation, and
@@ -29,7 +29,7 @@ pub async fn examine<R: Register>(
     register: &R,
     server: Examined,
 ) -> Result<(Examined, Vec<Finding>), Failure> {
-    let key = Key::new(SCRATCH).expect("a valid key");
+    let key = Key::new(RACE_KEY).expect("a valid key");
     let (server, mut findings) = examine_clocks(register, &key, server).await?;
     findings.insert(1, judge_race(race(register, &key).await));
     Ok((server, findings))
@@ -101,7 +101,7 @@ fn judge_skew(stamps: &[Timestamp], profile: &Profile) -> Finding {
 /// creates the key if it is missing, and the second updates it.
 async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
     register.prepare().await?;
-    let (mut most, mut last) = (0, None);
+    let (mut max_winners, mut last) = (0, None);
     for _ in 0..2 {
         let Loaded { stored, time } = register.read(key).await?;
         let expected = stored.map(|stored| stored.version);
@@ -109,10 +109,11 @@ async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
         let write = || async {
             let nonces = Nonces::default().with(nonce()?, None);
             let text = format::encode(key, &state, &nonces, |_| Pace::default());
-            patiently(|| register.swap(key, expected.as_ref(), Value::new(&text, time))).await
+            retry_if_throttled(|| register.swap(key, expected.as_ref(), Value::new(&text, time)))
+                .await
         };
         let (mut winners, mut failed) = (0, None);
-        for swapped in join_all((0..RACERS).map(|_| write())).await {
+        for swapped in join_all((0..CONCURRENT_WRITES).map(|_| write())).await {
             match swapped {
                 Ok(Swapped::Written { version, .. }) => {
                     (winners, last) = (winners + 1, Some(version));
@@ -121,8 +122,8 @@ async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
                 Err(failure) => failed = Some(failure),
             }
         }
-        most = most.max(winners);
-        if let Some(failure) = failed.filter(|_| most == 0) {
+        max_winners = max_winners.max(winners);
+        if let Some(failure) = failed.filter(|_| max_winners == 0) {
             return Err(failure);
         }
     }
@@ -130,7 +131,7 @@ async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
         // Delete permission is optional.
         let _ = register.delete(key, &version).await;
     }
-    Ok(most)
+    Ok(max_winners)
 }
 
 fn judge_race(winners: Result<usize, Failure>) -> Finding {
@@ -150,8 +151,12 @@ fn judge_race(winners: Result<usize, Failure>) -> Finding {
         }
         Err(failure) => {
             let says = format!("Conditional writes could not be tested: {}.", failure.in_full());
-            let is_refused = failure.kind == ErrorKind::Unsupported;
-            if is_refused { Finding::danger("race", says) } else { Finding::unknown("race", says) }
+            let is_unsupported = failure.kind == ErrorKind::Unsupported;
+            if is_unsupported {
+                Finding::danger("race", says)
+            } else {
+                Finding::unknown("race", says)
+            }
         }
     }
 }

@@ -9,13 +9,13 @@ use leasehold_core::{ClaimId, Moment};
 use leasehold_store::clock;
 use leasehold_store::failure::Failure;
 
-use crate::lane::{About, Lane};
+use crate::key_context::{ClaimScope, KeyContext};
 use crate::register::Register;
 use crate::service::{Service, Snapshot};
 use crate::worker::submit;
 
 /// With a watch, a waiter polls this many times less often.
-const WATCHED: u32 = 10;
+const WATCHED_POLL_FACTOR: u32 = 10;
 
 /// When to read a key again.
 struct NextRead {
@@ -30,13 +30,13 @@ struct NextRead {
 /// Resolves when a waiting claim should enter again.
 pub(crate) async fn until_turn<R: Register>(
     service: &Arc<Service<R>>,
-    lane: &Arc<Lane<R::Version>>,
+    context: &Arc<KeyContext<R::Version>>,
     id: ClaimId,
 ) -> Result<(), Failure> {
     let (poll, mut former_rank) = (service.register.profile().poll, 0);
     loop {
-        let last = lane.last();
-        let writer = lane.state.lock().writer(&service.register.profile());
+        let last = context.last();
+        let writer = context.state.lock().writer(&service.register.profile());
         let Turn::Later { rank, lapse } = writer.turn(&last.view, id, &service.bounds()) else {
             return Ok(());
         };
@@ -50,28 +50,28 @@ pub(crate) async fn until_turn<R: Register>(
         let next = NextRead {
             earliest: after(poll / 20 * rank),
             polled: after(pause),
-            latest: after(pause * WATCHED),
+            latest: after(pause * WATCHED_POLL_FACTOR),
         };
-        newer_than(service, lane, &last, next).await?;
+        newer_than(service, context, &last, next).await?;
     }
 }
 
 /// Resolves when a claim no longer holds.
 pub(crate) async fn until_ended<R: Register>(
     service: &Arc<Service<R>>,
-    lane: &Arc<Lane<R::Version>>,
+    context: &Arc<KeyContext<R::Version>>,
     id: ClaimId,
 ) {
     let profile = service.register.profile();
     loop {
-        let last = lane.last();
+        let last = context.last();
         if !last.view.holds(id, &service.bounds()) {
             return;
         }
         let seen = last.view.answered();
         let due = seen + profile.look;
         let next = NextRead { earliest: seen + profile.poll / 4, polled: due, latest: due };
-        if newer_than(service, lane, &last, next).await.is_err() {
+        if newer_than(service, context, &last, next).await.is_err() {
             // Renewals will report the error.
             tokio::time::sleep(profile.look).await;
         }
@@ -81,25 +81,26 @@ pub(crate) async fn until_ended<R: Register>(
 /// Resolves when the snapshot `last` is replaced, and requests a read when `next` is due.
 async fn newer_than<R: Register>(
     service: &Arc<Service<R>>,
-    lane: &Arc<Lane<R::Version>>,
+    context: &Arc<KeyContext<R::Version>>,
     last: &Arc<Snapshot<R::Version>>,
     next: NextRead,
 ) -> Result<(), Failure> {
-    let mut snapshots = lane.snapshot.subscribe();
+    let mut snapshots = context.snapshot.subscribe();
     let replaced = async { drop(snapshots.wait_for(|it| !Arc::ptr_eq(it, last)).await) };
     let hinted = async {
-        let is_told = match &last.version {
+        let is_notified = match &last.version {
             Some(version) if service.register.profile().watches => {
-                let _watching = lane.watching.lock().await;
-                let told = service.register.changed(&lane.key, version).await;
-                told.inspect_err(
-                    |failure| tracing::debug!(%failure, "watch unavailable, polling instead"),
-                )
-                .is_ok()
+                let _watching = context.watching.lock().await;
+                let notified = service.register.changed(&context.key, version).await;
+                notified
+                    .inspect_err(
+                        |failure| tracing::debug!(%failure, "watch unavailable, polling instead"),
+                    )
+                    .is_ok()
             }
             _ => false,
         };
-        clock::sleep_until(if is_told { next.earliest } else { next.polled }).await;
+        clock::sleep_until(if is_notified { next.earliest } else { next.polled }).await;
     };
     tokio::select! {
         biased;
@@ -107,5 +108,5 @@ async fn newer_than<R: Register>(
         () = clock::sleep_until(next.latest) => {}
         () = hinted => {}
     }
-    submit(service, lane, None, About::LocalClaim).await.map(drop)
+    submit(service, context, None, ClaimScope::LocalClaim).await.map(drop)
 }

@@ -16,13 +16,13 @@ use crate::register::ServerTime;
 
 const FORMAT: u64 = 1;
 /// No clock reaches this fencing token, so a greater one is corrupt and could overflow.
-const GREATEST_FENCE: u64 = 1 << 62;
+const FENCE_LIMIT: u64 = 1 << 62;
 /// The register remembers about this many writers.
-const WRITERS: usize = 16;
+const MAX_NONCES: usize = 16;
 /// Smaller hints are omitted. Hints are stored in milliseconds.
-const QUICK: Duration = Duration::from_millis(20);
+const MIN_LATENCY_HINT: Duration = Duration::from_millis(20);
 /// This excludes the length of the key.
-const CLAIMED_BYTES: u64 = 290;
+const MIN_BYTES_WITH_CLAIM: u64 = 290;
 
 /// The latest write nonces, oldest first and roughly one per writer. They make each value unique,
 /// and show whether an unacknowledged write was applied.
@@ -34,7 +34,7 @@ impl Nonces {
     pub(crate) fn with(&self, nonce: u64, former: Option<u64>) -> Self {
         let mut all: Vec<_> = self.0.iter().copied().filter(|it| Some(*it) != former).collect();
         all.push(nonce);
-        Self(all.split_off(all.len().saturating_sub(WRITERS)))
+        Self(all.split_off(all.len().saturating_sub(MAX_NONCES)))
     }
 
     pub(crate) fn all(&self) -> &[u64] {
@@ -47,7 +47,7 @@ impl Nonces {
 
     /// Whether the nonce of a write made after `earlier` would still be in the list.
     pub(crate) fn reach_back_to(&self, earlier: &Self) -> bool {
-        self.0.len() < WRITERS || earlier.0.iter().any(|nonce| self.contains(*nonce))
+        self.0.len() < MAX_NONCES || earlier.0.iter().any(|nonce| self.contains(*nonce))
     }
 }
 
@@ -122,7 +122,7 @@ pub fn key_of(text: &str) -> Option<Key> {
 /// can use this to skip most unused keys without reading them.
 #[must_use]
 pub fn may_have_claims(key: &Key, bytes: u64) -> bool {
-    bytes >= CLAIMED_BYTES + key.as_str().len() as u64
+    bytes >= MIN_BYTES_WITH_CLAIM + key.as_str().len() as u64
 }
 
 /// A decoded register value.
@@ -192,7 +192,7 @@ impl Document {
             None => None,
         };
         let state = RegisterState {
-            fence: Some(self.fence).filter(|fence| *fence < GREATEST_FENCE)?,
+            fence: Some(self.fence).filter(|fence| *fence < FENCE_LIMIT)?,
             written: Duration::from_micros(self.written),
             line: self.line.iter().map(ClaimJson::entry).collect::<Option<_>>()?,
             record,
@@ -212,7 +212,7 @@ impl Document {
 impl ClaimJson {
     fn of(entry: &LineEntry, pace: Pace) -> Self {
         let hint = |time: Duration| {
-            (time >= QUICK).then(|| u16::try_from(time.as_millis()).unwrap_or(u16::MAX))
+            (time >= MIN_LATENCY_HINT).then(|| u16::try_from(time.as_millis()).unwrap_or(u16::MAX))
         };
         Self {
             id: entry.id.to_hex(),

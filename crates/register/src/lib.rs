@@ -1,21 +1,21 @@
 #![doc = include_str!("../README.md")]
 
+mod concurrency;
 mod examine;
-mod flight;
 mod follow;
 mod format;
-mod lane;
+mod hedge;
+mod key_context;
+mod lost_race;
 mod memory;
 mod options;
 mod outside;
-mod overtaken;
 mod pending;
 mod register;
 mod service;
 mod sessions;
 mod store;
 mod throttle;
-mod traffic;
 mod worker;
 
 pub use examine::{examine, examine_clocks};

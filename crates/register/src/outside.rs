@@ -10,17 +10,17 @@ use leasehold_core::ClaimId;
 use leasehold_core::register::{Operation, RegisterState, Response};
 
 #[derive(Default)]
-pub(crate) struct Outsiders(BTreeMap<ClaimId, Outsider>);
+pub(crate) struct OutsideWaiters(BTreeMap<ClaimId, OutsideWaiter>);
 
 #[derive(Default)]
-struct Outsider {
+struct OutsideWaiter {
     /// The claims that were ahead of it, if it was in the queue.
     ahead: Option<Vec<ClaimId>>,
     /// Whether any write has included it.
     was_sent: bool,
 }
 
-impl Outsiders {
+impl OutsideWaiters {
     pub(crate) fn contains(&self, id: ClaimId) -> bool {
         self.0.contains_key(&id)
     }
@@ -28,18 +28,18 @@ impl Outsiders {
     /// Saves a waiter's queue position.
     pub(crate) fn keep_place(&mut self, id: ClaimId, state: &RegisterState) {
         let ahead = state.line.iter().map(|entry| entry.id).take_while(|it| *it != id).collect();
-        self.0.insert(id, Outsider { ahead: Some(ahead), was_sent: true });
+        self.0.insert(id, OutsideWaiter { ahead: Some(ahead), was_sent: true });
     }
 
     pub(crate) fn kept_places(&self) -> Vec<(ClaimId, Vec<ClaimId>)> {
         self.0.iter().filter_map(|(id, it)| Some((*id, it.ahead.clone()?))).collect()
     }
 
-    pub(crate) fn sends(&mut self, operation: &Operation) {
+    pub(crate) fn mark_sent(&mut self, operation: &Operation) {
         if let Operation::Enter(ticket, ..) = operation
-            && let Some(outsider) = self.0.get_mut(&ticket.claim.id)
+            && let Some(waiter) = self.0.get_mut(&ticket.claim.id)
         {
-            outsider.was_sent = true;
+            waiter.was_sent = true;
         }
     }
 
@@ -50,13 +50,13 @@ impl Outsiders {
 
     /// Records the rules' response, and returns the response for the caller. `was_sent` is true if
     /// an earlier write included the operation.
-    pub(crate) fn answer(
+    pub(crate) fn record_response(
         &mut self,
         operation: &Operation,
-        answer: Response,
+        response: Response,
         was_sent: bool,
     ) -> Response {
-        match (operation, &answer) {
+        match (operation, &response) {
             (Operation::Enter(ticket, ..), Response::Outside(_)) => {
                 self.0.entry(ticket.claim.id).or_default().was_sent |= was_sent;
             }
@@ -71,6 +71,6 @@ impl Outsiders {
             }
             _ => {}
         }
-        answer
+        response
     }
 }

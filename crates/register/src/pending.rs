@@ -8,15 +8,15 @@ use leasehold_store::Effect;
 use leasehold_store::failure::Failure;
 use tokio::sync::oneshot;
 
+use crate::concurrency::Route;
 use crate::format::Nonces;
-use crate::lane::{About, Reply, Request};
+use crate::key_context::{ClaimScope, Reply, Request};
 use crate::throttle::Priority;
-use crate::traffic::Route;
 
 /// This limit applies however many holders are late.
-const LONGEST_YIELD: Duration = Duration::from_secs(4);
+const MAX_YIELD: Duration = Duration::from_secs(4);
 /// How long a key is assumed to stay busy after a snapshot showed a queue.
-const STILL_BUSY: Duration = Duration::from_secs(5);
+const ASSUME_BUSY_FOR: Duration = Duration::from_secs(5);
 
 pub(crate) struct Pending {
     pub(crate) request: Request,
@@ -25,10 +25,10 @@ pub(crate) struct Pending {
     /// The register's nonces before the first write with an unknown outcome.
     pub(crate) before: Option<Nonces>,
     /// Whether one of its writes failed or conflicted, which excludes it from backend batches.
-    pub(crate) is_repeated: bool,
-    pub(crate) insists: bool,
+    pub(crate) is_retried: bool,
+    pub(crate) is_done_yielding: bool,
     /// Keeps the reply channel open for a background request, which has no caller.
-    unheard: Option<oneshot::Receiver<Reply>>,
+    background_receiver: Option<oneshot::Receiver<Reply>>,
 }
 
 impl Pending {
@@ -37,29 +37,30 @@ impl Pending {
             request,
             writes: Vec::new(),
             before: None,
-            is_repeated: false,
-            insists: false,
-            unheard: None,
+            is_retried: false,
+            is_done_yielding: false,
+            background_receiver: None,
         }
     }
 
     /// Creates a request on the worker's own behalf.
-    pub(crate) fn in_background(operation: Operation, made: Moment) -> Self {
+    pub(crate) fn in_background(operation: Operation, created: Moment) -> Self {
         let (reply, replied) = oneshot::channel();
-        let request = Request { operation: Some(operation), about: About::LocalClaim, made, reply };
-        Self { unheard: Some(replied), ..Self::new(request) }
+        let request =
+            Request { operation: Some(operation), scope: ClaimScope::LocalClaim, created, reply };
+        Self { background_receiver: Some(replied), ..Self::new(request) }
     }
 
     pub(crate) const fn is_in_background(&self) -> bool {
-        self.unheard.is_some()
+        self.background_receiver.is_some()
     }
 
     pub(crate) const fn operation(&self) -> Option<&Operation> {
         self.request.operation.as_ref()
     }
 
-    pub(crate) fn answer(self, answer: Option<Response>) {
-        let _ = self.request.reply.send(Ok(answer));
+    pub(crate) fn respond(self, response: Option<Response>) {
+        let _ = self.request.reply.send(Ok(response));
     }
 
     pub(crate) fn fail(self, mut failure: Failure) {
@@ -83,17 +84,17 @@ pub(crate) fn route(requests: &[Pending], view: &View) -> Route {
     };
     if requests.iter().any(|pending| pending.request.is_renewal()) {
         Route::Renewal
-    } else if requests.iter().any(|pending| pending.is_repeated)
+    } else if requests.iter().any(|pending| pending.is_retried)
         || view.state().is_some_and(|state| !state.line.iter().all(leaves))
     {
-        Route::Alone
+        Route::Unbatched
     } else {
         Route::Batch
     }
 }
 
 pub(crate) fn priority(requests: &[Pending], view: &View) -> Priority {
-    if requests.iter().any(|pending| pending.request.is_of_a_holder(view)) {
+    if requests.iter().any(|pending| pending.request.is_from_holder(view)) {
         Priority::Holder
     } else if requests.iter().all(|pending| pending.request.can_back_off(view)) {
         Priority::Waiter
@@ -104,7 +105,7 @@ pub(crate) fn priority(requests: &[Pending], view: &View) -> Priority {
 
 impl Request {
     pub(crate) fn is_local(&self) -> bool {
-        self.about == About::LocalClaim
+        self.scope == ClaimScope::LocalClaim
     }
 
     /// The claim, if the request extends its lease.
@@ -139,7 +140,7 @@ impl Request {
     }
 
     /// Whether the request is for a claim that does not hold, or only refreshes the snapshot.
-    pub(crate) fn is_of_a_waiter(&self, view: &View) -> bool {
+    pub(crate) fn is_from_waiter(&self, view: &View) -> bool {
         match &self.operation {
             Some(Operation::Enter(..) | Operation::Renew(_)) => {
                 self.entry(view).is_none_or(|entry| entry.fence.is_none())
@@ -149,7 +150,7 @@ impl Request {
     }
 
     /// Whether it renews or releases a hold, or records its result.
-    fn is_of_a_holder(&self, view: &View) -> bool {
+    fn is_from_holder(&self, view: &View) -> bool {
         let Some(
             Operation::Renew(ticket)
             | Operation::RenewHold(ticket)
@@ -170,14 +171,14 @@ impl Request {
         let line = view.state().map_or(&[][..], |state| &state.line);
         let is_next =
             line.iter().find(|it| it.fence.is_none()).is_some_and(|it| view.is_own(it.beat));
-        let is_patient = match &self.operation {
+        let can_wait = match &self.operation {
             Some(Operation::Enter(_, Enter::Try, _)) => false,
             Some(Operation::Enter(_, Enter::Wait, _)) => {
-                !line.is_empty() && self.made < view.answered() + STILL_BUSY
+                !line.is_empty() && self.created < view.answered() + ASSUME_BUSY_FOR
             }
             _ => self.is_local(),
         };
-        is_patient && !is_next && self.is_of_a_waiter(view)
+        can_wait && !is_next && self.is_from_waiter(view)
     }
 
     /// Whether its write may wait for a late holder. Holders' requests and requests that remove a
@@ -196,26 +197,26 @@ impl Request {
                 let mut line = view.state().into_iter().flat_map(|state| &state.line);
                 !line.any(|entry| entry.fence.is_some() && view.is_own(entry.beat))
             }
-            _ => self.is_of_a_waiter(view),
+            _ => self.is_from_waiter(view),
         }
     }
 
     /// A claim's lease keeps running while it yields, so the deadline depends on its TTL.
-    pub(crate) fn patient_until(&self, view: &View) -> Moment {
+    pub(crate) fn yield_deadline(&self, view: &View) -> Moment {
         let share = self.entry(view).map(|entry| entry.ttl / 8).or(self.ttl().map(|ttl| ttl / 2));
-        self.made + share.map_or(LONGEST_YIELD, |share| share.min(LONGEST_YIELD))
+        self.created + share.map_or(MAX_YIELD, |share| share.min(MAX_YIELD))
     }
 
     /// Whether the response denies a claim that another handle may have just written, as a stale
     /// read would.
-    pub(crate) fn is_denied_by(&self, answer: &Response) -> bool {
+    pub(crate) fn is_denied_by(&self, response: &Response) -> bool {
         let is_about_a_claim =
             !matches!(self.operation, Some(Operation::Write(Condition::Unchanged(_), _)));
         let denies = match &self.operation {
             Some(Operation::Enter(_, enter, _)) => {
-                *enter == Enter::Stay && matches!(answer, Response::NoEntry(_))
+                *enter == Enter::Stay && matches!(response, Response::NoEntry(_))
             }
-            _ => matches!(answer, Response::Done(false) | Response::Reserved(None)),
+            _ => matches!(response, Response::Done(false) | Response::Reserved(None)),
         };
         !self.is_local() && is_about_a_claim && denies
     }

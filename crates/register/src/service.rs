@@ -12,25 +12,25 @@ use leasehold_store::failure::Failure;
 use leasehold_store::{ErrorKind, clock, random};
 use tokio::sync::{Mutex, OnceCell, oneshot};
 
+use crate::concurrency::{ConcurrencyLimiter, Route};
 use crate::format::{self, Contents, Nonces};
 use crate::register::{Loaded, Register, ServerTime, Stored, Swapped, Value};
-use crate::throttle::patiently;
-use crate::traffic::{Route, Traffic};
+use crate::throttle::retry_if_throttled;
 
 /// [`Value::needed_until`] is rounded up to a multiple of this.
-const COARSE: u64 = 600_000_000;
+const EXPIRY_STEP_MICROS: u64 = 600_000_000;
 
 /// Cleanup runs on a handle's first new key, and then after every this many. Each run deletes up to
 /// twice as many registers, so it keeps up with any creation rate.
-const CREATIONS: usize = 16;
+const CREATIONS_PER_CLEANUP: usize = 16;
 /// A short-lived process creates fewer registers than this.
-const DELETIONS: usize = 4;
+const CONCURRENT_DELETIONS: usize = 4;
 /// A merged cleanup scales its limits by the number of cleanups that it replaces.
-const MERGED: usize = 16;
+const MAX_MERGED_CLEANUPS: usize = 16;
 
 pub(crate) struct Service<R> {
     pub(crate) register: R,
-    traffic: Traffic,
+    limiter: ConcurrencyLimiter,
     prepared: OnceCell<()>,
     creations: AtomicUsize,
     /// Serializes cleanups, because they would all find the same keys.
@@ -70,7 +70,15 @@ impl<V> Default for Snapshot<V> {
 impl<R: Register> Service<R> {
     pub(crate) fn new(register: R) -> Self {
         let (prepared, creations, cleaning, due, has_updated) = Default::default();
-        Self { register, traffic: Traffic::new(), prepared, creations, cleaning, due, has_updated }
+        Self {
+            register,
+            limiter: ConcurrencyLimiter::new(),
+            prepared,
+            creations,
+            cleaning,
+            due,
+            has_updated,
+        }
     }
 
     pub(crate) fn bounds(&self) -> Bounds {
@@ -78,7 +86,10 @@ impl<R: Register> Service<R> {
     }
 
     pub(crate) async fn prepare(&self) -> Result<(), Failure> {
-        self.prepared.get_or_try_init(|| patiently(|| self.register.prepare())).await.copied()
+        self.prepared
+            .get_or_try_init(|| retry_if_throttled(|| self.register.prepare()))
+            .await
+            .copied()
     }
 
     /// Whether this handle has ever updated an existing register.
@@ -92,7 +103,7 @@ impl<R: Register> Service<R> {
         key: &Key,
         earlier: &View,
     ) -> Result<Snapshot<R::Version>, Failure> {
-        self.read_by(Route::Alone, key, earlier).await
+        self.read_by(Route::Unbatched, key, earlier).await
     }
 
     pub(crate) async fn read_by(
@@ -101,7 +112,7 @@ impl<R: Register> Service<R> {
         key: &Key,
         earlier: &View,
     ) -> Result<Snapshot<R::Version>, Failure> {
-        patiently(|| self.read_once(route, key, earlier)).await
+        retry_if_throttled(|| self.read_once(route, key, earlier)).await
     }
 
     /// Reads without retrying a throttled request.
@@ -111,12 +122,12 @@ impl<R: Register> Service<R> {
         key: &Key,
         earlier: &View,
     ) -> Result<Snapshot<R::Version>, Failure> {
-        let (_counted, is_among_many) = self.traffic.begin(route).await;
+        let (_counted, should_batch) = self.limiter.begin(route).await;
         let sent = clock::now();
-        if is_among_many && let Some(loaded) = self.register.read_in_batch(key).await? {
+        if should_batch && let Some(loaded) = self.register.read_in_batch(key).await? {
             return self.snapshot(key, loaded, sent, earlier);
         }
-        let _permit = self.traffic.alone(route).await;
+        let _permit = self.limiter.acquire_unbatched(route).await;
         let sent = clock::now();
         let loaded = self.register.read(key).await?;
         self.snapshot(key, loaded, sent, earlier)
@@ -161,19 +172,21 @@ impl<R: Register> Service<R> {
             let mut value = Value::new(&text, base.view.estimate(sent).into());
             // Rounding means that most writes do not have to update an index on this time.
             let needed_until = value.time.max(update.state.needed_until().into());
-            value.needed_until = ServerTime(needed_until.0.div_ceil(COARSE).saturating_mul(COARSE));
+            value.needed_until = ServerTime(
+                needed_until.0.div_ceil(EXPIRY_STEP_MICROS).saturating_mul(EXPIRY_STEP_MICROS),
+            );
             (value.leading, value.between) = (update.leading(), *between);
             value
         };
-        let (_counted, is_among_many) = self.traffic.begin(route).await;
+        let (_counted, should_batch) = self.limiter.begin(route).await;
         let (expected, mut sent) = (base.version.as_ref(), clock::now());
-        let swapped = if is_among_many
+        let swapped = if should_batch
             && let Some(swapped) =
                 self.register.swap_in_batch(key, expected, value_at(sent)).await?
         {
             swapped
         } else {
-            let _permit = self.traffic.alone(route).await;
+            let _permit = self.limiter.acquire_unbatched(route).await;
             sent = clock::now();
             self.register.swap(key, expected, value_at(sent)).await?
         };
@@ -191,10 +204,10 @@ impl<R: Register> Service<R> {
     /// Records a write to an absent or idle key at server time `time`, and starts a cleanup if due.
     ///
     /// A short-lived process would exit before its cleanup, so the first call waits up to
-    /// `patience` for the first deletions.
-    pub(crate) async fn takes_up(self: &Arc<Self>, time: Duration, patience: Duration) {
+    /// `timeout` for the first deletions.
+    pub(crate) async fn record_new_key(self: &Arc<Self>, time: Duration, timeout: Duration) {
         let earlier = self.creations.fetch_add(1, Ordering::Relaxed);
-        if !earlier.is_multiple_of(CREATIONS) {
+        if !earlier.is_multiple_of(CREATIONS_PER_CLEANUP) {
             return;
         }
         self.due.fetch_add(1, Ordering::Relaxed);
@@ -205,26 +218,29 @@ impl<R: Register> Service<R> {
             }
         });
         if earlier == 0 {
-            let _ = tokio::time::timeout(patience, has_begun).await;
+            let _ = tokio::time::timeout(timeout, has_begun).await;
         }
     }
 
     /// Drops `begun` after the first deletions.
     async fn clean_up(&self, time: Duration, begun: oneshot::Sender<()>) -> Result<(), Failure> {
         let _turn = self.cleaning.lock().await;
-        let merged = self.due.swap(0, Ordering::Relaxed).min(MERGED);
+        let merged = self.due.swap(0, Ordering::Relaxed).min(MAX_MERGED_CLEANUPS);
         if merged == 0 {
             return Ok(());
         }
         let before = time.saturating_sub(IDLE).saturating_sub(self.bounds().skew);
-        let keys = self.register.idle(ServerTime::from(before).0, 2 * CREATIONS * merged).await?;
+        let keys = self
+            .register
+            .idle(ServerTime::from(before).0, 2 * CREATIONS_PER_CLEANUP * merged)
+            .await?;
         let deletions =
             stream::iter(keys).map(|key| async move { self.delete_if_idle(&key).await });
-        let mut deletions = deletions.buffer_unordered(DELETIONS * merged);
+        let mut deletions = deletions.buffer_unordered(CONCURRENT_DELETIONS * merged);
         let (mut begun, mut deleted) = (Some(begun), 0);
         while let Some(is_deleted) = deletions.try_next().await? {
             deleted += usize::from(is_deleted);
-            begun.take_if(|_| deleted >= DELETIONS);
+            begun.take_if(|_| deleted >= CONCURRENT_DELETIONS);
         }
         Ok(())
     }
@@ -239,11 +255,11 @@ impl<R: Register> Service<R> {
         let Some(version) = version.filter(|_| is_ours && view.is_idle(&self.bounds())) else {
             return Ok(false);
         };
-        let (_counted, is_among_many) = self.traffic.begin(Route::Batch).await;
-        if is_among_many && self.register.delete_in_batch(key, &version).await? {
+        let (_counted, should_batch) = self.limiter.begin(Route::Batch).await;
+        if should_batch && self.register.delete_in_batch(key, &version).await? {
             return Ok(true);
         }
-        let _permit = self.traffic.alone(Route::Batch).await;
+        let _permit = self.limiter.acquire_unbatched(Route::Batch).await;
         self.register.delete(key, &version).await
     }
 }

@@ -8,7 +8,7 @@ use leasehold_core::{Claim, ClaimId, Moment, SessionId, Terms};
 use leasehold_store::clock;
 use sha2::{Digest as _, Sha256};
 
-const MANY: usize = 256;
+const MIN_PRUNE_SIZE: usize = 256;
 
 #[derive(Default)]
 pub(crate) struct Sessions {
@@ -28,7 +28,7 @@ struct Session {
 impl Sessions {
     pub(crate) fn open(&mut self, id: SessionId, terms: Terms) {
         let used = clock::now();
-        if self.by_id.len() >= self.prune_at.max(MANY) {
+        if self.by_id.len() >= self.prune_at.max(MIN_PRUNE_SIZE) {
             // If another process releases a detached claim, its session is never closed here.
             let has_lapsed = |it: &Session| it.used + it.terms.ttl + it.terms.ttl < used;
             self.by_id.retain(|_, it| !((it.terms.detached || it.is_closed) && has_lapsed(it)));
@@ -38,7 +38,7 @@ impl Sessions {
     }
 
     /// Returns the terms if the session is open in this handle.
-    pub(crate) fn enters(&mut self, id: &SessionId, claim: &Claim) -> Option<Terms> {
+    pub(crate) fn record_enter(&mut self, id: &SessionId, claim: &Claim) -> Option<Terms> {
         let session = self.by_id.get_mut(id).filter(|session| !session.is_closed)?;
         session.used = clock::now();
         session.claims.entry(claim.id).or_insert_with(|| (claim.clone(), false));
@@ -46,7 +46,7 @@ impl Sessions {
     }
 
     /// Returns whether the claim was granted.
-    pub(crate) fn renews(&mut self, id: &SessionId, claim: ClaimId) -> bool {
+    pub(crate) fn record_renewal(&mut self, id: &SessionId, claim: ClaimId) -> bool {
         let Some(session) = self.by_id.get_mut(id) else { return false };
         session.used = clock::now();
         session.claims.get(&claim).is_some_and(|(_, holds)| *holds)

@@ -19,32 +19,32 @@ use leasehold_store::store::{
 use leasehold_store::{Error, ErrorKind, Result, clock, random};
 use parking_lot::Mutex;
 
-use crate::lane::{About, Lane, Lanes};
+use crate::concurrency::MAX_CONCURRENT;
+use crate::key_context::{ClaimScope, KeyContext, KeyContexts};
 use crate::register::{Listed, Register};
 use crate::service::Service;
 use crate::sessions::{Sessions, ticket};
-use crate::throttle::patiently;
-use crate::traffic::AT_ONCE;
+use crate::throttle::retry_if_throttled;
 use crate::{follow, worker};
 
 /// A session's other holds detect a revocation when they renew.
-const FOLLOWED: usize = 16;
+const MAX_WATCHED_HOLDS: usize = 16;
 /// Holds that are shorter than this usually avoid the cost of a watch.
-const FOLLOW_EVERY: Duration = Duration::from_secs(1);
+const WATCH_START_INTERVAL: Duration = Duration::from_secs(1);
 /// A claim outside the queue polls for room, but re-enters after this time at the latest.
-const RECHECK_OUTSIDE: Duration = Duration::from_secs(20);
+const OUTSIDE_REENTER_INTERVAL: Duration = Duration::from_secs(20);
 
 /// A [`Store`] built on a [`Register`]. Clones share the same handle.
 pub struct RegisterStore<R: Register> {
     service: Arc<Service<R>>,
-    lanes: Arc<Mutex<Lanes<R::Version>>>,
+    contexts: Arc<Mutex<KeyContexts<R::Version>>>,
     sessions: Arc<Mutex<Sessions>>,
 }
 
 /// Unwraps a response variant. The rules return one fixed variant for each operation.
-macro_rules! answer {
-    ($kind:ident, $answer:expr) => {
-        match $answer {
+macro_rules! expect_response {
+    ($kind:ident, $response:expr) => {
+        match $response {
             Response::$kind(contents) => contents,
             other => unreachable!("the answer to another operation: {other:?}"),
         }
@@ -54,8 +54,8 @@ macro_rules! answer {
 impl<R: Register> RegisterStore<R> {
     /// Creates a store on `register`, without doing any IO.
     pub fn new(register: R) -> Self {
-        let lanes = Arc::new(Mutex::new(Lanes::new()));
-        Self { service: Arc::new(Service::new(register)), lanes, sessions: Arc::default() }
+        let contexts = Arc::new(Mutex::new(KeyContexts::new()));
+        Self { service: Arc::new(Service::new(register)), contexts, sessions: Arc::default() }
     }
 
     /// Returns the underlying register.
@@ -64,31 +64,32 @@ impl<R: Register> RegisterStore<R> {
         &self.service.register
     }
 
-    fn lane(&self, key: &Key) -> Arc<Lane<R::Version>> {
-        self.lanes.lock().of(key)
+    fn context(&self, key: &Key) -> Arc<KeyContext<R::Version>> {
+        self.contexts.lock().of(key)
     }
 
     /// Queues an operation immediately, and returns a future for its response.
-    fn ask<'a>(
+    fn submit<'a>(
         &'a self,
         attempt: &'static str,
         key: &'a Key,
         operation: Operation,
     ) -> impl Future<Output = Result<Response>> + 'a {
-        self.ask_as(About::AnyClaim, attempt, key, operation)
+        self.submit_scoped(ClaimScope::AnyClaim, attempt, key, operation)
     }
 
-    fn ask_as<'a>(
+    fn submit_scoped<'a>(
         &'a self,
-        about: About,
+        scope: ClaimScope,
         attempt: &'static str,
         key: &'a Key,
         operation: Operation,
     ) -> impl Future<Output = Result<Response>> + 'a {
-        let reply = worker::submit(&self.service, &self.lane(key), Some(operation), about);
+        let reply = worker::submit(&self.service, &self.context(key), Some(operation), scope);
         async move {
-            let answer = reply.await.map_err(|failure| failure.during(attempt, self, Some(key)))?;
-            Ok(answer.expect("an operation has an answer"))
+            let response =
+                reply.await.map_err(|failure| failure.during(attempt, self, Some(key)))?;
+            Ok(response.expect("an operation has an answer"))
         }
     }
 
@@ -109,11 +110,12 @@ impl<R: Register> RegisterStore<R> {
 
     async fn renew_one(&self, session: &SessionId, claim: &Claim, is_hold: bool) -> Result<bool> {
         // After a failover, the service may show a hold as waiting again.
-        let is_hold = self.sessions.lock().renews(session, claim.id) || is_hold;
+        let is_hold = self.sessions.lock().record_renewal(session, claim.id) || is_hold;
         let renew = if is_hold { Operation::RenewHold } else { Operation::Renew };
-        let about = About::claim(self.sessions.lock().is_local(session));
-        let renewing = self.ask_as(about, "renew", &claim.key, renew(ticket(session, claim)));
-        let is_renewed = answer!(Done, renewing.await?);
+        let scope = ClaimScope::claim(self.sessions.lock().is_local(session));
+        let renewing =
+            self.submit_scoped(scope, "renew", &claim.key, renew(ticket(session, claim)));
+        let is_renewed = expect_response!(Done, renewing.await?);
         if !is_renewed {
             self.sessions.lock().set_held(session, claim.id, false);
         }
@@ -123,9 +125,9 @@ impl<R: Register> RegisterStore<R> {
     /// Returns the sorted keys with `prefix` that have a claim matching `is_wanted`.
     async fn keys_with(&self, prefix: &str, is_wanted: fn(&Party) -> bool) -> Result<Vec<Key>> {
         let sent = clock::now();
-        let listed = patiently(|| self.register().list(prefix)).await;
+        let listed = retry_if_throttled(|| self.register().list(prefix)).await;
         let listed = listed.map_err(|failure| failure.during("list the keys", self, None))?;
-        let looks = stream::iter(listed).map(|listed| async move {
+        let reads = stream::iter(listed).map(|listed| async move {
             let key = listed.key.clone();
             match self.claims_of(listed, sent).await {
                 Ok(claims) => Ok(claims.iter().any(is_wanted).then_some(key)),
@@ -136,7 +138,7 @@ impl<R: Register> RegisterStore<R> {
                 Err(error) => Err(error),
             }
         });
-        let found: Vec<_> = looks.buffer_unordered(AT_ONCE).try_collect().await?;
+        let found: Vec<_> = reads.buffer_unordered(MAX_CONCURRENT).try_collect().await?;
         let mut keys: Vec<_> = found.into_iter().flatten().collect();
         keys.sort();
         keys.dedup();
@@ -203,7 +205,10 @@ impl<R: Register> Store for RegisterStore<R> {
             return Ok(false);
         }
         let renewal = Operation::Renew(ticket(session, claim));
-        Ok(answer!(Done, self.ask_as(About::Waiter, "wait for", &claim.key, renewal).await?))
+        Ok(expect_response!(
+            Done,
+            self.submit_scoped(ClaimScope::Waiter, "wait for", &claim.key, renewal).await?
+        ))
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
@@ -211,7 +216,7 @@ impl<R: Register> Store for RegisterStore<R> {
         let leaving =
             stream::iter(claims).map(|claim| async move { self.leave(session, &claim).await });
         // One failure must not leave the other keys locked.
-        let left: Vec<_> = leaving.buffer_unordered(AT_ONCE).collect().await;
+        let left: Vec<_> = leaving.buffer_unordered(MAX_CONCURRENT).collect().await;
         left.into_iter().try_for_each(|left| left.map(drop))?;
         self.sessions.lock().forget(session);
         Ok(())
@@ -224,17 +229,17 @@ impl<R: Register> Store for RegisterStore<R> {
         let entering = {
             // The mutex stops `close` from queueing its release ahead of this request.
             let mut sessions = self.sessions.lock();
-            let terms = sessions.enters(session, claim);
+            let terms = sessions.record_enter(session, claim);
             let operation = Operation::Enter(ticket(session, claim), enter, terms);
-            let about = About::claim(sessions.is_local(session));
-            self.ask_as(about, "request the lock on", &claim.key, operation)
+            let scope = ClaimScope::claim(sessions.is_local(session));
+            self.submit_scoped(scope, "request the lock on", &claim.key, operation)
         };
         let place = match entering.await? {
             Response::Outside(ahead) => {
-                Ok(Place::Waiting(Waiting { ahead, recheck: RECHECK_OUTSIDE }))
+                Ok(Place::Waiting(Waiting { ahead, recheck: OUTSIDE_REENTER_INTERVAL }))
             }
-            Response::NoEntry(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
-            other => Ok(answer!(Place, other)),
+            Response::NoEntry(rejection) => Err(Error::no_entry(claim, rejection).at(self)),
+            other => Ok(expect_response!(Place, other)),
         };
         match place {
             Ok(Place::Held(_)) => self.sessions.lock().set_held(session, claim.id, true),
@@ -246,7 +251,7 @@ impl<R: Register> Store for RegisterStore<R> {
 
     /// Never returns the grant itself, because only an acknowledged write proves a hold.
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        let waited = follow::until_turn(&self.service, &self.lane(&claim.key), claim.id).await;
+        let waited = follow::until_turn(&self.service, &self.context(&claim.key), claim.id).await;
         waited.map(|()| None).map_err(|failure| failure.during("wait for", self, Some(&claim.key)))
     }
 
@@ -261,13 +266,13 @@ impl<R: Register> Store for RegisterStore<R> {
                         return;
                     }
                 }
-                () = tokio::time::sleep(FOLLOW_EVERY) => {
-                    let holds: Vec<_> =
-                        self.sessions.lock().holds(session).take(FOLLOWED).cloned().collect();
+                () = tokio::time::sleep(WATCH_START_INTERVAL) => {
+                    let holds: Vec<_> = self.sessions.lock().holds(session)
+                        .take(MAX_WATCHED_HOLDS).cloned().collect();
                     for Claim { id, key, .. } in holds {
-                        if followed.len() < FOLLOWED && followed.insert(id) {
+                        if followed.len() < MAX_WATCHED_HOLDS && followed.insert(id) {
                             ends.push(async move {
-                                follow::until_ended(&self.service, &self.lane(&key), id).await;
+                                follow::until_ended(&self.service, &self.context(&key), id).await;
                                 id
                             });
                         }
@@ -280,14 +285,14 @@ impl<R: Register> Store for RegisterStore<R> {
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
         self.sessions.lock().set_held(session, claim.id, false);
         let leave = Operation::Leave(ticket(session, claim));
-        let left = answer!(Left, self.ask("release", &claim.key, leave).await?);
+        let left = expect_response!(Left, self.submit("release", &claim.key, leave).await?);
         self.sessions.lock().forget_claim(session, claim.id);
         Ok(left)
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let amend = Operation::Amend(ticket(session, claim));
-        Ok(answer!(Done, self.ask("modify the hold on", &claim.key, amend).await?))
+        Ok(expect_response!(Done, self.submit("modify the hold on", &claim.key, amend).await?))
     }
 
     async fn reserve(
@@ -297,11 +302,14 @@ impl<R: Register> Store for RegisterStore<R> {
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
         let reserve = Operation::Reserve(ticket(session, claim), count);
-        Ok(answer!(Reserved, self.ask("reserve fencing tokens for", &claim.key, reserve).await?))
+        Ok(expect_response!(
+            Reserved,
+            self.submit("reserve fencing tokens for", &claim.key, reserve).await?
+        ))
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        Ok(answer!(Record, self.ask("read the record of", key, Operation::Read).await?))
+        Ok(expect_response!(Record, self.submit("read the record of", key, Operation::Read).await?))
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
@@ -310,29 +318,36 @@ impl<R: Register> Store for RegisterStore<R> {
             Provided::Held(session, claim) => Condition::Held(ticket(session, claim)),
         };
         let write = Operation::Write(condition, record.clone());
-        Ok(answer!(Done, self.ask("write the record of", key, write).await?))
+        Ok(expect_response!(Done, self.submit("write the record of", key, write).await?))
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        let listed = patiently(|| self.register().list_all(prefix)).await;
+        let listed = retry_if_throttled(|| self.register().list_all(prefix)).await;
         let listed = listed.map_err(|failure| failure.during("list the records", self, None))?;
-        let looks = stream::iter(listed).map(|key| self.time_left(key));
-        let found: Vec<_> = looks.buffer_unordered(AT_ONCE).try_collect().await?;
+        let reads = stream::iter(listed).map(|key| self.time_left(key));
+        let found: Vec<_> = reads.buffer_unordered(MAX_CONCURRENT).try_collect().await?;
         Ok(found.into_iter().flatten().collect())
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        Ok(answer!(Done, self.ask("break the lock on", key, Operation::Revoke(*claim)).await?))
+        Ok(expect_response!(
+            Done,
+            self.submit("break the lock on", key, Operation::Revoke(*claim)).await?
+        ))
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        let ending =
-            self.ask_as(About::Waiter, "remove a waiter for", key, Operation::Revoke(*claim));
-        Ok(answer!(Done, ending.await?))
+        let ending = self.submit_scoped(
+            ClaimScope::Waiter,
+            "remove a waiter for",
+            key,
+            Operation::Revoke(*claim),
+        );
+        Ok(expect_response!(Done, ending.await?))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        match self.ask("inspect", key, Operation::Inspect).await {
+        match self.submit("inspect", key, Operation::Inspect).await {
             // A read-only user cannot remove expired claims.
             Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Full) => {
                 let read = self.service.read(key, &View::default()).await.map_err(|_| error)?;
@@ -341,7 +356,7 @@ impl<R: Register> Store for RegisterStore<R> {
                     read.view.parties(&bounds).partition(|it| it.fence.is_some());
                 Ok(Line::new(holders, waiters))
             }
-            other => Ok(answer!(Line, other?)),
+            other => Ok(expect_response!(Line, other?)),
         }
     }
 
@@ -363,8 +378,8 @@ impl<R: Register> Examine for RegisterStore<R> {
 
 impl<R: Register> Clone for RegisterStore<R> {
     fn clone(&self) -> Self {
-        let (lanes, sessions) = (Arc::clone(&self.lanes), Arc::clone(&self.sessions));
-        Self { service: Arc::clone(&self.service), lanes, sessions }
+        let (contexts, sessions) = (Arc::clone(&self.contexts), Arc::clone(&self.sessions));
+        Self { service: Arc::clone(&self.service), contexts, sessions }
     }
 }
 

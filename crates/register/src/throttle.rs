@@ -8,16 +8,16 @@ use leasehold_store::failure::Failure;
 use leasehold_store::random;
 
 /// The worker restarts this count when another client changes the register.
-pub(crate) const REPEATS: u32 = 4;
+pub(crate) const MAX_THROTTLE_RETRIES: u32 = 4;
 /// A longer `Retry-After` fails the request.
-pub(crate) const LONGEST_WAIT: Duration = Duration::from_secs(5);
+pub(crate) const MAX_RETRY_AFTER: Duration = Duration::from_secs(5);
 /// The per-key write interval of Google Cloud Storage and R2.
-const INTERVAL: Duration = Duration::from_secs(1);
+const ASSUMED_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// Two throttled writes within this window indicate a per-key limit, which is assumed for as long.
-const REMEMBERED: Duration = Duration::from_mins(2);
+const THROTTLING_WINDOW: Duration = Duration::from_mins(2);
 /// A holder's retry count and maximum delay for a throttled request.
 pub(crate) const HOLDER_RETRIES: (u32, Duration) = (30, Duration::from_millis(150));
-const READ_DELAYS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
+const READ_DELAY_RANGE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
 
 #[derive(Debug)]
 struct Throttled(Duration);
@@ -42,19 +42,21 @@ pub(crate) fn retry_after(failure: &Failure) -> Option<Duration> {
     failure.source.as_ref()?.downcast_ref::<Throttled>().map(|it| it.0)
 }
 
-pub(crate) async fn patiently<T, F: Future<Output = Result<T, Failure>>>(
+pub(crate) async fn retry_if_throttled<T, F: Future<Output = Result<T, Failure>>>(
     send: impl Fn() -> F,
 ) -> Result<T, Failure> {
     let mut backoff = None;
-    for _ in 0..REPEATS {
-        let least = match send().await {
+    for _ in 0..MAX_THROTTLE_RETRIES {
+        let min_delay = match send().await {
             Err(failure) => {
-                retry_after(&failure).filter(|it| *it <= LONGEST_WAIT).ok_or(failure)?
+                retry_after(&failure).filter(|it| *it <= MAX_RETRY_AFTER).ok_or(failure)?
             }
-            answer => return answer,
+            response => return response,
         };
-        let backoff = backoff.get_or_insert_with(|| random::backoff((INTERVAL / 4, INTERVAL)));
-        tokio::time::sleep(backoff.next_wait().max(least)).await;
+        let backoff = backoff.get_or_insert_with(|| {
+            random::backoff((ASSUMED_WRITE_INTERVAL / 4, ASSUMED_WRITE_INTERVAL))
+        });
+        tokio::time::sleep(backoff.next_wait().max(min_delay)).await;
     }
     send().await
 }
@@ -70,7 +72,11 @@ impl Throttling {
 
     /// The write interval that the service appears to enforce.
     pub(crate) fn interval(&self, now: Moment) -> Duration {
-        if self.0[0].is_some_and(|at| now < at + REMEMBERED) { INTERVAL } else { Duration::ZERO }
+        if self.0[0].is_some_and(|at| now < at + THROTTLING_WINDOW) {
+            ASSUMED_WRITE_INTERVAL
+        } else {
+            Duration::ZERO
+        }
     }
 }
 
@@ -99,15 +105,15 @@ pub(crate) struct ReadBackoff {
 
 impl ReadBackoff {
     pub(crate) fn throttled(&mut self, now: Moment, retry_after: Duration) {
-        self.delay = (self.delay * 2).clamp(READ_DELAYS.0, READ_DELAYS.1);
-        self.polls_at = now + jittered(self.delay).max(retry_after.min(LONGEST_WAIT));
+        self.delay = (self.delay * 2).clamp(READ_DELAY_RANGE.0, READ_DELAY_RANGE.1);
+        self.polls_at = now + jittered(self.delay).max(retry_after.min(MAX_RETRY_AFTER));
         self.enters_at = self.polls_at;
     }
 
     /// The delay shrinks much more slowly than it grows, so that the waiters leave capacity unused.
     pub(crate) fn succeeded(&mut self, now: Moment) {
         self.delay = self.delay * 7 / 8;
-        if self.delay < READ_DELAYS.0 / 2 {
+        if self.delay < READ_DELAY_RANGE.0 / 2 {
             *self = Self::default();
         } else {
             self.polls_at = now + jittered(self.delay);
@@ -125,6 +131,6 @@ pub(crate) fn jittered(longest: Duration) -> Duration {
 
 /// The delay after a throttled write. Waiters wait longer, so that the holder gets the next write.
 pub(crate) fn pause(is_waiter: bool, interval: Duration, retry_after: Duration) -> Duration {
-    let least = (interval * 21 / 20).max(INTERVAL / 4).max(retry_after);
-    if is_waiter { least + jittered(least) } else { least }
+    let min_delay = (interval * 21 / 20).max(ASSUMED_WRITE_INTERVAL / 4).max(retry_after);
+    if is_waiter { min_delay + jittered(min_delay) } else { min_delay }
 }

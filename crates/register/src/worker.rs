@@ -1,7 +1,7 @@
 //! The worker task for one key. It merges all pending operations into one write, retries after a
 //! conflict, and exits when no requests are left.
 
-mod pauses;
+mod backoff;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,43 +12,43 @@ use leasehold_store::failure::Failure;
 use leasehold_store::{ErrorKind, clock};
 use tokio::sync::oneshot;
 
-use crate::flight::{Landed, SLOW, fly};
-use crate::lane::{About, Lane, Reply, Request, Standstill};
-use crate::overtaken::{self, Overtaken};
+use crate::hedge::{FirstResponse, SLOW_REQUEST, send_hedged};
+use crate::key_context::{ClaimScope, ConflictStreak, KeyContext, Reply, Request};
+use crate::lost_race::{self, LostRace};
 use crate::pending::{Pending, route};
 use crate::register::Register;
 use crate::service::{self, Proposal, Service, Snapshot};
 use crate::throttle::{self, Priority, jittered};
 
 /// How many times a write is retried after an unknown outcome.
-const REPEATS: u32 = 2;
+const MAX_UNKNOWN_RETRIES: u32 = 2;
 /// If several sessions are queued, a snapshot older than this is probably outdated.
-const SHARED: Duration = Duration::from_millis(50);
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+const MAX_SHARED_SNAPSHOT_AGE: Duration = Duration::from_millis(50);
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// A rate limiter needs its response within a second.
-const CLEAN_UP: Duration = Duration::from_millis(400);
+const MAX_CLEANUP_WAIT: Duration = Duration::from_millis(400);
 /// A service is considered broken after rejecting its current version this often and for this long.
-const STANDSTILL: (u32, Duration) = (4, Duration::from_secs(5));
+const MAX_CONFLICT_STREAK: (u32, Duration) = (4, Duration::from_secs(5));
 
 /// Queues a request immediately. Dropping the future cancels it, unless it was already sent.
 pub(crate) fn submit<R: Register>(
     service: &Arc<Service<R>>,
-    lane: &Arc<Lane<R::Version>>,
+    context: &Arc<KeyContext<R::Version>>,
     operation: Option<Operation>,
-    about: About,
+    scope: ClaimScope,
 ) -> impl Future<Output = Reply> + use<R> {
     let (reply, replied) = oneshot::channel();
-    let mut state = lane.state.lock();
-    state.queue.push(Request { operation, about, made: clock::now(), reply });
+    let mut state = context.state.lock();
+    state.queue.push(Request { operation, scope, created: clock::now(), reply });
     let has_worker = std::mem::replace(&mut state.has_worker, true);
     drop(state);
     if has_worker {
-        lane.requested.notify_one();
+        context.requested.notify_one();
     } else {
-        let (service, lane, batch) = (Arc::clone(service), Arc::clone(lane), Vec::new());
+        let (service, context, batch) = (Arc::clone(service), Arc::clone(context), Vec::new());
         let (unknowns, throttles, skips_read, is_done) = Default::default();
         tokio::spawn(
-            Worker { service, lane, batch, unknowns, throttles, skips_read, is_done }.run(),
+            Worker { service, context, batch, unknowns, throttles, skips_read, is_done }.run(),
         );
     }
     async move {
@@ -61,9 +61,9 @@ pub(crate) fn submit<R: Register>(
 
 enum Attempt {
     /// Any remaining requests are attempted immediately.
-    Over,
+    Finished,
     /// Another client wrote between our read and our write, or our write's outcome is unknown.
-    Outrun,
+    BackOff,
     /// The service requested this delay.
     Throttled(Duration),
     /// Writes are delayed for another client's holder, until this time at the latest.
@@ -72,7 +72,7 @@ enum Attempt {
 
 struct Worker<R: Register> {
     service: Arc<Service<R>>,
-    lane: Arc<Lane<R::Version>>,
+    context: Arc<KeyContext<R::Version>>,
     batch: Vec<Pending>,
     /// Consecutive writes with an unknown outcome.
     unknowns: u32,
@@ -87,7 +87,7 @@ struct Worker<R: Register> {
 impl<R: Register> Drop for Worker<R> {
     fn drop(&mut self) {
         if !self.is_done {
-            let mut state = self.lane.state.lock();
+            let mut state = self.context.state.lock();
             state.has_worker = false;
             state.queue.clear();
         }
@@ -99,20 +99,20 @@ impl<R: Register> Worker<R> {
         let mut conflicts = 0;
         while self.refill() {
             if let Some(left) = self.backoff_left() {
-                self.excuse_renewals(true);
+                self.defer_renewals(true);
                 self.pause_until(left, |_| true).await;
                 continue;
             }
             let began = clock::now();
             match self.attempt().await {
-                Ok(Attempt::Over) => conflicts = 0,
-                Ok(Attempt::Outrun) => {
+                Ok(Attempt::Finished) => conflicts = 0,
+                Ok(Attempt::BackOff) => {
                     conflicts += 1;
-                    self.excuse_renewals(false);
+                    self.defer_renewals(false);
                     self.back_off(conflicts, clock::now().since(began)).await;
                 }
                 Ok(Attempt::Throttled(retry_after)) => {
-                    self.excuse_renewals(true);
+                    self.defer_renewals(true);
                     self.pause_after_throttling(retry_after).await;
                 }
                 Ok(Attempt::Yields(until)) => {
@@ -129,26 +129,27 @@ impl<R: Register> Worker<R> {
 
     /// Dequeues new requests, and completes those that need no IO. Returns whether work remains.
     fn refill(&mut self) -> bool {
-        let last = self.lane.last();
-        let state = &mut *self.lane.state.lock();
+        let last = self.context.last();
+        let state = &mut *self.context.state.lock();
         self.batch.extend(state.queue.drain(..).map(Pending::new));
         self.batch.retain(|pending| !pending.request.reply.is_closed());
         // An earlier request may be about to add the claim to the queue.
         let is_alone = self.batch.len() == 1;
         for pending in std::mem::take(&mut self.batch) {
             match pending.operation() {
-                None if pending.request.made < last.view.answered() => pending.answer(None),
+                None if pending.request.created < last.view.answered() => pending.respond(None),
                 Some(Operation::Renew(ticket))
                     if state.outside.contains(ticket.claim.id)
                         && pending.request.entry(&last.view).is_none() =>
                 {
-                    pending.answer(Some(Response::Done(true)));
+                    pending.respond(Some(Response::Done(true)));
                 }
                 Some(leave @ Operation::Leave(ticket))
                     if is_alone && state.outside.was_never_sent(ticket.claim.id) =>
                 {
-                    let answer = state.outside.answer(leave, Response::Left(Left::Gone), false);
-                    pending.answer(Some(answer));
+                    let response =
+                        state.outside.record_response(leave, Response::Left(Left::Gone), false);
+                    pending.respond(Some(response));
                 }
                 _ => self.batch.push(pending),
             }
@@ -159,7 +160,7 @@ impl<R: Register> Worker<R> {
     }
 
     async fn attempt(&mut self) -> Result<Attempt, Failure> {
-        let (profile, mut base) = (self.service.register.profile(), self.lane.last());
+        let (profile, mut base) = (self.service.register.profile(), self.context.last());
         let mut needs_read = !self.can_write_blindly(&base);
         self.skips_read = false;
         let (mut is_read, mut must_confirm) = (false, false);
@@ -178,21 +179,23 @@ impl<R: Register> Worker<R> {
             writer.presumed_time = presumed.as_ref().map(|it| it.start);
             let plan = writer.decide(&base.view, self.operations(), &bounds, now, nonce);
             let quiet = writer.quiet_until(&base.view, &bounds, now).filter(|_| self.may_yield());
-            let (update, answers) = match (plan, quiet) {
+            let (update, responses) = match (plan, quiet) {
                 (Plan::Answer(_), _) | (Plan::Write(..), Some(_)) if !is_read => {
                     needs_read = true;
                     continue;
                 }
-                (Plan::Answer(answers), _) if self.denies_a_claim(&answers) => {
+                (Plan::Answer(responses), _) if self.denies_a_claim(&responses) => {
                     must_confirm = true;
                     continue;
                 }
-                (Plan::Answer(answers), _) => {
-                    self.deliver(answers);
-                    return Ok(Attempt::Over);
+                (Plan::Answer(responses), _) => {
+                    self.deliver(responses);
+                    return Ok(Attempt::Finished);
                 }
-                (Plan::Write(..), Some(until)) => return Ok(self.give_way(&writer, &base, until)),
-                (Plan::Write(update, answers), None) => (update, Some(answers)),
+                (Plan::Write(..), Some(until)) => {
+                    return Ok(self.yield_to_holder(&writer, &base, until));
+                }
+                (Plan::Write(update, responses), None) => (update, Some(responses)),
                 (Plan::Create(update), _) => (update, None),
             };
             let draws = base.view.state().is_some_and(|state| state.fence < update.state.fence);
@@ -200,26 +203,26 @@ impl<R: Register> Worker<R> {
             proposal.between =
                 presumed.filter(|_| draws).map(|it| (it.start.into(), it.end.into()));
             let was_idle = base.view.is_idle(&bounds);
-            base = match self.write(&base, &proposal, answers.as_deref()).await? {
+            base = match self.write(&base, &proposal, responses.as_deref()).await? {
                 Ok(written) => self.publish(written),
-                Err(Attempt::Outrun) if !is_read => return Ok(Attempt::Over),
+                Err(Attempt::BackOff) if !is_read => return Ok(Attempt::Finished),
                 Err(attempt) => return Ok(attempt),
             };
-            if was_idle || answers.is_none() {
-                self.take_up(&base.view).await;
+            if was_idle || responses.is_none() {
+                self.trigger_cleanup(&base.view).await;
             }
-            if let Some(answers) = answers {
-                self.conclude(&base.view, answers, proposal.pace).await;
-                return Ok(Attempt::Over);
+            if let Some(responses) = responses {
+                self.conclude(&base.view, responses, proposal.pace).await;
+                return Ok(Attempt::Finished);
             }
         }
     }
 
     /// Call this after a write to an absent or idle key. The cleanup runs only if it is due.
-    async fn take_up(&self, view: &View) {
+    async fn trigger_cleanup(&self, view: &View) {
         let ttls = self.requests().filter_map(Request::ttl);
-        let patience = ttls.map(|ttl| ttl / 8).fold(CLEAN_UP, Duration::min);
-        self.service.takes_up(view.estimate(clock::now()), patience).await;
+        let timeout = ttls.map(|ttl| ttl / 8).fold(MAX_CLEANUP_WAIT, Duration::min);
+        self.service.record_new_key(view.estimate(clock::now()), timeout).await;
     }
 
     fn requests(&self) -> impl Iterator<Item = &Request> {
@@ -232,26 +235,31 @@ impl<R: Register> Worker<R> {
 
     fn writer(&self) -> Writer {
         let profile = self.service.register.profile();
-        let mut writer = self.lane.state.lock().writer(&profile);
-        let asked = self.requests().filter(|request| request.operation.is_some()).enumerate();
-        writer.only_for_waiters =
-            asked.filter(|(_, request)| request.about == About::Waiter).map(|(at, _)| at).collect();
+        let mut writer = self.context.state.lock().writer(&profile);
+        let with_operation =
+            self.requests().filter(|request| request.operation.is_some()).enumerate();
+        writer.only_for_waiters = with_operation
+            .filter(|(_, request)| request.scope == ClaimScope::Waiter)
+            .map(|(at, _)| at)
+            .collect();
         writer
     }
 
-    fn only_waits(&self) -> bool {
-        let last = self.lane.last();
-        self.requests().all(|request| request.is_of_a_waiter(&last.view))
+    fn has_only_waiters(&self) -> bool {
+        let last = self.context.last();
+        self.requests().all(|request| request.is_from_waiter(&last.view))
     }
 
     fn may_yield(&self) -> bool {
-        let last = self.lane.last();
-        self.batch.iter().all(|pending| !pending.insists && pending.request.may_yield(&last.view))
+        let last = self.context.last();
+        self.batch
+            .iter()
+            .all(|pending| !pending.is_done_yielding && pending.request.may_yield(&last.view))
     }
 
-    fn denies_a_claim(&self, answers: &[Response]) -> bool {
-        let asked = self.requests().filter(|request| request.operation.is_some());
-        asked.zip(answers).any(|(request, answer)| request.is_denied_by(answer))
+    fn denies_a_claim(&self, responses: &[Response]) -> bool {
+        let with_operation = self.requests().filter(|request| request.operation.is_some());
+        with_operation.zip(responses).any(|(request, response)| request.is_denied_by(response))
     }
 
     /// Whether a write from the last snapshot is likely to succeed.
@@ -260,10 +268,10 @@ impl<R: Register> Worker<R> {
         let (now, line) = (clock::now(), last.view.state().map_or(&[][..], |state| &state.line));
         let is_shared = line.iter().any(|entry| entry.session != line[0].session);
         // Retrying the same requests is no different from a write that was delayed on its way.
-        let is_retry = self.skips_read && self.batch.iter().all(|pending| pending.is_repeated);
-        (is_retry && now < last.view.answered() + throttle::LONGEST_WAIT)
-            || (self.lane.state.lock().is_current
-                && (!is_shared || now < last.view.answered() + SHARED)
+        let is_retry = self.skips_read && self.batch.iter().all(|pending| pending.is_retried);
+        (is_retry && now < last.view.answered() + throttle::MAX_RETRY_AFTER)
+            || (self.context.state.lock().is_current
+                && (!is_shared || now < last.view.answered() + MAX_SHARED_SNAPSHOT_AGE)
                 && last.view.is_recent(now, ttl, &self.service.bounds()))
     }
 
@@ -273,7 +281,7 @@ impl<R: Register> Worker<R> {
         last: &Snapshot<R::Version>,
     ) -> Result<Result<Arc<Snapshot<R::Version>>, Attempt>, Failure> {
         let (route, priority) = (route(&self.batch, &last.view), self.priority());
-        let (service, key) = (&self.service, &self.lane.key);
+        let (service, key) = (&self.service, &self.context.key);
         let read = || async move {
             match priority {
                 Priority::Normal => service.read_by(route, key, &last.view).await,
@@ -282,21 +290,24 @@ impl<R: Register> Worker<R> {
                 }
             }
         };
-        let mut read = match fly(&self.lane, &self.batch, read).await.map(|landed| landed.answer) {
+        let mut read = match send_hedged(&self.context, &self.batch, read)
+            .await
+            .map(|first_response| first_response.response)
+        {
             Some(Ok(read)) => read,
             Some(Err(failure)) => return self.after_failed_read(failure, priority).map(Err),
-            None => return Ok(Err(Attempt::Over)),
+            None => return Ok(Err(Attempt::Finished)),
         };
-        self.lane.state.lock().backoff.succeeded(clock::now());
+        self.context.state.lock().backoff.succeeded(clock::now());
         let mut unacknowledged = self.batch.iter().flat_map(|pending| &pending.writes).rev();
         if let Some((nonce, _)) = unacknowledged.find(|(nonce, _)| read.nonces.contains(*nonce)) {
             read.view.wrote(*nonce);
             // The next write replaces this nonce. Otherwise each lost response would evict another
             // writer's nonce.
-            self.lane.state.lock().nonce = Some(*nonce);
+            self.context.state.lock().nonce = Some(*nonce);
         }
         // A write that is applied but always fails would otherwise be retried forever.
-        let is_own = read.nonces.all().last().copied() == self.lane.state.lock().nonce;
+        let is_own = read.nonces.all().last().copied() == self.context.state.lock().nonce;
         if read.digest != last.digest && !is_own {
             self.throttles = 0;
         }
@@ -315,11 +326,11 @@ impl<R: Register> Worker<R> {
         if priority == Priority::Holder {
             return self.retry_throttled(retry_after).ok_or(failure);
         }
-        self.lane.state.lock().backoff.throttled(clock::now(), retry_after);
+        self.context.state.lock().backoff.throttled(clock::now(), retry_after);
         // A caller that has had no response yet must learn the cause. Its retry is then delayed.
         self.retry_throttled(retry_after)
             .filter(|_| !self.enters())
-            .map(|_| Attempt::Over)
+            .map(|_| Attempt::Finished)
             .ok_or(failure)
     }
 
@@ -330,9 +341,9 @@ impl<R: Register> Worker<R> {
         nonce: u64,
         writer: &Writer,
     ) -> Proposal {
-        let asked = self.requests().filter(|it| it.leased().is_some()).map(|it| it.made).min();
-        let lag = asked.map(|asked| clock::now().since(asked)).unwrap_or_default();
-        let state = self.lane.state.lock();
+        let oldest = self.requests().filter(|it| it.leased().is_some()).map(|it| it.created).min();
+        let lag = oldest.map(|oldest| clock::now().since(oldest)).unwrap_or_default();
+        let state = self.context.state.lock();
         let pace = Pace { lag, trip: state.trip.0.max(writer.write_interval) };
         let nonces = base.nonces.with(nonce, state.nonce);
         Proposal { update, nonce, nonces, pace, between: None }
@@ -343,33 +354,38 @@ impl<R: Register> Worker<R> {
         &mut self,
         base: &Snapshot<R::Version>,
         proposal: &Proposal,
-        answers: Option<&[Response]>,
+        responses: Option<&[Response]>,
     ) -> Result<Result<Snapshot<R::Version>, Attempt>, Failure> {
         let was_in_doubt = {
-            let mut state = self.lane.state.lock();
+            let mut state = self.context.state.lock();
             state.is_current = false;
-            self.operations().for_each(|operation| state.outside.sends(operation));
+            self.operations().for_each(|operation| state.outside.mark_sent(operation));
             std::mem::replace(&mut state.is_in_doubt, true)
         };
         let route = route(&self.batch, &base.view);
-        let swap = || self.service.swap(route, &self.lane.key, base, proposal);
-        let (key, sent) = (&self.lane.key, clock::now());
-        let watch = overtaken::watch(&self.service, key, &self.batch, base, proposal.nonce);
-        let landed = tokio::select! {
+        let swap = || self.service.swap(route, &self.context.key, base, proposal);
+        let (key, sent) = (&self.context.key, clock::now());
+        let watch = lost_race::watch(&self.service, key, &self.batch, base, proposal.nonce);
+        let first_response = tokio::select! {
             biased;
-            landed = fly(&self.lane, &self.batch, swap) => landed,
-            Some(overtaken) = watch => match overtaken {
-                Overtaken::Certainly => {
-                    Some(Landed { answer: Ok((None, clock::now().since(sent))), was_copied: false })
-                }
-                Overtaken::Probably => None,
+            first_response = send_hedged(&self.context, &self.batch, swap) => first_response,
+            Some(verdict) = watch => match verdict {
+                LostRace::Certain => Some(FirstResponse {
+                    response: Ok((None, clock::now().since(sent))),
+                    may_arrive_again: false,
+                }),
+                LostRace::Probable => None,
             },
         };
-        let unanswered = || Landed { answer: Err(Failure::unanswered(SLOW)), was_copied: true };
-        let Landed { answer, was_copied } = landed.unwrap_or_else(unanswered);
-        let failure = match answer {
+        let unanswered = || FirstResponse {
+            response: Err(Failure::unanswered(SLOW_REQUEST)),
+            may_arrive_again: true,
+        };
+        let FirstResponse { response, may_arrive_again } =
+            first_response.unwrap_or_else(unanswered);
+        let failure = match response {
             Ok((written, took)) => {
-                let mut state = self.lane.state.lock();
+                let mut state = self.context.state.lock();
                 state.trip = (took, clock::now());
                 if let Some(written) = written {
                     (state.nonce, state.is_in_doubt) = (Some(proposal.nonce), false);
@@ -380,14 +396,14 @@ impl<R: Register> Worker<R> {
             }
             Err(failure) => Some(failure),
         };
-        self.batch.iter_mut().for_each(|pending| pending.is_repeated = true);
-        let is_unknown = was_copied || failure.as_ref().is_some_and(|it| !it.had_no_effect());
-        self.lane.state.lock().is_in_doubt = was_in_doubt || is_unknown;
+        self.batch.iter_mut().for_each(|pending| pending.is_retried = true);
+        let is_unknown = may_arrive_again || failure.as_ref().is_some_and(|it| !it.had_no_effect());
+        self.context.state.lock().is_in_doubt = was_in_doubt || is_unknown;
         // A conflict may be the response to a duplicate of this write, sent by a proxy.
         if is_unknown || failure.is_none() {
             let carried = self.batch.iter_mut().filter(|it| it.request.operation.is_some());
-            for (pending, answer) in carried.zip(answers.unwrap_or_default()) {
-                pending.writes.push((proposal.nonce, answer.clone()));
+            for (pending, response) in carried.zip(responses.unwrap_or_default()) {
+                pending.writes.push((proposal.nonce, response.clone()));
                 if is_unknown {
                     pending.before.get_or_insert_with(|| base.nonces.clone());
                 }
@@ -401,29 +417,30 @@ impl<R: Register> Worker<R> {
 
     fn after_failure(&mut self, failure: Failure, is_unknown: bool) -> Result<Attempt, Failure> {
         if let Some(retry_after) = throttle::retry_after(&failure) {
-            self.lane.state.lock().throttling.note(clock::now());
+            self.context.state.lock().throttling.note(clock::now());
             let attempt = self.retry_throttled(retry_after).ok_or(failure)?;
             self.skips_read = !is_unknown && self.priority() == Priority::Holder;
             return Ok(attempt);
         }
         self.unknowns += 1;
-        let repeats =
-            is_unknown && self.unknowns <= REPEATS && failure.kind == ErrorKind::Unavailable;
-        if repeats { Ok(Attempt::Outrun) } else { Err(failure) }
+        let repeats = is_unknown
+            && self.unknowns <= MAX_UNKNOWN_RETRIES
+            && failure.kind == ErrorKind::Unavailable;
+        if repeats { Ok(Attempt::BackOff) } else { Err(failure) }
     }
 
     /// Fails if the service keeps rejecting the version that it reports as current.
     fn after_conflict(&mut self, base: &Snapshot<R::Version>) -> Result<Attempt, Failure> {
         self.unknowns = 0;
-        let (mut state, now) = (self.lane.state.lock(), clock::now());
-        let first = Standstill { digest: base.digest, since: now, conflicts: 0 };
-        let standstill = state.standstill.get_or_insert(first);
-        standstill.conflicts += 1;
-        if standstill.conflicts < STANDSTILL.0 || now < standstill.since + STANDSTILL.1 {
-            return Ok(Attempt::Outrun);
+        let (mut state, now) = (self.context.state.lock(), clock::now());
+        let first = ConflictStreak { digest: base.digest, since: now, conflicts: 0 };
+        let streak = state.streak.get_or_insert(first);
+        streak.conflicts += 1;
+        if streak.conflicts < MAX_CONFLICT_STREAK.0 || now < streak.since + MAX_CONFLICT_STREAK.1 {
+            return Ok(Attempt::BackOff);
         }
-        state.standstill = None;
-        let (kind, cure) = if self.service.has_updated() {
+        state.streak = None;
+        let (kind, advice) = if self.service.has_updated() {
             (ErrorKind::Unavailable, "Its reads are stale, so check its replicas and proxies")
         } else {
             (
@@ -433,8 +450,8 @@ impl<R: Register> Worker<R> {
         };
         let detail = format!(
             "the service rejected every write for {:?}, even for the version that it reports as \
-             current. {cure}",
-            STANDSTILL.1
+             current. {advice}",
+            MAX_CONFLICT_STREAK.1
         );
         Err(Failure::new(kind, detail))
     }
@@ -448,10 +465,12 @@ impl<R: Register> Worker<R> {
             let is_known = pending.before.as_ref().is_none_or(|it| nonces.reach_back_to(it))
                 || matches!(pending.operation(), Some(Operation::Leave(ticket))
                     if line.iter().any(|entry| entry.id == ticket.claim.id));
-            match arrived.map(|(_, answer)| answer.clone()) {
-                Some(answer) if pending.answers_once() => self.answer(pending, answer),
+            match arrived.map(|(_, response)| response.clone()) {
+                Some(response) if pending.answers_once() => self.respond(pending, response),
                 // The claim has left the queue, so a retry would report a different rank.
-                Some(answer @ Response::Place(Place::Refused(_))) => self.answer(pending, answer),
+                Some(response @ Response::Place(Place::Refused(_))) => {
+                    self.respond(pending, response)
+                }
                 None if pending.answers_once() && !is_known => {
                     let detail = "the response to a write was lost. Try again";
                     pending.fail(Failure::new(ErrorKind::Unavailable, detail));
@@ -461,57 +480,63 @@ impl<R: Register> Worker<R> {
         }
     }
 
-    fn answer(&self, pending: Pending, answer: Response) {
+    fn respond(&self, pending: Pending, response: Response) {
         let was_sent = !pending.writes.is_empty();
-        let answer = (pending.operation())
-            .map(|operation| self.lane.state.lock().outside.answer(operation, answer, was_sent));
-        pending.answer(answer);
+        let response = (pending.operation()).map(|operation| {
+            self.context.state.lock().outside.record_response(operation, response, was_sent)
+        });
+        pending.respond(response);
     }
 
-    fn deliver(&mut self, answers: Vec<Response>) {
-        let mut answers = answers.into_iter();
+    fn deliver(&mut self, responses: Vec<Response>) {
+        let mut responses = responses.into_iter();
         for pending in std::mem::take(&mut self.batch) {
-            match pending.operation().and_then(|_| answers.next()) {
-                Some(answer) => self.answer(pending, answer),
-                None => pending.answer(None),
+            match pending.operation().and_then(|_| responses.next()) {
+                Some(response) => self.respond(pending, response),
+                None => pending.respond(None),
             }
         }
     }
 
     /// Delivers the responses to a write that carried the latency hint `announced`.
-    async fn conclude(&mut self, view: &View, answers: Vec<Response>, announced: Pace) {
+    async fn conclude(&mut self, view: &View, responses: Vec<Response>, announced: Pace) {
         // If the write was much slower than announced, other clients must learn that before they
         // write. An immediate renewal gets ahead of them.
-        let took = self.lane.state.lock().trip.0;
+        let took = self.context.state.lock().trip.0;
         let again = self.requests().filter(|request| request.is_local()).find_map(|request| {
             let hold = request.entry(view).filter(|entry| entry.fence.is_some())?;
-            let is_slow = took > (hold.ttl / 10).max(announced.trip * 2).max(LONGEST_PAUSE);
+            let is_slow = took > (hold.ttl / 10).max(announced.trip * 2).max(MAX_BACKOFF);
             let renewal = Operation::RenewHold(request.leased().filter(|_| is_slow)?.clone());
-            Some(Pending::in_background(renewal, request.made))
+            Some(Pending::in_background(renewal, request.created))
         });
         let has_renewed = self.requests().any(Request::is_renewal);
-        self.deliver(answers);
+        self.deliver(responses);
         if let Some(again) = again {
             self.batch.push(again);
-        } else if has_renewed && took > SLOW {
+        } else if has_renewed && took > SLOW_REQUEST {
             // The caller may have retried a slow renewal, so give it time to cancel the retry.
-            tokio::time::sleep(SLOW / 25).await;
+            tokio::time::sleep(SLOW_REQUEST / 25).await;
         }
     }
 
     fn publish(&self, snapshot: Snapshot<R::Version>) -> Arc<Snapshot<R::Version>> {
         let snapshot = Arc::new(snapshot);
-        let mut state = self.lane.state.lock();
+        let mut state = self.context.state.lock();
         state.is_current = true;
-        state.standstill.take_if(|it| it.digest != snapshot.digest);
+        state.streak.take_if(|it| it.digest != snapshot.digest);
         drop(state);
-        self.lane.snapshot.send_replace(Arc::clone(&snapshot));
+        self.context.snapshot.send_replace(Arc::clone(&snapshot));
         snapshot
     }
 
     /// Completes the requests that need no write, and delays the rest.
-    fn give_way(&mut self, writer: &Writer, base: &Snapshot<R::Version>, until: Moment) -> Attempt {
-        self.excuse_renewals(true);
+    fn yield_to_holder(
+        &mut self,
+        writer: &Writer,
+        base: &Snapshot<R::Version>,
+        until: Moment,
+    ) -> Attempt {
+        self.defer_renewals(true);
         let (view, bounds, now) = (&base.view, self.service.bounds(), clock::now());
         let mut until = until;
         for mut pending in std::mem::take(&mut self.batch) {
@@ -520,61 +545,62 @@ impl<R: Register> Worker<R> {
                 self.batch.push(pending);
                 continue;
             };
-            let (needs_write, answer) = match writer.decide(view, [operation], &bounds, now, 0) {
-                Plan::Answer(mut answers) => (false, answers.pop()),
-                Plan::Write(_, mut answers) => (true, answers.pop()),
+            let (needs_write, response) = match writer.decide(view, [operation], &bounds, now, 0) {
+                Plan::Answer(mut responses) => (false, responses.pop()),
+                Plan::Write(_, mut responses) => (true, responses.pop()),
                 Plan::Create(_) => (true, None),
             };
             let request = &pending.request;
-            let (patient_until, is_in_line) =
-                (request.patient_until(view), request.entry(view).is_some());
+            let (yield_deadline, is_in_line) =
+                (request.yield_deadline(view), request.entry(view).is_some());
             let waits = matches!(operation, Operation::Enter(_, Enter::Wait, _));
-            match answer {
-                Some(answer) if !needs_write && !request.is_denied_by(&answer) => {
-                    self.answer(pending, answer);
+            match response {
+                Some(response) if !needs_write && !request.is_denied_by(&response) => {
+                    self.respond(pending, response);
                 }
-                Some(answer @ Response::Place(Place::Waiting(_)))
-                    if patient_until <= now && self.keeps_place(request, view) =>
+                Some(response @ Response::Place(Place::Waiting(_)))
+                    if yield_deadline <= now && self.save_position(request, view) =>
                 {
-                    pending.answer(Some(answer));
+                    pending.respond(Some(response));
                 }
                 Some(Response::Place(Place::Waiting(mut waiting)))
-                    if waits && !is_in_line && patient_until <= now =>
+                    if waits && !is_in_line && yield_deadline <= now =>
                 {
                     waiting.ahead.rank = None;
-                    self.answer(pending, Response::Outside(waiting.ahead));
+                    self.respond(pending, Response::Outside(waiting.ahead));
                 }
                 _ => {
-                    (pending.insists, until) = (patient_until <= now, until.min(patient_until));
+                    (pending.is_done_yielding, until) =
+                        (yield_deadline <= now, until.min(yield_deadline));
                     self.batch.push(pending);
                 }
             }
         }
-        if self.batch.is_empty() { Attempt::Over } else { Attempt::Yields(until) }
+        if self.batch.is_empty() { Attempt::Finished } else { Attempt::Yields(until) }
     }
 
     /// Saves the queue position of a local, waiting claim in this handle. Returns whether it did.
-    fn keeps_place(&self, request: &Request, view: &View) -> bool {
+    fn save_position(&self, request: &Request, view: &View) -> bool {
         let entry = request.entry(view).filter(|entry| entry.fence.is_none());
         let waiter = entry.zip(view.state()).filter(|_| request.is_local() && !view.is_behind());
         let Some((entry, state)) = waiter else { return false };
-        self.lane.state.lock().outside.keep_place(entry.id, state);
+        self.context.state.lock().outside.keep_place(entry.id, state);
         true
     }
 
     /// Acknowledges waiters' overdue renewals, or `all` of them, and writes them in the background.
-    fn excuse_renewals(&mut self, all: bool) {
-        let (last, now) = (self.lane.last(), clock::now());
+    fn defer_renewals(&mut self, all: bool) {
+        let (last, now) = (self.context.last(), clock::now());
         for pending in std::mem::take(&mut self.batch) {
             let request = &pending.request;
             match pending.operation() {
                 Some(renewal @ Operation::Renew(_))
                     if !pending.is_in_background()
-                        && (all || request.patient_until(&last.view) <= now)
-                        && self.keeps_place(request, &last.view) =>
+                        && (all || request.yield_deadline(&last.view) <= now)
+                        && self.save_position(request, &last.view) =>
                 {
-                    self.batch.push(Pending::in_background(renewal.clone(), request.made));
-                    pending.answer(Some(Response::Done(true)));
+                    self.batch.push(Pending::in_background(renewal.clone(), request.created));
+                    pending.respond(Some(Response::Done(true)));
                 }
                 _ => self.batch.push(pending),
             }

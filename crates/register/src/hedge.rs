@@ -5,17 +5,17 @@ use std::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold_store::clock;
 
-use crate::lane::{Lane, Request};
+use crate::key_context::{KeyContext, Request};
 use crate::pending::Pending;
 
 /// A request that takes this long may be hanging.
-pub(crate) const SLOW: Duration = Duration::from_millis(250);
-const COPIES: usize = 4;
+pub(crate) const SLOW_REQUEST: Duration = Duration::from_millis(250);
+const MAX_COPIES: usize = 4;
 
-pub(crate) struct Landed<T> {
-    pub(crate) answer: T,
+pub(crate) struct FirstResponse<T> {
+    pub(crate) response: T,
     /// Whether another copy of the request may still arrive.
-    pub(crate) was_copied: bool,
+    pub(crate) may_arrive_again: bool,
 }
 
 /// Sends the request for `batch` and returns the first response. A slow request is resent for each
@@ -23,24 +23,24 @@ pub(crate) struct Landed<T> {
 /// condition, so at most one succeeds.
 ///
 /// Returns `None` if newer requests are waiting and either all callers or a renewal gave up.
-pub(crate) async fn fly<V, T, F: Future<Output = T>>(
-    lane: &Lane<V>,
+pub(crate) async fn send_hedged<V, T, F: Future<Output = T>>(
+    context: &KeyContext<V>,
     batch: &[Pending],
     request: impl Fn() -> F,
-) -> Option<Landed<T>> {
+) -> Option<FirstResponse<T>> {
     let (mut copies, mut sent) = (FuturesUnordered::new(), clock::now());
     copies.push(request());
-    let slow = SLOW.max(lane.state.lock().trip.0 * 3 / 2);
+    let slow = SLOW_REQUEST.max(context.state.lock().trip.0 * 3 / 2);
     let mut pause = slow;
     loop {
         tokio::select! {
             biased;
-            Some(answer) = copies.next() => {
-                return Some(Landed { answer, was_copied: !copies.is_empty() });
+            Some(response) = copies.next() => {
+                return Some(FirstResponse { response, may_arrive_again: !copies.is_empty() });
             }
-            () = tokio::time::sleep(pause) => pause = SLOW / 5,
+            () = tokio::time::sleep(pause) => pause = SLOW_REQUEST / 5,
         }
-        let state = lane.state.lock();
+        let state = context.state.lock();
         let waiting = || state.queue.iter().filter(|request| !request.reply.is_closed());
         let callers = || batch.iter().filter(|it| !it.is_in_background()).map(|it| &it.request);
         let is_missed_renewal = |it: &Request| it.is_renewal() && it.reply.is_closed();
@@ -50,7 +50,7 @@ pub(crate) async fn fly<V, T, F: Future<Output = T>>(
         {
             return None;
         }
-        if copies.len() < COPIES && waiting().any(|it| it.is_renewal() && it.made > sent) {
+        if copies.len() < MAX_COPIES && waiting().any(|it| it.is_renewal() && it.created > sent) {
             copies.push(request());
             (sent, pause) = (clock::now(), slow);
         }

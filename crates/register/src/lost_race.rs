@@ -7,17 +7,17 @@ use leasehold_core::Key;
 use leasehold_core::register::{Condition, IDLE, Operation, View};
 use leasehold_store::clock;
 
-use crate::flight::SLOW;
+use crate::hedge::SLOW_REQUEST;
 use crate::pending::Pending;
 use crate::register::Register;
 use crate::service::{Service, Snapshot};
 
 /// What a read reveals about an in-flight write.
-pub(crate) enum Overtaken {
+pub(crate) enum LostRace {
     /// Its expected version is gone, so it can only conflict.
-    Certainly,
+    Certain,
     /// The register has changed, but the read may be stale.
-    Probably,
+    Probable,
 }
 
 /// Polls the register during the write with `nonce`, if a caller cannot wait for a slow conflict: a
@@ -29,18 +29,18 @@ pub(crate) async fn watch<R: Register>(
     batch: &[Pending],
     base: &Snapshot<R::Version>,
     nonce: u64,
-) -> Option<Overtaken> {
+) -> Option<LostRace> {
     let mut entries = batch.iter().filter_map(|pending| pending.request.entry(&base.view));
     let hold = entries.find(|entry| entry.fence.is_some());
-    let (patience, pause) = match hold {
-        Some(hold) => ((SLOW * 3).max(base.view.pace(hold.beat).trip * 2), SLOW),
-        None if batch.iter().any(races_for_the_record) => (SLOW, SLOW / 2),
+    let (initial_delay, pause) = match hold {
+        Some(hold) => ((SLOW_REQUEST * 3).max(base.view.pace(hold.beat).trip * 2), SLOW_REQUEST),
+        None if batch.iter().any(races_for_the_record) => (SLOW_REQUEST, SLOW_REQUEST / 2),
         None => return None,
     };
     let sent = base.view.estimate(clock::now());
     // A handle's first write starts with `prepare`, which would otherwise be cancelled every time.
     service.prepare().await.ok()?;
-    tokio::time::sleep(patience).await;
+    tokio::time::sleep(initial_delay).await;
     loop {
         let read = service.read(key, &base.view).await.ok()?;
         if read.nonces.contains(nonce) {
@@ -48,10 +48,10 @@ pub(crate) async fn watch<R: Register>(
         }
         if read.nonces.all() != base.nonces.all() && !read.view.is_behind() {
             if hold.is_some() {
-                return Some(Overtaken::Probably);
+                return Some(LostRace::Probable);
             }
             if follows(&read.view, &base.view, sent) {
-                return read.nonces.reach_back_to(&base.nonces).then_some(Overtaken::Certainly);
+                return read.nonces.reach_back_to(&base.nonces).then_some(LostRace::Certain);
             }
         }
         tokio::time::sleep(pause).await;

@@ -8,34 +8,35 @@ use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// This limits unbatched requests. Renewals have a separate limit of the same size.
-pub(crate) const AT_ONCE: usize = 32;
-const IN_BATCHES: usize = 256;
+pub(crate) const MAX_CONCURRENT: usize = 32;
+const MAX_CONCURRENT_BATCHED: usize = 256;
 /// Up to this many requests are faster in parallel than in sequential batches.
-const FEW: usize = 8;
+const BATCHING_THRESHOLD: usize = 8;
 /// A batch's callers all resume together, so without this grace period the first of them would see
 /// no requests in flight.
-const BUSY: Duration = Duration::from_millis(50);
+const STAY_BUSY_FOR: Duration = Duration::from_millis(50);
 
 /// How a request is sent to the service.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Route {
     /// Batched, if the handle is busy and the backend supports it.
     Batch,
-    Alone,
+    Unbatched,
     /// Unbatched, bypassing the backlog of the other routes.
     Renewal,
 }
 
-pub(crate) struct Traffic {
+pub(crate) struct ConcurrencyLimiter {
     batched: Semaphore,
     single: Semaphore,
     renewals: Semaphore,
     busy_until: Mutex<Moment>,
 }
 
-impl Traffic {
+impl ConcurrencyLimiter {
     pub(crate) fn new() -> Self {
-        let [batched, single, renewals] = [IN_BATCHES, AT_ONCE, AT_ONCE].map(Semaphore::new);
+        let [batched, single, renewals] =
+            [MAX_CONCURRENT_BATCHED, MAX_CONCURRENT, MAX_CONCURRENT].map(Semaphore::new);
         Self { batched, single, renewals, busy_until: Mutex::default() }
     }
 
@@ -46,13 +47,13 @@ impl Traffic {
         }
         let permit = self.batched.acquire().await.ok();
         let (now, mut busy_until) = (clock::now(), self.busy_until.lock());
-        if IN_BATCHES - self.batched.available_permits() > FEW {
-            *busy_until = now + BUSY;
+        if MAX_CONCURRENT_BATCHED - self.batched.available_permits() > BATCHING_THRESHOLD {
+            *busy_until = now + STAY_BUSY_FOR;
         }
         (permit, now < *busy_until)
     }
 
-    pub(crate) async fn alone(&self, route: Route) -> Option<SemaphorePermit<'_>> {
+    pub(crate) async fn acquire_unbatched(&self, route: Route) -> Option<SemaphorePermit<'_>> {
         let permits = if route == Route::Renewal { &self.renewals } else { &self.single };
         permits.acquire().await.ok()
     }

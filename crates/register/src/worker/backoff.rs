@@ -5,20 +5,20 @@ use std::time::Duration;
 use leasehold_core::register::Operation;
 use leasehold_store::clock;
 
-use super::{Attempt, LONGEST_PAUSE, Worker};
-use crate::flight::SLOW;
-use crate::lane::Request;
+use super::{Attempt, MAX_BACKOFF, Worker};
+use crate::hedge::SLOW_REQUEST;
+use crate::key_context::Request;
 use crate::pending::priority;
 use crate::register::Register;
 use crate::throttle::{self, HOLDER_RETRIES, Priority, jittered};
 
 /// After this many consecutive conflicts, holders also back off, as they compete with each other.
-const HASTY: u32 = 4;
+const HOLDER_BACKOFF_AFTER: u32 = 4;
 
 impl<R: Register> Worker<R> {
     pub(super) fn priority(&self) -> Priority {
         let has_interval = !self.service.register.profile().write_interval.is_zero();
-        match priority(&self.batch, &self.lane.last().view) {
+        match priority(&self.batch, &self.context.last().view) {
             // Such a service would reject the quick retries anyway.
             Priority::Holder if has_interval => Priority::Normal,
             priority => priority,
@@ -31,7 +31,7 @@ impl<R: Register> Worker<R> {
 
     /// The remaining delay, if the requests are from waiters whose reads were throttled.
     pub(super) fn backoff_left(&self) -> Option<Duration> {
-        let left = self.lane.state.lock().backoff.resumes(self.enters()).since(clock::now());
+        let left = self.context.state.lock().backoff.resumes(self.enters()).since(clock::now());
         (!left.is_zero() && self.priority() == Priority::Waiter).then_some(left)
     }
 
@@ -39,8 +39,8 @@ impl<R: Register> Worker<R> {
     pub(super) fn retry_throttled(&mut self, retry_after: Duration) -> Option<Attempt> {
         self.throttles += 1;
         let is_quick = self.priority() == Priority::Holder && retry_after.is_zero();
-        let most = if is_quick { HOLDER_RETRIES.0 } else { throttle::REPEATS };
-        let retries = self.throttles <= most && retry_after <= throttle::LONGEST_WAIT;
+        let max_retries = if is_quick { HOLDER_RETRIES.0 } else { throttle::MAX_THROTTLE_RETRIES };
+        let retries = self.throttles <= max_retries && retry_after <= throttle::MAX_RETRY_AFTER;
         retries.then_some(Attempt::Throttled(retry_after))
     }
 
@@ -48,7 +48,7 @@ impl<R: Register> Worker<R> {
         let pause = if self.priority() == Priority::Holder {
             jittered(HOLDER_RETRIES.1).max(retry_after)
         } else {
-            throttle::pause(self.only_waits(), self.writer().write_interval, retry_after)
+            throttle::pause(self.has_only_waiters(), self.writer().write_interval, retry_after)
         };
         self.pause(pause).await;
     }
@@ -57,35 +57,40 @@ impl<R: Register> Worker<R> {
     /// off first, so that they do not starve a holder.
     pub(super) async fn back_off(&self, conflicts: u32, took: Duration) {
         let doubled = |times: u32| took.max(Duration::from_millis(1)) * (1 << times.min(6));
-        let last = self.lane.last();
+        let last = self.context.last();
         let line = last.view.state().map_or(&[][..], |state| &state.line);
         let holders = line.iter().filter(|entry| entry.fence.is_some()).count();
         let renews = self.requests().any(|request| request.leased().is_some());
-        let repeated = self.lane.state.lock().standstill.as_ref().map_or(0, |it| it.conflicts);
-        let longest = if self.only_waits() {
-            doubled(conflicts).min(LONGEST_PAUSE)
+        let repeated = self.context.state.lock().streak.as_ref().map_or(0, |it| it.conflicts);
+        let longest = if self.has_only_waiters() {
+            doubled(conflicts).min(MAX_BACKOFF)
         } else if repeated > 1 {
             // The reads are stale.
-            doubled(repeated).min(SLOW)
-        } else if conflicts < HASTY || (renews && holders == 1) {
+            doubled(repeated).min(SLOW_REQUEST)
+        } else if conflicts < HOLDER_BACKOFF_AFTER || (renews && holders == 1) {
             return;
         } else {
             // A holder must not sleep through the window in which others yield.
-            doubled(conflicts / HASTY - 1).min(if renews { SLOW } else { LONGEST_PAUSE })
+            doubled(conflicts / HOLDER_BACKOFF_AFTER - 1).min(if renews {
+                SLOW_REQUEST
+            } else {
+                MAX_BACKOFF
+            })
         };
         self.pause(jittered(longest)).await;
     }
 
     /// Sleeps for `pause`. If only waiters are pending, any other request interrupts the sleep.
     async fn pause(&self, pause: Duration) {
-        let (last, only_waits) = (self.lane.last(), self.only_waits());
-        self.pause_until(pause, |request| only_waits && !request.is_of_a_waiter(&last.view)).await;
+        let (last, has_only_waiters) = (self.context.last(), self.has_only_waiters());
+        self.pause_until(pause, |request| has_only_waiters && !request.is_from_waiter(&last.view))
+            .await;
     }
 
     pub(super) async fn pause_until(&self, pause: Duration, ends_pause: impl Fn(&Request) -> bool) {
         let needed = async {
-            while !self.lane.state.lock().queue.iter().any(&ends_pause) {
-                self.lane.requested.notified().await;
+            while !self.context.state.lock().queue.iter().any(&ends_pause) {
+                self.context.requested.notified().await;
             }
         };
         let _ = tokio::time::timeout(pause, needed).await;
