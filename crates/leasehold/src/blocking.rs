@@ -39,7 +39,7 @@ use crate::client::ClientBuilder;
 use crate::guard::Released;
 use crate::job::{JobStatus, Run, Schedule};
 use crate::limiter::{Away, Rate};
-use crate::lock::within::{self, OuterHold, Polled};
+use crate::lock::outer_holds::{self, OuterHold, Polled};
 use crate::operator::forget::Forgotten;
 use crate::operator::history::KeyHistory;
 use crate::operator::incidents::Incidents;
@@ -48,7 +48,7 @@ use crate::session::Wait;
 pub use election::{Election, Leader};
 pub use job::{Begin, Job, Turn};
 pub use limiter::Limiter;
-use runtime::{Releasing, Runtime};
+use runtime::{FlushOnDrop, Runtime};
 pub use shares::{RwLock, Semaphore, Slots};
 
 /// The blocking version of [`crate::Client`].
@@ -71,7 +71,7 @@ pub struct Lock {
 #[must_use = "dropping a guard releases its hold"]
 pub struct Guard {
     guard: crate::Guard,
-    runtime: Releasing,
+    runtime: FlushOnDrop,
 }
 
 /// Allows passing the guard to non-blocking functions, such as those in [`crate::fence`].
@@ -329,7 +329,7 @@ impl Client {
     }
 
     fn guards(&self, guards: Vec<crate::Guard>) -> Vec<Guard> {
-        let ours = |guard| Guard { guard, runtime: Releasing::on(&self.runtime) };
+        let ours = |guard| Guard { guard, runtime: FlushOnDrop::on(&self.runtime) };
         guards.into_iter().map(ours).collect()
     }
 
@@ -452,8 +452,8 @@ impl Lock {
     /// [`ErrorKind::Lost`] if the lock was lost while `work` ran, or any error from [`Lock::lock`].
     pub fn run<T>(&self, work: impl FnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock()?;
-        let held = within::running(&guard.guard, Polled::by_this_thread());
-        let outcome = within::HELD.sync_scope(held, || work(&guard));
+        let held = outer_holds::running(&guard.guard, Polled::by_this_thread());
+        let outcome = outer_holds::HELD.sync_scope(held, || work(&guard));
         guard.check()?;
         match guard.release() {
             // A failed release continues in the background.
@@ -466,7 +466,7 @@ impl Lock {
     }
 
     fn guard(&self, guard: crate::Guard) -> Guard {
-        Guard { guard, runtime: Releasing::on(&self.runtime) }
+        Guard { guard, runtime: FlushOnDrop::on(&self.runtime) }
     }
 }
 
@@ -476,7 +476,7 @@ pub fn inside<T>(
     work: impl FnOnce() -> T,
 ) -> T {
     let holds = holds.into_iter().map(Into::into).collect();
-    within::HELD.sync_scope(within::keeping(holds, Polled::by_this_thread()), work)
+    outer_holds::HELD.sync_scope(outer_holds::keeping(holds, Polled::by_this_thread()), work)
 }
 
 impl From<&Guard> for OuterHold {

@@ -167,7 +167,7 @@ impl Client {
     pub fn election(&self, name: impl TryInto<Key, Error: fmt::Display>) -> Result<Election> {
         let lock = self.mutex(name)?;
         crate::records::ensure_not_internal(self.store(), "hold an election for", lock.key())?;
-        Ok(Election::new(lock.without_passing()))
+        Ok(Election::new(lock.without_handoff()))
     }
 
     /// Creates a job that succeeds at most once per period of `schedule`, as long as the store
@@ -183,7 +183,7 @@ impl Client {
         key: impl TryInto<Key, Error: fmt::Display>,
         schedule: Schedule,
     ) -> Result<Job> {
-        let lock = self.mutex(key)?.without_passing();
+        let lock = self.mutex(key)?.without_handoff();
         self.check_record("create the job", lock.key())?;
         Job::new(lock, schedule)
     }
@@ -295,7 +295,7 @@ impl Client {
         let detail = format!(
             "{}. This store provides it for locks, but may lose the record of a job or a rate \
              limiter",
-            stores::without(missing, false)
+            stores::describe_missing(missing, false)
         );
         Err(self.error(ErrorKind::Unsupported, attempt, detail).about(key))
     }

@@ -21,21 +21,21 @@ use crate::recorder::stored::HoldState;
 pub use claim::Claimed;
 
 /// No retry starts later than this, however long the TTL is.
-const LONGEST: Duration = Duration::from_secs(5);
+const MAX_RETRY_WINDOW: Duration = Duration::from_secs(5);
 
-/// Applies to all but the last attempt. It is below [`LONGEST`], so a retry always fits.
-const HANGS: Duration = Duration::from_secs(4);
+/// Applies to all but the last attempt. It is below [`MAX_RETRY_WINDOW`], so a retry always fits.
+const MAX_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 
-fn short_limit(ttl: Duration) -> Duration {
-    HANGS.min(ttl / 4)
+fn attempt_timeout(ttl: Duration) -> Duration {
+    MAX_ATTEMPT_TIMEOUT.min(ttl / 4)
 }
 
-struct LastAnswer<T> {
+struct RetriedResponse<T> {
     body: T,
     /// When the successful attempt was sent.
     sent: Moment,
     /// The error from an earlier attempt that may have taken effect.
-    doubt: Option<Error>,
+    ambiguous_error: Option<Error>,
 }
 
 /// The state of a detached lock that was still held when the store responded.
@@ -75,7 +75,8 @@ impl Client {
             return Err(error.about(grant.key()));
         }
         let renewing = || self.store_of(grant).renew_hold(&grant.session, &grant.claim);
-        let LastAnswer { body: holds, sent, .. } = self.insist(grant, ATTEMPT, renewing).await?;
+        let RetriedResponse { body: holds, sent, .. } =
+            self.with_retries(grant, ATTEMPT, renewing).await?;
         match self.recorder() {
             Some(recorder) if holds => recorder.renewed(&grant.claim, grant.ttl()),
             Some(recorder) => recorder.ended(grant.key(), grant.claim_id(), HoldState::Lost),
@@ -99,9 +100,10 @@ impl Client {
     /// Fails if the store request fails or times out.
     pub async fn check(&self, grant: &Grant) -> Result<Option<Standing>> {
         // A mutex has one holder, so avoid reading thousands of waiters.
-        let most = if grant.claim.limit() == 1 { 1 } else { usize::MAX };
-        let looking = || self.store_of(grant).head(grant.key(), most);
-        let LastAnswer { body: head, sent, .. } = self.insist(grant, "check", looking).await?;
+        let max_claims = if grant.claim.limit() == 1 { 1 } else { usize::MAX };
+        let looking = || self.store_of(grant).head(grant.key(), max_claims);
+        let RetriedResponse { body: head, sent, .. } =
+            self.with_retries(grant, "check", looking).await?;
         let slack = clock::now().since(sent);
         let mut holders = head.line.holders.into_iter();
         let ours = holders.find(|holder| holder.claim == Some(grant.claim.id));
@@ -128,16 +130,17 @@ impl Client {
     /// probably released it.
     pub async fn release(&self, grant: &Grant) -> Result<Released> {
         let leaving = || self.store_of(grant).leave(&grant.session, &grant.claim);
-        let LastAnswer { body, doubt, .. } = self.insist(grant, "release", leaving).await?;
+        let RetriedResponse { body, ambiguous_error, .. } =
+            self.with_retries(grant, "release", leaving).await?;
         // A queue position has no history entry, even if it has since been granted.
-        let has_ended = !grant.is_place && (body == Left::Released || doubt.is_some());
+        let has_ended = !grant.is_place && (body == Left::Released || ambiguous_error.is_some());
         if let Some(recorder) = self.recorder().filter(|_| has_ended) {
             recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
         }
-        match (body, doubt) {
+        match (body, ambiguous_error) {
             (Left::Released, _) => Ok(Released::Held),
             // No work ran under a queue position, so it does not matter which attempt removed it.
-            (Left::Gone, Some(doubt)) if !grant.is_place() => Err(doubt),
+            (Left::Gone, Some(ambiguous_error)) if !grant.is_place() => Err(ambiguous_error),
             (Left::Withdrawn | Left::Gone, _) => Ok(Released::Lost),
         }
     }
@@ -159,39 +162,43 @@ impl Client {
     /// A store may fail briefly during a leader election, or one of its servers may hang. Some
     /// stores only switch servers when the caller times out, so each attempt gets at most a quarter
     /// of the TTL, and the last gets the remainder.
-    async fn insist<T, F: Future<Output = Result<T>>>(
+    async fn with_retries<T, F: Future<Output = Result<T>>>(
         &self,
         grant: &Grant,
         attempt: &'static str,
         request: impl Fn() -> F,
-    ) -> Result<LastAnswer<T>> {
+    ) -> Result<RetriedResponse<T>> {
         let (begun, ttl) = (clock::now(), grant.ttl());
         // Leave time for the last response, which explains the failure, to arrive within the TTL.
-        let until = begun + LONGEST.min(ttl * 3 / 4);
-        let each = short_limit(ttl);
+        let until = begun + MAX_RETRY_WINDOW.min(ttl * 3 / 4);
+        let each = attempt_timeout(ttl);
         let mut backoff = random::retries();
-        let mut doubt = None;
+        let mut ambiguous_error = None;
         loop {
             let sent = clock::now();
             let is_last = sent + each >= until;
             let limit = if is_last { (begun + ttl).since(sent) } else { each };
-            let error = match self.answered_within(limit, grant, attempt, request()).await {
-                Ok(body) => return Ok(LastAnswer { body, sent, doubt }),
+            let error = match self.with_timeout(limit, grant, attempt, request()).await {
+                Ok(body) => return Ok(RetriedResponse { body, sent, ambiguous_error }),
                 Err(error) => error,
             };
             let pause = backoff.next_wait();
             let is_over = is_last && clock::now() + pause >= until;
             if !error.is_transient() || is_over {
-                return Err(if doubt.is_some() { error.outcome_unknown() } else { error });
+                return Err(if ambiguous_error.is_some() {
+                    error.outcome_unknown()
+                } else {
+                    error
+                });
             }
             if error.effect() == Effect::Unknown {
-                doubt = Some(error);
+                ambiguous_error = Some(error);
             }
             tokio::time::sleep(pause).await;
         }
     }
 
-    async fn answered_within<T>(
+    async fn with_timeout<T>(
         &self,
         limit: Duration,
         grant: &Grant,
@@ -199,7 +206,7 @@ impl Client {
         request: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let handle = self.handle_of(grant.key());
-        let answered = handle.shared.answered_within(limit, attempt, request).await;
+        let answered = handle.shared.with_timeout(limit, attempt, request).await;
         answered.map_err(|error| error.about(grant.key()))
     }
 

@@ -172,7 +172,7 @@ impl Election {
     pub async fn take_office(&self, guard: Guard) -> Result<Leader> {
         self.lock.check_key_of(&guard, "become the leader of")?;
         let leader = Leader { election: self.clone(), guard };
-        leader.write_down().await?;
+        leader.record_leadership().await?;
         // The write may have outlasted the lease.
         leader.check()?;
         metrics::leads(&self.lock.handle().settings().groups, self.lock.key(), leader.term());
@@ -200,7 +200,7 @@ impl Election {
     /// [quarantine](crate::Error::quarantine).
     pub async fn leader(&self) -> Result<Option<Leadership>> {
         let holder = self.lock.handle().holder(self.lock.key()).await?;
-        let Some(party) = holder.filter(leads) else { return Ok(None) };
+        let Some(party) = holder.filter(is_leader) else { return Ok(None) };
         let mut term = party.fence;
         if party.other_fence.is_some() {
             let recorded = self.history().await?.and_then(|history| history.last_term());
@@ -232,7 +232,7 @@ impl Election {
 
 /// See [`Store::inspect`](crate::store::Store::inspect) for claims with neither a fencing token nor
 /// an age.
-fn leads(holder: &Party) -> bool {
+fn is_leader(holder: &Party) -> bool {
     !holder.is_freeze()
         && (holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some())
 }
@@ -283,7 +283,7 @@ impl Leader {
     /// Any error from [`Guard::set_note`].
     pub async fn proclaim(&self, note: &str) -> Result<()> {
         self.guard.set_note(note).await?;
-        self.write_down().await
+        self.record_leadership().await
     }
 
     /// Resigns, so that the next candidate takes over immediately. Reports whether this client was
@@ -307,7 +307,7 @@ impl Leader {
     }
 
     /// Only succeeds while the lock is still held.
-    async fn write_down(&self) -> Result<()> {
+    async fn record_leadership(&self) -> Result<()> {
         let Some(record) = self.history_with(false).await? else { return Ok(()) };
         self.guard.write(&record).await.map(drop)
     }

@@ -9,7 +9,7 @@ use leasehold_core::{
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 /// Stops another process from mistaking a queue position for a hold.
-const PLACE: &str = "place.";
+const PLACE_PREFIX: &str = "place.";
 
 /// How the store detects that a queued waiter has died. Encoded in the token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,8 +23,8 @@ pub(crate) enum PlaceLease {
 }
 
 impl PlaceLease {
-    /// The marker after [`PLACE`]. Releases that do not know it must not use the grant: they parse
-    /// it as part of the session ID, and find no such session.
+    /// The marker after [`PLACE_PREFIX`]. Releases that do not know it must not use the grant: they
+    /// parse it as part of the session ID, and find no such session.
     const fn prefix(self) -> &'static str {
         match self {
             Self::Plain => "",
@@ -162,8 +162,8 @@ impl Grant {
         let ttl = self.ttl.as_millis();
         // Round up, because a deadline may be early but never late.
         let drift = self.drift.as_nanos().div_ceil(1_000_000);
-        let mark = mark(&self.claim.key);
-        let place = if self.is_place { PLACE } else { "" };
+        let mark = key_checksum(&self.claim.key);
+        let place = if self.is_place { PLACE_PREFIX } else { "" };
         let short = if self.is_place { self.lease.prefix() } else { "" };
         format!("{place}{short}{session}.{ttl}.{drift}.{mark}.{claim}{share}")
     }
@@ -171,12 +171,12 @@ impl Grant {
 
 /// The checksum catches a caller that mixes up its tokens, and would otherwise release a lock it is
 /// still using or trust one it is not renewing.
-fn mark(key: &Key) -> String {
+fn key_checksum(key: &Key) -> String {
     format!("{:08x}", hash(key.as_str()) >> 32)
 }
 
 fn read(key: Key, token: &str) -> Option<Grant> {
-    let (token, is_place) = match token.strip_prefix(PLACE) {
+    let (token, is_place) = match token.strip_prefix(PLACE_PREFIX) {
         Some(token) => (token, true),
         None => (token, false),
     };
@@ -191,10 +191,10 @@ fn read(key: Key, token: &str) -> Option<Grant> {
     let (id, units, limit) = (ClaimId::from_hex(id)?, units.parse().ok()?, limit.parse().ok()?);
     let claim = Claim::counting(id, key, Note::default(), units, limit).ok()?;
     let Some((session, ttl, drift, marked)) = split_timing(rest) else {
-        return read_former(rest, claim).filter(|_| !is_place);
+        return read_legacy(rest, claim).filter(|_| !is_place);
     };
     let timed = (Timing::MIN_TTL..=Timing::MAX_TTL).contains(&ttl) && drift < ttl;
-    let sound = timed && !session.is_empty() && marked == mark(&claim.key);
+    let sound = timed && !session.is_empty() && marked == key_checksum(&claim.key);
     let session = SessionId::new(session);
     sound.then_some(Grant {
         session,
@@ -219,7 +219,7 @@ fn split_timing(text: &str) -> Option<(&str, Duration, Duration, &str)> {
 
 /// Parses a 0.0.1 token, which has only a session and a claim. The session is `ID`, `ID.TTL.OWNER`
 /// on Redis, or `ID-TTL` on ZooKeeper.
-fn read_former(session: &str, claim: Claim) -> Option<Grant> {
+fn read_legacy(session: &str, claim: Claim) -> Option<Grant> {
     let (id, rest) = session.split_at(session.find(['.', '-']).unwrap_or(session.len()));
     // An ID is longer than a key checksum, so this rejects the tail of a truncated token.
     if !is_hex(id) || id.len() <= 8 {

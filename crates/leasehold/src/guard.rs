@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::clock;
 use crate::grant::Grant;
 use crate::recorder::RecordedHold;
-use crate::session::{Alarm, ClaimEnd, Entry, Handle, Hold};
+use crate::session::{Alarm, Entry, Handle, Hold, ReleaseMode};
 
 /// A held lock. Its lease is renewed in the background until it is released, dropped or lost.
 ///
@@ -72,7 +72,7 @@ pub enum Released {
 pub(crate) enum Certainty {
     Done,
     /// An earlier attempt may still take effect for as long as the lock is held.
-    MayComeAgain,
+    MayBeReplayed,
 }
 
 impl Guard {
@@ -82,18 +82,18 @@ impl Guard {
     }
 
     /// Records an event if history is enabled.
-    pub(crate) fn record(&self, tell: impl FnOnce(&RecordedHold)) {
+    pub(crate) fn record(&self, update: impl FnOnce(&RecordedHold)) {
         if let Some(recorded) = &self.recorded {
-            tell(recorded);
+            update(recorded);
         }
     }
 
-    pub(crate) fn count_from_now(&self) {
-        self.handle().count_from(clock::now(), [self.entry()]);
+    pub(crate) fn restart_max_hold(&self) {
+        self.handle().restart_max_hold_at(clock::now(), [self.entry()]);
     }
 
-    pub(crate) fn count_later(&self) {
-        self.handle().count_later(self.entry());
+    pub(crate) fn suspend_max_hold(&self) {
+        self.handle().suspend_max_hold(self.entry());
     }
 
     /// Returns the number of units currently held: 1 for a mutex or a reader, `u32::MAX` for a
@@ -125,7 +125,7 @@ impl Guard {
     /// is conditional on this claim may arrive after the release.
     #[cfg(any(feature = "etcd", feature = "zookeeper"))]
     pub(crate) fn claim(&self) -> (&SessionId, &Claim) {
-        self.hold.keep();
+        self.hold.pin();
         (&self.entry().session, &self.entry().claim)
     }
 
@@ -180,24 +180,24 @@ impl Guard {
     ///
     /// [`ErrorKind::Lost`] if the loss signal has fired or is due.
     pub fn check(&self) -> Result<()> {
-        if self.hold.is_good() { Ok(()) } else { Err(self.loss_error()) }
+        if self.hold.is_valid() { Ok(()) } else { Err(self.loss_error()) }
     }
 
     /// Like [`Guard::check`], but also lets a job run record its result while the client closes.
-    fn may_end(&self) -> bool {
-        self.hold.is_good() || self.entry().is_recalled_run(clock::now())
+    fn can_finish(&self) -> bool {
+        self.hold.is_valid() || self.entry().is_recalled_run(clock::now())
     }
 
     pub(crate) fn tenure(&self) -> Tenure {
-        match self.may_end() {
+        match self.can_finish() {
             true => Tenure::Held,
-            false if self.is_used_up() => Tenure::MaxHold,
+            false if self.is_max_hold_reached() => Tenure::MaxHold,
             false => Tenure::Lost,
         }
     }
 
     pub(crate) fn loss_error(&self) -> Error {
-        let why = if self.is_used_up() {
+        let why = if self.is_max_hold_reached() {
             "the maximum hold time has been reached"
         } else {
             "the lease was not renewed in time, an operator broke the lock, or the store lost it in \
@@ -283,23 +283,23 @@ impl Guard {
         self.record(RecordedHold::end);
         // Reserve fencing tokens instead of releasing, so that the next task needs no request.
         let reserves = self.hold.lacks_fences_to_linger();
-        if (!reserves || Box::pin(self.hold.reserve()).await) && self.hold.pass_on() {
+        if (!reserves || Box::pin(self.hold.reserve()).await) && self.hold.hand_off() {
             return Ok(Released::Held);
         }
         // The release may arrive after this future is dropped, so no other task may get the hold.
-        self.hold.keep();
+        self.hold.pin();
         self.entry().set_leaving();
         let mut backoff = random::retries();
         // The work finished before this call, so a lease that expires from here on is not a loss.
-        let was_good = reserves || self.may_end();
-        if !was_good {
+        let was_valid = reserves || self.can_finish();
+        if !was_valid {
             self.hold.count_if_overdue();
         }
         let mut doubtful = false;
         let mut traced = self.entry().trace_release();
         loop {
             if let Some(release) = &mut traced {
-                release.asks();
+                release.record_attempt();
             }
             let error = match self.handle().leave(self.entry()).await {
                 Ok(left) => {
@@ -310,12 +310,12 @@ impl Guard {
                     }
                     // If the claim is gone and an earlier attempt had an unknown outcome, that
                     // attempt probably released it.
-                    let ours = was_good && (left == Left::Released || doubtful);
+                    let ours = was_valid && (left == Left::Released || doubtful);
                     if !ours {
                         self.record(RecordedHold::was_lost);
                     }
-                    if was_good && !ours {
-                        self.hold.count_as_unknown();
+                    if was_valid && !ours {
+                        self.hold.count_as_gone();
                     }
                     return Ok(if ours { Released::Held } else { Released::Lost });
                 }
@@ -380,11 +380,11 @@ impl Guard {
         // Whatever the outcome, the caller can no longer rely on the units that it gave up.
         self.entry().reduce_to(units);
         let least = NonZeroU32::new(units).unwrap_or(NonZeroU32::MIN);
-        self.hold.keep();
+        self.hold.pin();
         let claim = self.entry().claim.amended(note.clone(), least);
         let store = self.handle().store();
         let amending = || store.amend(&self.entry().session, &claim);
-        self.insist(attempt, amending).await?;
+        self.with_retries(attempt, amending).await?;
         self.record(|recorded| recorded.set_note(&note));
         *self.note.lock() = note;
         Ok(())
@@ -396,16 +396,18 @@ impl Guard {
             // The record is written, so a failed release can be left to the TTL.
             return self.write_success(record).await?.release().await.map(drop).or(Ok(()));
         }
-        self.hold.if_dropped(ClaimEnd::AtDeadline);
-        self.hold.keep();
+        self.hold.set_release_mode(ReleaseMode::AtDeadline);
+        self.hold.pin();
         self.alarm.take();
         let (store, entry) = (self.handle().store(), self.entry());
         self.handle().stop_renewing(entry);
-        self.insist("write the record of", || store.seal(&entry.session, &entry.claim, record))
-            .await?;
+        self.with_retries("write the record of", || {
+            store.seal(&entry.session, &entry.claim, record)
+        })
+        .await?;
         if self.entry().is_suspect() {
             // An unacknowledged `enter` may still arrive, so dropping `self` must release again.
-            self.hold.if_dropped(ClaimEnd::Now);
+            self.hold.set_release_mode(ReleaseMode::Now);
         } else {
             self.hold.forget();
         }
@@ -415,46 +417,46 @@ impl Guard {
     /// Writes a record that marks the work as done. If that fails or is cancelled, the key stays
     /// locked until the deadline, so that the next client does not repeat the work immediately.
     pub(crate) async fn write_success(self, record: &Record) -> Result<Self> {
-        self.hold.if_dropped(ClaimEnd::AtDeadline);
+        self.hold.set_release_mode(ReleaseMode::AtDeadline);
         self.write(record).await?;
-        self.hold.if_dropped(ClaimEnd::Now);
+        self.hold.set_release_mode(ReleaseMode::Now);
         Ok(self)
     }
 
-    pub(crate) fn if_dropped(&self, end: ClaimEnd) {
-        self.hold.if_dropped(end);
+    pub(crate) fn set_release_mode(&self, end: ReleaseMode) {
+        self.hold.set_release_mode(end);
     }
 
     /// Writes the key's record, atomically checking that the lock is still held. Cancel safe like
     /// [`Guard::set_note`].
     pub(crate) async fn write(&self, record: &Record) -> Result<Certainty> {
-        self.hold.keep();
+        self.hold.pin();
         let store = self.handle().store();
         let provided = self.entry().provided_held();
         // Retrying is harmless, because only the holder writes the record.
-        self.insist("write the record of", || store.write(self.key(), provided, record)).await
+        self.with_retries("write the record of", || store.write(self.key(), provided, record)).await
     }
 
     /// A best-effort [`Guard::write`] with one attempt and a short timeout. Returns whether the
     /// lock is still held.
     pub(crate) async fn write_once(&self, record: &Record) -> Result<bool> {
-        self.hold.keep();
+        self.hold.pin();
         let provided = self.entry().provided_held();
         let writing = self.handle().store().write(self.key(), provided, record);
-        let written = self.handle().shared.answered_soon("write the record of", writing).await;
+        let written = self.handle().shared.with_short_timeout("write the record of", writing).await;
         written.map_err(|error| error.about(self.key()))
     }
 
     /// Reaching `max_hold` signals a loss, but the store keeps the hold until the deadline so that
     /// final records can be written.
-    fn is_used_up(&self) -> bool {
-        self.entry().capped_at() <= clock::now()
+    fn is_max_hold_reached(&self) -> bool {
+        self.entry().max_hold_lost_at() <= clock::now()
     }
 
     /// Retries a holder-only request until its outcome is known, or until the lease would run out
     /// without renewals. That limit is needed because a full store may keep rejecting the request
     /// while still renewing the lease.
-    async fn insist<'a>(
+    async fn with_retries<'a>(
         &self,
         attempt: &'static str,
         request: impl Fn() -> BoxFuture<'a, Result<bool>>,
@@ -463,10 +465,10 @@ impl Guard {
         let mut backoff = random::retries();
         let mut certainty = Certainty::Done;
         loop {
-            if !self.may_end() {
+            if !self.can_finish() {
                 return Err(self.loss_error());
             }
-            let error = match self.handle().shared.answered_soon(attempt, request()).await {
+            let error = match self.handle().shared.with_short_timeout(attempt, request()).await {
                 Ok(true) => return Ok(certainty),
                 Ok(false) => {
                     self.handle().lost(self.entry());
@@ -475,7 +477,7 @@ impl Guard {
                 Err(error) => error,
             };
             if error.effect() == Effect::Unknown {
-                certainty = Certainty::MayComeAgain;
+                certainty = Certainty::MayBeReplayed;
             }
             pause_after(error.about(self.key()), &mut backoff, until).await?;
         }

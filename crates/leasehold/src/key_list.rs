@@ -19,24 +19,24 @@ use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 
 use crate::clock;
-use crate::records::{self, AT_ONCE, millis};
+use crate::records::{self, MAX_CONCURRENT_READS, millis};
 use crate::session::Handle;
 
-pub(crate) const PAGE: &str = "list-page/1";
-pub(crate) const DIRECTORY: &str = "list-directory/1";
+pub(crate) const PAGE_KIND: &str = "list-page/1";
+pub(crate) const DIRECTORY_KIND: &str = "list-directory/1";
 
 /// Part of the stored format. Enough for 100,000 keys of 100 bytes.
-const PAGES: u64 = 1024;
-const ROOM: usize = Record::MAX_BYTES - 128;
+const PAGE_COUNT: u64 = 1024;
+const PAGE_CAPACITY: usize = Record::MAX_BYTES - 128;
 /// The rest of the first record is reserved for older releases, which cannot use pages.
-pub(crate) const FIRST_ROOM: usize = 14 * 1024;
+pub(crate) const FIRST_RECORD_CAPACITY: usize = 14 * 1024;
 /// If older releases fill the first record beyond this size, its keys are moved to pages.
-const CROWDED: usize = 15 * 1024;
-const TRIES: usize = 4;
+const SPILL_THRESHOLD: usize = 15 * 1024;
+const MAX_FIRST_RECORD_ATTEMPTS: usize = 4;
 /// Checking this many keys on each insertion keeps stale keys to at most a quarter.
-const CHECKED: usize = 4;
+const PRUNE_SAMPLE_SIZE: usize = 4;
 /// Applies after a list has rejected a key.
-pub(crate) const INCOMPLETE: Duration = Duration::from_hours(24 * 8);
+pub(crate) const MIN_INCOMPLETE_TIME: Duration = Duration::from_hours(24 * 8);
 
 /// The entries of a list, with any reasons why it may be incomplete.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -85,7 +85,7 @@ impl fmt::Display for Gap {
     }
 }
 
-type HasLeft = for<'a> fn(&'a Handle, Key) -> BoxFuture<'a, bool>;
+type IsStale = for<'a> fn(&'a Handle, Key) -> BoxFuture<'a, bool>;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct KeyList {
@@ -93,11 +93,11 @@ pub(crate) struct KeyList {
     pub(crate) key: &'static str,
     pub(crate) kind: &'static str,
     /// `None` if keys are only removed by [`KeyList::remove`].
-    pub(crate) has_left: Option<HasLeft>,
+    pub(crate) is_stale: Option<IsStale>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Arrival {
+pub(crate) struct AddOptions {
     /// The time until the key is next added.
     pub(crate) period: Duration,
     /// Whether another client may be pruning the key. If so, the record is rewritten even if it
@@ -128,14 +128,14 @@ struct ListPart {
 }
 
 #[derive(PartialEq, Eq)]
-enum Added {
-    Yes,
-    Again,
-    NoRoom,
+enum AddResult {
+    Added,
+    Conflict,
+    Full,
 }
 
 pub(crate) fn page_of(key: &str) -> u64 {
-    hash(key) % PAGES
+    hash(key) % PAGE_COUNT
 }
 
 fn size_of_key(key: &str) -> usize {
@@ -166,14 +166,14 @@ impl ListPart {
         records::write(handle, &self.name, Provided::Unchanged(self.version), &record).await
     }
 
-    async fn prune(&mut self, handle: &Handle, has_left: HasLeft, count: usize) {
+    async fn prune(&mut self, handle: &Handle, is_stale: IsStale, count: usize) {
         let keys = &self.listed.keys;
         let from = random::below(keys.len().max(1));
         let some = keys.iter().cycle().skip(from).take(count.min(keys.len()));
         let some: Vec<Key> = some.filter_map(|key| Key::new(key).ok()).collect();
-        let asking: Vec<_> = some.iter().map(|key| has_left(handle, key.clone())).collect();
-        for (key, has_left) in some.iter().zip(join_all(asking).await) {
-            if has_left {
+        let asking: Vec<_> = some.iter().map(|key| is_stale(handle, key.clone())).collect();
+        for (key, is_stale) in some.iter().zip(join_all(asking).await) {
+            if is_stale {
                 self.listed.keys.remove(key.as_str());
             }
         }
@@ -182,11 +182,16 @@ impl ListPart {
 
 impl KeyList {
     pub(crate) const OFFICES: Self =
-        Self { key: records::OFFICES, kind: "offices/1", has_left: None };
+        Self { key: records::OFFICES, kind: "offices/1", is_stale: None };
 
     /// Adds a key in a separate task, so that a slow list does not use up the holder's lease. A
     /// failure does not affect the holder.
-    pub(crate) fn enter(self, handle: &Arc<Handle>, key: &Key, arrival: Arrival) -> JoinHandle<()> {
+    pub(crate) fn enter(
+        self,
+        handle: &Arc<Handle>,
+        key: &Key,
+        options: AddOptions,
+    ) -> JoinHandle<()> {
         let (tasks, handle, key) = (&handle.listing, Arc::clone(handle), key.clone());
         tasks.spawn(async move {
             let (limit, list) = (handle.settings().timing.ttl(), self.key);
@@ -194,7 +199,7 @@ impl KeyList {
                 // Retry, because the key may never be added again.
                 let mut backoff = random::retries();
                 loop {
-                    match self.add(&handle, &key, arrival).await {
+                    match self.add(&handle, &key, options).await {
                         Err(error) if error.is_transient() => {
                             tokio::time::sleep(backoff.next_wait()).await;
                         }
@@ -230,20 +235,20 @@ impl KeyList {
     }
 
     async fn page(self, handle: &Handle, number: u64) -> Result<ListPart> {
-        ListPart::read(handle, self.name(handle, format!(":{number}"))?, PAGE).await
+        ListPart::read(handle, self.name(handle, format!(":{number}"))?, PAGE_KIND).await
     }
 
-    pub(crate) async fn add(self, handle: &Handle, key: &Key, arrival: Arrival) -> Result<()> {
-        let (mut added, mut is_crowded) = (Added::Again, false);
-        for _ in 0..TRIES {
+    pub(crate) async fn add(self, handle: &Handle, key: &Key, options: AddOptions) -> Result<()> {
+        let (mut added, mut is_crowded) = (AddResult::Conflict, false);
+        for _ in 0..MAX_FIRST_RECORD_ATTEMPTS {
             let mut first = self.first(handle).await?;
-            is_crowded = first.size() > CROWDED;
-            added = self.add_to(handle, &mut first, key, arrival).await?;
-            if added != Added::Again {
+            is_crowded = first.size() > SPILL_THRESHOLD;
+            added = self.add_to(handle, &mut first, key, options).await?;
+            if added != AddResult::Conflict {
                 break;
             }
         }
-        if added != Added::Yes && !self.add_to_page(handle, key, arrival).await? {
+        if added != AddResult::Added && !self.add_to_page(handle, key, options).await? {
             tracing::warn!(?key, list = self.key, "a list is full, so this key will not be listed");
         }
         if is_crowded { self.make_room(handle).await } else { Ok(()) }
@@ -254,50 +259,50 @@ impl KeyList {
         handle: &Handle,
         part: &mut ListPart,
         key: &Key,
-        arrival: Arrival,
-    ) -> Result<Added> {
+        options: AddOptions,
+    ) -> Result<AddResult> {
         if !part.listed.keys.contains(key.as_str()) {
-            let room = if part.kind == PAGE { ROOM } else { FIRST_ROOM };
+            let room = if part.kind == PAGE_KIND { PAGE_CAPACITY } else { FIRST_RECORD_CAPACITY };
             let fits = |part: &ListPart| part.size() + size_of_key(key.as_str()) <= room;
             let count = match (fits(part), part.kind) {
-                (true, _) => CHECKED,
-                (false, PAGE) => AT_ONCE,
+                (true, _) => PRUNE_SAMPLE_SIZE,
+                (false, PAGE_KIND) => MAX_CONCURRENT_READS,
                 // Skip pruning, because every run of every overflowed job gets here.
-                (false, _) => return Ok(Added::NoRoom),
+                (false, _) => return Ok(AddResult::Full),
             };
-            if let Some(has_left) = self.has_left {
-                part.prune(handle, has_left, count).await;
+            if let Some(is_stale) = self.is_stale {
+                part.prune(handle, is_stale, count).await;
             }
             if !fits(part) {
-                return Ok(Added::NoRoom);
+                return Ok(AddResult::Full);
             }
             part.listed.keys.insert(key.to_string());
-        } else if !arrival.may_have_left {
-            return Ok(Added::Yes);
+        } else if !options.may_have_left {
+            return Ok(AddResult::Added);
         }
-        Ok(if part.write(handle).await? { Added::Yes } else { Added::Again })
+        Ok(if part.write(handle).await? { AddResult::Added } else { AddResult::Conflict })
     }
 
     /// Returns `false` and marks the page incomplete if it is full.
-    async fn add_to_page(self, handle: &Handle, key: &Key, arrival: Arrival) -> Result<bool> {
+    async fn add_to_page(self, handle: &Handle, key: &Key, options: AddOptions) -> Result<bool> {
         let (number, directory) = (page_of(key.as_str()), self.name(handle, ":pages")?);
         let with_page = |found: Option<Directory>| {
             let mut found = found.unwrap_or_default();
             found.pages.insert(number).then_some(())?;
-            records::record(DIRECTORY, &found, Record::MAX_KEEP)
+            records::record(DIRECTORY_KIND, &found, Record::MAX_KEEP)
         };
         let mut backoff = random::retries();
-        while !records::change(handle, &directory, DIRECTORY, with_page).await? {
+        while !records::change(handle, &directory, DIRECTORY_KIND, with_page).await? {
             tokio::time::sleep(backoff.next_wait()).await;
         }
         loop {
             let mut page = self.page(handle, number).await?;
-            match self.add_to(handle, &mut page, key, arrival).await? {
-                Added::Yes => return Ok(true),
-                Added::Again => {}
-                Added::NoRoom => {
+            match self.add_to(handle, &mut page, key, options).await? {
+                AddResult::Added => return Ok(true),
+                AddResult::Conflict => {}
+                AddResult::Full => {
                     // By then, the key will have been listed or rejected again.
-                    let lasts = arrival.period.saturating_mul(2).max(INCOMPLETE);
+                    let lasts = options.period.saturating_mul(2).max(MIN_INCOMPLETE_TIME);
                     let until = Some(millis(page.now.saturating_add(lasts)));
                     page.listed.incomplete_until = page.listed.incomplete_until.max(until);
                     if page.write(handle).await? {
@@ -314,7 +319,7 @@ impl KeyList {
     async fn make_room(self, handle: &Handle) -> Result<()> {
         let mut first = self.first(handle).await?;
         let Some(key) = first.longest().and_then(|key| Key::new(key).ok()) else { return Ok(()) };
-        if self.add_to_page(handle, &key, Arrival::default()).await? {
+        if self.add_to_page(handle, &key, AddOptions::default()).await? {
             first.listed.keys.remove(key.as_str());
             first.write(handle).await?;
         }
@@ -348,7 +353,7 @@ impl KeyList {
         let (first, mut reasons) = (self.first(handle).await?, Vec::new());
         let longest = first.longest().map_or(0, |key| size_of_key(key));
         let room = Record::MAX_BYTES - r#"{"leasehold":"","keys":}"#.len() - self.kind.len();
-        if first.size() > CROWDED.max(room.saturating_sub(longest)) {
+        if first.size() > SPILL_THRESHOLD.max(room.saturating_sub(longest)) {
             reasons.push(format!(
                 "an earlier release has filled {} and cannot list more keys. Upgrade the hosts \
                  that run it",
@@ -356,9 +361,10 @@ impl KeyList {
             ));
         }
         let (mut keys, directory) = (first.listed.keys, self.name(handle, ":pages")?);
-        let (directory, _) = records::read::<Directory>(handle, &directory, DIRECTORY).await?;
+        let (directory, _) = records::read::<Directory>(handle, &directory, DIRECTORY_KIND).await?;
         let numbers = stream::iter(directory.unwrap_or_default().pages);
-        let mut pages = numbers.map(|number| self.page(handle, number)).buffered(AT_ONCE);
+        let mut pages =
+            numbers.map(|number| self.page(handle, number)).buffered(MAX_CONCURRENT_READS);
         let mut is_full = false;
         while let Some(page) = pages.next().await {
             match page {
@@ -381,7 +387,7 @@ impl KeyList {
 }
 
 /// Ignores errors for an optional record that the user cannot access or uses for something else.
-pub(crate) fn or_nothing<T: Default>(result: Result<T>) -> Result<T> {
+pub(crate) fn default_if_unusable<T: Default>(result: Result<T>) -> Result<T> {
     result.or_else(|error| match error.kind() {
         ErrorKind::Invalid | ErrorKind::Corrupt | ErrorKind::Denied => Ok(T::default()),
         _ => Err(error),
@@ -396,10 +402,10 @@ mod tests {
     fn the_pages_have_room_for_a_hundred_thousand_keys() {
         let mut sizes = std::collections::BTreeMap::<u64, usize>::new();
         for key in (0..100_000).map(|number| format!("{number:0100}")) {
-            *sizes.entry(hash(&key) % PAGES).or_default() += size_of_key(&key);
+            *sizes.entry(hash(&key) % PAGE_COUNT).or_default() += size_of_key(&key);
         }
-        assert!(sizes.values().all(|size| *size < ROOM));
-        let directory = Directory { pages: (0..PAGES).collect() };
-        assert!(records::record(DIRECTORY, &directory, Record::MAX_KEEP).is_some());
+        assert!(sizes.values().all(|size| *size < PAGE_CAPACITY));
+        let directory = Directory { pages: (0..PAGE_COUNT).collect() };
+        assert!(records::record(DIRECTORY_KIND, &directory, Record::MAX_KEEP).is_some());
     }
 }

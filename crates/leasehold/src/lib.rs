@@ -62,7 +62,7 @@ pub use leasehold_store::property::{Properties, Property};
 #[doc(inline)]
 pub use leasehold_store::store;
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
-pub use lock::within::{OuterHold, inside};
+pub use lock::outer_holds::{OuterHold, inside};
 pub use lock::{Attempt, Lock};
 pub use many::AttemptAll;
 pub use operator::forget::Forgotten;

@@ -1,8 +1,8 @@
 //! [`Lock`], the acquisition logic shared by mutexes, read-write locks and semaphores.
 
 pub(crate) mod newest;
+pub(crate) mod outer_holds;
 pub(crate) mod watch;
-pub(crate) mod within;
 
 use std::fmt;
 use std::pin::pin;
@@ -17,12 +17,12 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
 use self::newest::{Contender, unless_superseded};
-use self::within::Polled;
+use self::outer_holds::Polled;
 use crate::clock;
 use crate::guard::{Guard, Released};
 use crate::recorder::Recorder;
 use crate::records;
-use crate::session::{self, Acquired, Handle, Hold, Observer, Request, Wait, Wanted};
+use crate::session::{self, Acquired, Handle, Hold, KeyRequest, Observer, Request, Wait};
 use crate::slot_count::{self, SlotShare};
 
 /// A lock on a key, shared by all processes that use the same store.
@@ -54,10 +54,10 @@ pub struct Lock {
     slots: Option<u32>,
     note: Note,
     observer: Option<Observer>,
-    takes_over: bool,
+    accepts_handoff: bool,
     recorder: Option<Arc<Recorder>>,
-    gives_way: bool,
-    pub(crate) ends_outdated_place: bool,
+    fails_on_deadlock: bool,
+    pub(crate) fails_on_outdated_place: bool,
     purpose: Purpose,
     contest: Option<Contest>,
 }
@@ -90,7 +90,7 @@ pub enum Attempt<G = Guard> {
 impl Lock {
     pub(crate) fn new(handle: Arc<Handle>, key: Key, share: Share) -> Self {
         let (slots, note, observer) = (None, Note::default(), None);
-        let (takes_over, gives_way, purpose) = (true, false, Purpose::Plain);
+        let (accepts_handoff, fails_on_deadlock, purpose) = (true, false, Purpose::Plain);
         let (recorder, contest) = (None, None);
         Self {
             handle,
@@ -99,10 +99,10 @@ impl Lock {
             slots,
             note,
             observer,
-            takes_over,
+            accepts_handoff,
             recorder,
-            gives_way,
-            ends_outdated_place: false,
+            fails_on_deadlock,
+            fails_on_outdated_place: false,
             purpose,
             contest,
         }
@@ -135,8 +135,8 @@ impl Lock {
     }
 
     /// Notifies the recorder, if any, that an acquisition is starting, and returns the start time.
-    pub(crate) fn asks(&self) -> Option<Moment> {
-        self.recorder()?.expect(&self.key);
+    pub(crate) fn begin_recording(&self) -> Option<Moment> {
+        self.recorder()?.on_claim_start(&self.key);
         Some(clock::now())
     }
 
@@ -154,12 +154,13 @@ impl Lock {
     }
 
     /// Transient errors are retried if the caller waits.
-    pub(crate) async fn with_present_share(&self, enter: Enter) -> Result<Self> {
+    pub(crate) async fn with_current_share(&self, enter: Enter) -> Result<Self> {
         let Some(slots) = self.slots else { return Ok(self.clone()) };
         let read = || slot_count::share(&self.handle, &self.key, slots);
         let share = match enter {
             Enter::Wait => {
-                session::outlast(&self.handle, &self.key, self.observer.as_ref(), read).await?
+                session::retry_transient(&self.handle, &self.key, self.observer.as_ref(), read)
+                    .await?
             }
             Enter::Try | Enter::Stay => read().await?,
         };
@@ -185,8 +186,8 @@ impl Lock {
 
     /// Elections and jobs need this, because they compare the store's fencing token for a hold with
     /// the one they recorded.
-    pub(crate) fn without_passing(self) -> Self {
-        Self { takes_over: false, ..self }
+    pub(crate) fn without_handoff(self) -> Self {
+        Self { accepts_handoff: false, ..self }
     }
 
     pub(crate) const fn share(&self) -> Share {
@@ -238,7 +239,7 @@ impl Lock {
     /// By default, the wait logs a warning and continues.
     #[must_use]
     pub const fn fail_on_deadlock(mut self) -> Self {
-        self.gives_way = true;
+        self.fails_on_deadlock = true;
         self
     }
 
@@ -247,7 +248,7 @@ impl Lock {
     /// and start over. By default, a place keeps its old share.
     #[must_use]
     pub const fn fail_on_outdated_place(mut self) -> Self {
-        self.ends_outdated_place = true;
+        self.fails_on_outdated_place = true;
         self
     }
 
@@ -268,7 +269,11 @@ impl Lock {
         } else if newest::name(&self.key).is_none() {
             "the key is too long to record its newest waiter. Use at most 495 bytes"
         } else {
-            return Ok(Self { contest: Some(Contest { sequence }), takes_over: false, ..self });
+            return Ok(Self {
+                contest: Some(Contest { sequence }),
+                accepts_handoff: false,
+                ..self
+            });
         };
         Err(self.error(ErrorKind::Invalid, "lock", detail))
     }
@@ -403,9 +408,13 @@ impl Lock {
         if let Some(outcome) = self.handle.within(wait, &mut locking).await? {
             return outcome;
         }
-        let ran_out =
-            self.handle.ran_out([(&*self.handle, &self.key)], wait, "lock", "it was not granted");
-        Err(ran_out.about(&self.key))
+        let timed_out = self.handle.wait_timeout_error(
+            [(&*self.handle, &self.key)],
+            wait,
+            "lock",
+            "it was not granted",
+        );
+        Err(timed_out.about(&self.key))
     }
 
     /// Acquires the lock, runs `work`, and releases the lock.
@@ -442,7 +451,8 @@ impl Lock {
     pub async fn run<T>(&self, work: impl AsyncFnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock().await?;
         let outcome = {
-            let work = within::HELD.scope(within::running(&guard, Polled::ByFuture), work(&guard));
+            let work = outer_holds::HELD
+                .scope(outer_holds::running(&guard, Polled::ByFuture), work(&guard));
             tokio::select! {
                 // Check for a loss first, so that work that finishes too late is not a success.
                 biased;
@@ -468,15 +478,16 @@ impl Lock {
             return Box::pin(self.acquire_as_newest(enter, taken)).await;
         }
         let needs_this_key = enter == Enter::Wait && self.purpose != Purpose::OneOfSeveral;
-        if needs_this_key && within::would_wait_for_itself(self) {
+        if needs_this_key && outer_holds::would_wait_for_itself(self) {
             let detail = "this task already holds it in an outer `Lock::run` and would wait for \
                           itself, because locks are not re-entrant. Pass the guard down instead";
             return Err(self.error(ErrorKind::Invalid, "lock", detail));
         }
-        let asked = self.asks();
+        let asked = self.begin_recording();
         let wanted = [self.wanted()];
         let mut request = Request::new(&self.handle.settings().groups, &wanted, enter);
-        (request.observer, request.takes_over) = (self.observer.as_ref(), self.takes_over);
+        (request.observer, request.accepts_handoff) =
+            (self.observer.as_ref(), self.accepts_handoff);
         let is_watched = enter == Enter::Wait && watch::applies(self, taken);
         let watching = is_watched.then(|| Box::pin(watch::of_task(self, taken)));
         let acquired = tokio::select! {
@@ -484,7 +495,7 @@ impl Lock {
             acquired = session::acquire(&self.handle, &request) => acquired,
             Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
         };
-        let hold = match Acquired::ends(request, acquired)? {
+        let hold = match Acquired::record_outcome(request, acquired)? {
             Acquired::Held(holds) => holds.into_iter().next(),
             Acquired::Refused(ahead) => return Ok(Attempt::Refused(ahead)),
             Acquired::Apart => None,
@@ -492,7 +503,7 @@ impl Lock {
         let Some(mut hold) = hold else {
             return Err(self.bug("the store returned several results for one request"));
         };
-        if self.takes_over {
+        if self.accepts_handoff {
             hold.allow_linger();
         }
         Ok(Attempt::Held(self.guard(hold, asked)))
@@ -500,7 +511,7 @@ impl Lock {
 
     /// A store cannot change a waiter's share, so a new slot count needs a new claim.
     async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
-        let present = self.with_present_share(enter).await?;
+        let present = self.with_current_share(enter).await?;
         let wanted = self.slot_share(present.share, Some(clock::now()));
         let Some(mut wanted) = wanted.filter(|_| enter == Enter::Wait) else {
             return present.acquire(enter, taken).await;
@@ -536,14 +547,14 @@ impl Lock {
                 refused @ Attempt::Refused(_) => Ok(refused),
             };
         }
-        contender.insist(|| contender.announce()).await?;
+        contender.with_retries(|| contender.announce()).await?;
         loop {
             let guard = tokio::select! {
                 biased;
                 guard = plain.lock_after(taken) => guard?,
                 superseded = contender.superseded() => return Err(superseded),
             };
-            let started = contender.insist(|| contender.start(false)).await;
+            let started = contender.with_retries(|| contender.start(false)).await;
             let guard = unless_superseded(guard, started).await?;
             if guard.check().is_ok() {
                 return Ok(Attempt::Held(guard));
@@ -551,9 +562,9 @@ impl Lock {
         }
     }
 
-    pub(crate) fn wanted(&self) -> Wanted<'_> {
+    pub(crate) fn wanted(&self) -> KeyRequest<'_> {
         let unless_recorded = self.purpose == Purpose::UnlessRecorded;
-        Wanted { key: &self.key, share: self.share, note: &self.note, unless_recorded }
+        KeyRequest { key: &self.key, share: self.share, note: &self.note, unless_recorded }
     }
 
     fn bug(&self, what: &str) -> Error {

@@ -13,14 +13,14 @@ use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::client::Client;
-use crate::client::hot_keys::{BRIEF, Heat, HotKeys};
+use crate::client::hot_keys::{Heat, HotKeys, MAX_BRIEF_WAIT};
 use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
-use crate::session::{self, Acquired, Hold, PROMPT, Request};
+use crate::session::{self, Acquired, HEALTHY_LATENCY, Hold, Request};
 
 /// Above this many locks, one request per lock costs more than a rejected atomic attempt.
-const FEW: usize = 4;
+const MAX_ORDERED_LOCKS: usize = 4;
 
 /// The result of trying to acquire several locks.
 #[derive(Debug)]
@@ -76,10 +76,11 @@ impl Client {
     }
 
     async fn wait_for_all(&self, locks: &[Lock], last_grant: &LastGrant) -> Result<Vec<Guard>> {
-        let mut order = in_order(locks)?;
+        let mut order = key_order(locks)?;
         order.sort_by_key(|at| locks[*at].rank());
         let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
-        let (began, few) = (clock::now(), if locks.len() <= FEW { locks } else { &[] });
+        let (began, few) =
+            (clock::now(), if locks.len() <= MAX_ORDERED_LOCKS { locks } else { &[] });
         // One cold key is enough, because its holder may keep it for a long time.
         let heat = few.iter().map(|lock| self.hot_keys.heat(lock.key(), began)).min();
         let tried = match heat {
@@ -87,26 +88,26 @@ impl Client {
             _ => try_together(&ranked).await,
         };
         let busy = match tried {
-            Ok(Together::Held(guards)) => return Ok(as_named(&order, guards)),
+            Ok(Together::Held(guards)) => return Ok(in_caller_order(&order, guards)),
             Ok(Together::Refused(at, _)) => Some(at),
             // The wait below retries and reports transient errors.
             Err(error) if !error.is_transient() => return Err(error),
             Ok(Together::Apart) | Err(_) => None,
         };
-        let (is_hot, brief_until) = (heat > Some(Heat::Cold), began + BRIEF);
+        let (is_hot, brief_until) = (heat > Some(Heat::Cold), began + MAX_BRIEF_WAIT);
         let first = if is_hot { FirstWait::InOrder(brief_until) } else { FirstWait::For(busy) };
         let mut waiting = Box::pin(wait_for_each(&ranked, first, last_grant));
-        let mut cooling = Cooling { hot_keys: &self.hot_keys, locks: few };
+        let mut cold_on_drop = ColdOnDrop { hot_keys: &self.hot_keys, locks: few };
         let guards = tokio::select! {
             biased;
             () = clock::sleep_until(brief_until) => {
-                // Otherwise each new call would keep the earlier keys for its own `BRIEF`.
-                drop(cooling);
+                // Otherwise each new call would keep the earlier keys for its own `MAX_BRIEF_WAIT`.
+                drop(cold_on_drop);
                 waiting.await?
             }
             guards = &mut waiting => {
                 let guards = guards?;
-                cooling.locks = &[];
+                cold_on_drop.locks = &[];
                 if busy.is_some() {
                     for lock in few {
                         self.hot_keys.remember(lock.key(), clock::now());
@@ -115,7 +116,7 @@ impl Client {
                 guards
             }
         };
-        Ok(as_named(&order, guards))
+        Ok(in_caller_order(&order, guards))
     }
 
     /// Acquires all of `locks` like [`Client::lock_all`], waiting at most `wait`.
@@ -163,12 +164,12 @@ impl Client {
         let keys: Vec<_> = locks.iter().map(|lock| format!("{:?}", lock.key())).collect();
         let missed = format!("{} were not all granted", keys.join(", "));
         // The request for the next key is too recent to show that the store is unresponsive.
-        if last_grant.lock().is_some_and(|at| clock::now().since(at) < PROMPT) {
+        if last_grant.lock().is_some_and(|at| clock::now().since(at) < HEALTHY_LATENCY) {
             let detail = format!("{missed} within {}", exact(wait));
             return Err(first.handle().error(ErrorKind::TimedOut, "lock all keys", detail));
         }
         let wanted = locks.iter().map(|lock| (&**lock.handle(), lock.key()));
-        Err(first.handle().ran_out(wanted, wait, "lock all keys", &missed))
+        Err(first.handle().wait_timeout_error(wanted, wait, "lock all keys", &missed))
     }
 
     /// Acquires all of `locks` if they are free. Returns `None` and holds nothing if another
@@ -225,7 +226,7 @@ impl Client {
     /// Any error from [`Client::try_lock_all`].
     pub async fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll> {
         let locks: Vec<Lock> = locks.into_iter().collect();
-        let order = in_order(&locks)?;
+        let order = key_order(&locks)?;
         match try_together(&locks.iter().collect::<Vec<_>>()).await? {
             Together::Held(guards) => Ok(AttemptAll::Held(guards)),
             Together::Refused(at, ahead) => Ok(AttemptAll::Refused(locks[at].key().clone(), ahead)),
@@ -236,12 +237,12 @@ impl Client {
 }
 
 /// Marks keys as cold on drop, so that a failed or cancelled wait is treated as a long one.
-struct Cooling<'a> {
+struct ColdOnDrop<'a> {
     hot_keys: &'a HotKeys,
     locks: &'a [Lock],
 }
 
-impl Drop for Cooling<'_> {
+impl Drop for ColdOnDrop<'_> {
     fn drop(&mut self) {
         for lock in self.locks {
             self.hot_keys.forget(lock.key());
@@ -269,14 +270,14 @@ async fn try_together(locks: &[&Lock]) -> Result<Together> {
     if !locks.iter().all(|lock| Arc::ptr_eq(lock.handle(), handle)) {
         return Ok(Together::Apart);
     }
-    let asked = locks.iter().filter_map(|lock| lock.asks()).min();
+    let asked = locks.iter().filter_map(|lock| lock.begin_recording()).min();
     let present =
-        try_join_all(locks.iter().map(|lock| lock.with_present_share(Enter::Try))).await?;
+        try_join_all(locks.iter().map(|lock| lock.with_current_share(Enter::Try))).await?;
     let wanted: Vec<_> = present.iter().map(Lock::wanted).collect();
     let request = Request::new(&handle.settings().groups, &wanted, Enter::Try);
     let acquired = session::acquire(handle, &request).await;
     let at = request.refused();
-    Ok(match Acquired::ends(request, acquired)? {
+    Ok(match Acquired::record_outcome(request, acquired)? {
         Acquired::Held(holds) => Together::Held(guards(locks, holds, asked)),
         Acquired::Refused(ahead) => Together::Refused(at, ahead),
         Acquired::Apart => Together::Apart,
@@ -310,7 +311,7 @@ async fn wait_for_each(
         FirstWait::For(busy) => busy,
         FirstWait::InOrder(until) => {
             if let Err(error) = wait_in_order(locks, until, &mut taken, last_grant).await {
-                give_back(taken.into_values().collect()).await;
+                release_all(taken.into_values().collect()).await;
                 return Err(error);
             }
             None
@@ -336,13 +337,13 @@ async fn wait_for_each(
         let lost = take_lost(&mut taken);
         let Some(key) = lost.first().map(Guard::key) else {
             // `max_hold` starts when the caller has all locks.
-            taken.values().for_each(Guard::count_from_now);
+            taken.values().for_each(Guard::restart_max_hold);
             return Ok(taken.into_values().collect());
         };
         tracing::info!(?key, "lost one lock while waiting for the others, reacquiring it");
-        give_back(lost).await;
+        release_all(lost).await;
     };
-    give_back(taken.into_values().collect()).await;
+    release_all(taken.into_values().collect()).await;
     Err(error)
 }
 
@@ -369,7 +370,7 @@ async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize
         }
         match lock.try_lock().await {
             Ok(Some(guard)) => {
-                guard.count_later();
+                guard.suspend_max_hold();
                 taken.insert(at, guard);
             }
             Err(error) if !error.is_transient() => return Err(error),
@@ -399,7 +400,7 @@ async fn wait_for(
             }
         }
     }
-    give_back(returned).await;
+    release_all(returned).await;
     limited.sort_by_key(|(until, ..)| Reverse(*until));
     let granted = {
         // Locks with a time limit are released anyway, so they cannot be part of a deadlock.
@@ -416,7 +417,7 @@ async fn wait_for(
     taken.extend(kept_at.into_iter().zip(kept));
     taken.extend(limited.into_iter().map(|(_, at, guard)| (at, guard)));
     let guard = granted?;
-    guard.count_later();
+    guard.suspend_max_hold();
     taken.insert(wanted, guard);
     Ok(())
 }
@@ -430,7 +431,7 @@ fn take_lost(taken: &mut Taken) -> Vec<Guard> {
 
 /// Waits for the releases, so that the locks stop blocking other clients. Failed releases are
 /// retried in the background.
-async fn give_back(held: Vec<Guard>) {
+async fn release_all(held: Vec<Guard>) {
     join_all(held.into_iter().map(Guard::release)).await;
 }
 
@@ -440,14 +441,14 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
     for lock in order.iter().map(|at| &locks[*at]) {
         let given_up = match lock.attempt().await {
             Ok(Attempt::Held(guard)) => {
-                guard.count_later();
+                guard.suspend_max_hold();
                 held.push(guard);
                 continue;
             }
             Ok(Attempt::Refused(ahead)) => Ok(AttemptAll::Refused(lock.key().clone(), ahead)),
             Err(error) => Err(error),
         };
-        give_back(held).await;
+        release_all(held).await;
         return given_up;
     }
     // The store may have been slow to respond for the later keys.
@@ -455,18 +456,18 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
         guard.check()?;
     }
     // `max_hold` starts when the caller has all locks.
-    held.iter().for_each(Guard::count_from_now);
-    Ok(AttemptAll::Held(as_named(order, held)))
+    held.iter().for_each(Guard::restart_max_hold);
+    Ok(AttemptAll::Held(in_caller_order(order, held)))
 }
 
-fn as_named(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
+fn in_caller_order(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
     let mut named: Vec<_> = order.iter().zip(held).collect();
     named.sort_unstable_by_key(|(at, _)| **at);
     named.into_iter().map(|(_, guard)| guard).collect()
 }
 
 /// Keys compare bytewise, so all machines agree on the order.
-fn in_order(locks: &[Lock]) -> Result<Vec<usize>> {
+fn key_order(locks: &[Lock]) -> Result<Vec<usize>> {
     locks.iter().try_for_each(Lock::ensure_no_contest)?;
     let mut order: Vec<usize> = (0..locks.len()).collect();
     order.sort_by(|a, b| locks[*a].key().cmp(locks[*b].key()));

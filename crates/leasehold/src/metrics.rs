@@ -328,15 +328,15 @@ pub(crate) fn renewing(due: Moment) {
     histogram!("leasehold_renewal_delay_seconds").record(clock::now().since(due));
 }
 
-/// Records a store request's latency. Not an `async fn`, which would store `answer` twice.
+/// Records a store request's latency. Not an `async fn`, which would store `response` twice.
 pub(crate) fn request<T>(
     attempt: &'static str,
-    answer: impl Future<Output = Result<T>>,
+    response: impl Future<Output = Result<T>>,
 ) -> impl Future<Output = Result<T>> {
     let sent = is_enabled().then(clock::now);
-    answer.inspect(move |answer| {
+    response.inspect(move |response| {
         let Some(sent) = sent else { return };
-        let outcome = match answer {
+        let outcome = match response {
             Ok(_) => "answered",
             Err(error) if error.effect() == Effect::None => "failed",
             Err(_) => "unknown",

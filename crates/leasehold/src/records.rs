@@ -16,9 +16,9 @@ use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";
 
-const TRIES: usize = 8;
+const MAX_CAS_ATTEMPTS: usize = 8;
 
-pub(crate) const AT_ONCE: usize = 32;
+pub(crate) const MAX_CONCURRENT_READS: usize = 32;
 
 /// Keys of internal records. They share the prefix of leasehold's other Redis keys, so the
 /// documented permissions cover them.
@@ -125,7 +125,7 @@ pub(crate) fn body<T: DeserializeOwned>(
 }
 
 pub(crate) async fn reading(handle: &Handle, key: &Key) -> Result<Reading> {
-    let reading = handle.shared.answered(ATTEMPT, handle.store().read(key)).await;
+    let reading = handle.shared.with_ttl_timeout(ATTEMPT, handle.store().read(key)).await;
     reading.map_err(|error| error.about(key))
 }
 
@@ -139,7 +139,7 @@ pub(crate) async fn read_listed<T, F: Future<Output = Result<T>>>(
     let mut keys: Vec<Key> = names.filter_map(|name| Key::new(&name).ok()).collect();
     keys.sort();
     let mut found = Vec::with_capacity(keys.len());
-    for some in keys.chunks(AT_ONCE) {
+    for some in keys.chunks(MAX_CONCURRENT_READS) {
         let contents = join_all(some.iter().map(|key| read(key.clone()))).await;
         for (key, content) in some.iter().zip(contents) {
             match content {
@@ -165,7 +165,7 @@ pub(crate) async fn write(
     record: &Record,
 ) -> Result<bool> {
     let writing = handle.store().write(key, provided, record);
-    let written = handle.shared.answered("write the record of", writing).await;
+    let written = handle.shared.with_ttl_timeout("write the record of", writing).await;
     written.map_err(|error| error.about(key))
 }
 
@@ -177,7 +177,7 @@ pub(crate) async fn change<T: DeserializeOwned>(
     kind: &str,
     change: impl Fn(Option<T>) -> Option<Record>,
 ) -> Result<bool> {
-    for _ in 0..TRIES {
+    for _ in 0..MAX_CAS_ATTEMPTS {
         let (body, reading) = read(handle, key, kind).await?;
         let Some(record) = change(body) else { return Ok(true) };
         let version = reading.written.map(|written| written.version);

@@ -14,10 +14,10 @@ use crate::{clock, records};
 pub(crate) const KIND: &str = "slots/1";
 
 /// Also caps the timeout of the read in [`SlotShare::outdated`].
-const POLL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A grant within this time of a read does not need another read.
-const FRESH: Duration = Duration::from_millis(10);
+const MAX_COUNT_AGE: Duration = Duration::from_millis(10);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SlotCount {
@@ -80,7 +80,7 @@ impl SlotShare<'_> {
             {
                 return slots;
             }
-            clock::sleep_until(asked + POLL).await;
+            clock::sleep_until(asked + POLL_INTERVAL).await;
             let asked = clock::now();
             // The lock wait already reports store errors.
             *last = (read(self.handle, self.key).await.ok().flatten(), asked);
@@ -90,11 +90,11 @@ impl SlotShare<'_> {
     /// Returns the current count if it changes the share. If the read fails, the share stands,
     /// because its count was valid during the wait.
     pub(crate) async fn outdated(&mut self) -> Option<u32> {
-        if self.read_at.is_some_and(|at| clock::now().since(at) < FRESH) {
+        if self.read_at.is_some_and(|at| clock::now().since(at) < MAX_COUNT_AGE) {
             return None;
         }
-        let patience = POLL.min(self.handle.settings().timing.ttl() / 8);
-        let slots = tokio::time::timeout(patience, read(self.handle, self.key)).await;
+        let read_timeout = POLL_INTERVAL.min(self.handle.settings().timing.ttl() / 8);
+        let slots = tokio::time::timeout(read_timeout, read(self.handle, self.key)).await;
         self.read_at = Some(clock::now());
         slots.ok()?.ok()?.filter(|slots| self.differs(*slots))
     }

@@ -80,11 +80,11 @@ impl Slots {
             let detail = format!("it must be between 1 and {}, not {slots}", Self::MAX);
             return Err(self.whole.error(ErrorKind::Invalid, ATTEMPT, detail));
         };
-        let most = handle.store().guarantees().longest_line;
-        if usize::try_from(slots).is_ok_and(|slots| slots > most) {
+        let max_holders = handle.store().guarantees().longest_line;
+        if usize::try_from(slots).is_ok_and(|slots| slots > max_holders) {
             let detail = format!(
-                "this store allows at most {most} holders per key, not {slots}. Use fewer slots, \
-                 or a different store"
+                "this store allows at most {max_holders} holders per key, not {slots}. Use fewer \
+                 slots, or a different store"
             );
             return Err(self.whole.error(ErrorKind::Unsupported, ATTEMPT, detail));
         }

@@ -8,11 +8,11 @@ use tracing::field::{Empty, debug};
 use tracing::{Span, debug_span, info_span};
 
 /// The full claim ID is not shown, because it would allow releasing the lock.
-const SHOWN: usize = 8;
+const CLAIM_ID_DIGITS: usize = 8;
 
 fn short(claim: &ClaimId) -> String {
     let mut id = claim.to_hex();
-    id.truncate(SHOWN);
+    id.truncate(CLAIM_ID_DIGITS);
     id
 }
 
@@ -40,7 +40,7 @@ impl WaitSpan {
         Self { span, attempts: AtomicU32::new(0), is_behind: AtomicBool::new(false) }
     }
 
-    pub(crate) fn asks(&self) {
+    pub(crate) fn record_attempt(&self) {
         self.attempts.fetch_add(1, Ordering::Relaxed);
     }
 
@@ -116,7 +116,7 @@ pub(crate) struct ReleaseSpan {
 }
 
 impl ReleaseSpan {
-    pub(crate) const fn asks(&mut self) {
+    pub(crate) const fn record_attempt(&mut self) {
         self.attempts += 1;
     }
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use leasehold_core::{Key, Line, Note, Party};
 
-pub(crate) use contention::{Backlog, REPORT_BOARDS, Report};
+pub(crate) use contention::{Backlog, REPORT_BOARD_PREFIX, Report};
 pub use contention::{Callers, Contention};
 pub(crate) use graph::OwnDeadlock;
 pub use graph::WaitGraph;
@@ -19,18 +19,18 @@ pub(crate) use notice::{NamedHold, Notice, has_boards};
 use waits::Waits;
 
 /// Separates a process's name from that of its enclosing `leasehold run`.
-const INSIDE: &str = " in ";
+const NESTING_SEPARATOR: &str = " in ";
 
 /// Appends the enclosing `leasehold run` to an owner name, unless the result is too long.
 pub(crate) fn name_inside(own: String, outer: &str) -> String {
-    let name = format!("{own}{INSIDE}{outer}");
+    let name = format!("{own}{NESTING_SEPARATOR}{outer}");
     if outer.is_empty() || Note::new(&name).is_err() { own } else { name }
 }
 
 /// The names of all `leasehold run` commands that enclose `owner`.
 pub(crate) fn outer_names(owner: &Note) -> impl Iterator<Item = &str> {
     let name = owner.as_str();
-    name.match_indices(INSIDE).map(|(at, _)| &name[at + INSIDE.len()..])
+    name.match_indices(NESTING_SEPARATOR).map(|(at, _)| &name[at + NESTING_SEPARATOR.len()..])
 }
 
 /// One hold in a chain of waits.

@@ -7,7 +7,7 @@ use leasehold_core::Fence;
 use leasehold_store::error::Result;
 use tokio_util::sync::CancellationToken;
 
-use super::runtime::{Releasing, Runtime};
+use super::runtime::{FlushOnDrop, Runtime};
 use crate::election::{Leadership, Observed};
 use crate::guard::Released;
 
@@ -23,7 +23,7 @@ pub struct Election {
 #[must_use = "dropping a leader resigns"]
 pub struct Leader {
     leader: crate::Leader,
-    runtime: Releasing,
+    runtime: FlushOnDrop,
 }
 
 impl Election {
@@ -34,13 +34,13 @@ impl Election {
     /// Waits until elected. See [`crate::Election::campaign`].
     pub fn campaign(&self, note: &str) -> Result<Leader> {
         let leader = self.runtime.wait(self.election.campaign(note))?;
-        Ok(Leader { leader, runtime: Releasing::on(&self.runtime) })
+        Ok(Leader { leader, runtime: FlushOnDrop::on(&self.runtime) })
     }
 
     /// Becomes the leader if there is none. See [`crate::Election::try_campaign`].
     pub fn try_campaign(&self, note: &str) -> Result<Option<Leader>> {
         let leader = self.runtime.wait(self.election.try_campaign(note))?;
-        Ok(leader.map(|leader| Leader { leader, runtime: Releasing::on(&self.runtime) }))
+        Ok(leader.map(|leader| Leader { leader, runtime: FlushOnDrop::on(&self.runtime) }))
     }
 
     /// Returns the current leader. See [`crate::Election::leader`].

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use leasehold_core::Fence;
 use leasehold_store::error::{Error, Result};
 
-use super::runtime::{Releasing, Runtime};
+use super::runtime::{FlushOnDrop, Runtime};
 use crate::guard::Released;
 use crate::job::{NoTurn, Run};
-use crate::lock::within::{self, Polled};
+use crate::lock::outer_holds::{self, Polled};
 
 /// The blocking version of [`crate::Job`].
 #[derive(Debug, Clone)]
@@ -26,7 +26,7 @@ pub type Begin = crate::Begin<Turn>;
 #[must_use = "dropping a turn lets the next caller run the job"]
 pub struct Turn {
     turn: crate::Turn,
-    runtime: Releasing,
+    runtime: FlushOnDrop,
 }
 
 impl Job {
@@ -80,9 +80,9 @@ impl Job {
         work: impl FnOnce(&Turn) -> Result<(), E>,
     ) -> Result<bool, E> {
         let Some(turn) = self.runtime.wait(self.job.begin_migration())? else { return Ok(false) };
-        let held = within::running(turn.guard(), Polled::by_this_thread());
-        let turn = Turn { turn, runtime: Releasing::on(&self.runtime) };
-        let working = || within::HELD.sync_scope(held, || work(&turn));
+        let held = outer_holds::running(turn.guard(), Polled::by_this_thread());
+        let turn = Turn { turn, runtime: FlushOnDrop::on(&self.runtime) };
+        let working = || outer_holds::HELD.sync_scope(held, || work(&turn));
         let ended = catch_unwind(AssertUnwindSafe(working));
         let has_returned = turn.turn.note_result(&ended);
         let recorded = turn.runtime.wait(turn.turn.end_work(has_returned));
@@ -103,7 +103,7 @@ impl Job {
     fn begun(&self, begin: crate::Begin) -> Begin {
         match begin {
             crate::Begin::Turn(turn) => {
-                Begin::Turn(Turn { turn, runtime: Releasing::on(&self.runtime) })
+                Begin::Turn(Turn { turn, runtime: FlushOnDrop::on(&self.runtime) })
             }
             crate::Begin::Ran(run) => Begin::Ran(run),
             crate::Begin::Failed(run) => Begin::Failed(run),

@@ -6,9 +6,9 @@ use std::time::Duration;
 use leasehold_core::Key;
 use leasehold_store::error::{Error, Result};
 
-use super::runtime::Releasing;
+use super::runtime::FlushOnDrop;
 use super::{Client, Guard, Lock};
-use crate::lock::within::{self, Polled};
+use crate::lock::outer_holds::{self, Polled};
 use crate::recipes::freeze::Frozen;
 use crate::recipes::idempotency::{Delivery, IdempotencyKey};
 use crate::recipes::pool::Pool;
@@ -40,8 +40,8 @@ impl Client {
             Delivery::First(first) => first,
             Delivery::Done(result) => return Ok(key.replayed(result.as_deref())?),
         };
-        let held = within::running(first.guard(), Polled::by_this_thread());
-        let result = within::HELD.sync_scope(held, || work(first.guard()));
+        let held = outer_holds::running(first.guard(), Polled::by_this_thread());
+        let result = outer_holds::HELD.sync_scope(held, || work(first.guard()));
         match &result {
             Ok(result) => self.runtime.wait(first.finish(Some(result)))?,
             // If the release fails, the lock expires.
@@ -76,7 +76,7 @@ impl Client {
             Some(wait) => self.runtime.wait(pool.lock_within(wait))?,
             None => self.runtime.wait(pool.lock())?,
         };
-        Ok(Guard { guard, runtime: Releasing::on(&self.runtime) })
+        Ok(Guard { guard, runtime: FlushOnDrop::on(&self.runtime) })
     }
 
     /// Blocks new holders of `key`. See [`crate::Client::freeze`].

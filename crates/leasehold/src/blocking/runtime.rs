@@ -6,7 +6,7 @@
 //!
 //! Renewals never depend on a caller. The caller's future is only polled while the caller is not
 //! driving, so it cannot block tasks. The background thread takes over once no caller has driven
-//! for a [`PAUSE`].
+//! for a [`DRIVER_CHECK_INTERVAL`].
 
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -25,17 +25,17 @@ use tokio_util::sync::CancellationToken;
 
 /// How often the thread checks whether a caller is still driving. Tasks stall for at most twice
 /// this long.
-const PAUSE: Duration = Duration::from_millis(2);
+const DRIVER_CHECK_INTERVAL: Duration = Duration::from_millis(2);
 
 /// How many intervals the thread leaves the runtime to a waiting caller. A wait for a busy key
 /// outlasts one interval, but a long wait must not keep waking the thread.
-const MOST_PAUSES: u32 = 10;
+const MAX_YIELD_INTERVALS: u32 = 10;
 
 /// Changing drivers also costs thread switches, so it must be rare when threads share the client.
-const ALONE: u32 = 4;
+const UNCONTENDED_WAITS_TO_DRIVE: u32 = 4;
 
 /// How long dropping the last handle waits for the store.
-const FINISH: Duration = Duration::from_secs(3);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug)]
 pub(super) struct Runtime {
@@ -51,37 +51,37 @@ pub(super) struct Runtime {
 struct Driver {
     /// Has no workers. One of the threads in `block_on` drives it.
     tokio: tokio::runtime::Runtime,
-    duty: Mutex<Duty>,
-    called: Condvar,
-    relieved: Notify,
+    state: Mutex<DriverState>,
+    wake_thread: Condvar,
+    stop_driving: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Duty {
+struct DriverState {
     /// Whether the thread is leaving the runtime to callers.
-    thread_rests: bool,
+    thread_is_parked: bool,
     waiting: usize,
-    alone: u32,
+    uncontended_waits: u32,
     /// Whether a caller has run tasks since the thread's last check.
     was_driven: bool,
-    pauses_left: u32,
-    ends: bool,
+    intervals_left: u32,
+    is_shutting_down: bool,
 }
 
-impl Duty {
-    fn end_pause(&mut self) {
-        if self.pauses_left > 0 {
-            self.pauses_left -= 1;
+impl DriverState {
+    fn end_interval(&mut self) {
+        if self.intervals_left > 0 {
+            self.intervals_left -= 1;
         } else if !self.was_driven {
-            (self.thread_rests, self.alone) = (false, 0);
+            (self.thread_is_parked, self.uncontended_waits) = (false, 0);
         }
     }
 }
 
 #[derive(Debug, Default)]
-struct Woken(Notify);
+struct NotifyWaker(Notify);
 
-impl Wake for Woken {
+impl Wake for NotifyWaker {
     fn wake(self: Arc<Self>) {
         self.0.notify_one();
     }
@@ -94,8 +94,8 @@ impl Runtime {
                 .thread_name("leasehold")
                 .enable_all()
                 .build()?;
-            let (duty, called, relieved) = Default::default();
-            let driver = Arc::new(Driver { tokio, duty, called, relieved });
+            let (state, wake_thread, stop_driving) = Default::default();
+            let driver = Arc::new(Driver { tokio, state, wake_thread, stop_driving });
             let own = Arc::clone(&driver);
             match thread::Builder::new().name("leasehold".to_owned()).spawn(move || own.serve()) {
                 Ok(thread) => Ok((driver, thread)),
@@ -117,7 +117,7 @@ impl Runtime {
     }
 
     /// A forked child must not touch its parent's sockets, or a mutex that a parent thread held.
-    fn refuse_fork(&self) -> Result<()> {
+    fn ensure_not_forked(&self) -> Result<()> {
         if std::process::id() == self.process {
             return Ok(());
         }
@@ -127,7 +127,7 @@ impl Runtime {
     }
 
     pub(super) fn wait<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
-        let (driver, woken) = (self.driver(), Arc::<Woken>::default());
+        let (driver, woken) = (self.driver(), Arc::<NotifyWaker>::default());
         let waker = Waker::from(Arc::clone(&woken));
         // Inside a Tokio task, the work would otherwise exhaust that task's cooperative budget and
         // never become ready.
@@ -141,7 +141,7 @@ impl Runtime {
                 return outcome;
             }
             // Checked late, so that work that is ready immediately avoids the system call.
-            self.refuse_fork()?;
+            self.ensure_not_forked()?;
             driver.wait(woken.0.notified());
         }
     }
@@ -150,9 +150,9 @@ impl Runtime {
     where
         F: Future<Output: Send> + Send + 'static,
     {
-        self.refuse_fork()?;
+        self.ensure_not_forked()?;
         let driver = self.driver();
-        driver.call_thread(&mut driver.duty.lock());
+        driver.resume_thread(&mut driver.state.lock());
         Ok(driver.tokio.spawn(task))
     }
 
@@ -160,20 +160,20 @@ impl Runtime {
     /// check.
     fn flush(&self) {
         let driver = self.driver();
-        if driver.tokio.metrics().global_queue_depth() == 0 || self.refuse_fork().is_err() {
+        if driver.tokio.metrics().global_queue_depth() == 0 || self.ensure_not_forked().is_err() {
             return;
         }
-        let mut duty = driver.duty.lock();
-        if !duty.thread_rests {
-            // The thread is driving. Keep `alone`, since this caller may wait for the
+        let mut state = driver.state.lock();
+        if !state.thread_is_parked {
+            // The thread is driving. Keep `uncontended_waits`, since this caller may wait for the
             // same work next.
             return;
         }
         if may_drive() {
-            drop(duty);
+            drop(state);
             driver.tokio.block_on(tokio::task::yield_now());
         } else {
-            driver.call_thread(&mut duty);
+            driver.resume_thread(&mut state);
         }
     }
 }
@@ -185,40 +185,40 @@ fn may_drive() -> bool {
 
 impl Driver {
     fn serve(&self) {
-        let mut duty = self.duty.lock();
-        while !duty.ends {
-            if duty.thread_rests {
-                duty.was_driven = false;
-                self.called.wait_for(&mut duty, PAUSE);
-                duty.end_pause();
+        let mut state = self.state.lock();
+        while !state.is_shutting_down {
+            if state.thread_is_parked {
+                state.was_driven = false;
+                self.wake_thread.wait_for(&mut state, DRIVER_CHECK_INTERVAL);
+                state.end_interval();
             } else {
-                drop(duty);
-                self.tokio.block_on(self.relieved.notified());
-                duty = self.duty.lock();
+                drop(state);
+                self.tokio.block_on(self.stop_driving.notified());
+                state = self.state.lock();
             }
         }
     }
 
-    fn call_thread(&self, duty: &mut Duty) {
-        duty.alone = 0;
-        if std::mem::take(&mut duty.thread_rests) {
-            self.called.notify_one();
+    fn resume_thread(&self, state: &mut DriverState) {
+        state.uncontended_waits = 0;
+        if std::mem::take(&mut state.thread_is_parked) {
+            self.wake_thread.notify_one();
         }
     }
 
     fn wait(&self, woken: impl Future<Output = ()>) {
-        let mut duty = self.duty.lock();
-        duty.waiting += 1;
-        if duty.waiting == 1 && may_drive() {
-            duty.alone = duty.alone.saturating_add(1);
+        let mut state = self.state.lock();
+        state.waiting += 1;
+        if state.waiting == 1 && may_drive() {
+            state.uncontended_waits = state.uncontended_waits.saturating_add(1);
         } else {
-            self.call_thread(&mut duty);
+            self.resume_thread(&mut state);
         }
-        let drives = duty.alone > ALONE;
-        if drives && !std::mem::replace(&mut duty.thread_rests, true) {
-            self.relieved.notify_one();
+        let drives = state.uncontended_waits > UNCONTENDED_WAITS_TO_DRIVE;
+        if drives && !std::mem::replace(&mut state.thread_is_parked, true) {
+            self.stop_driving.notify_one();
         }
-        drop(duty);
+        drop(state);
         let mut has_driven = false;
         if drives {
             let mut woken = pin!(woken);
@@ -226,17 +226,17 @@ impl Driver {
                 // Tasks only run between polls.
                 let polled = woken.as_mut().poll(context);
                 if polled.is_pending() && !std::mem::replace(&mut has_driven, true) {
-                    self.duty.lock().pauses_left = MOST_PAUSES;
+                    self.state.lock().intervals_left = MAX_YIELD_INTERVALS;
                 }
                 polled
             }));
         } else {
             pollster::block_on(woken);
         }
-        let mut duty = self.duty.lock();
-        duty.waiting -= 1;
+        let mut state = self.state.lock();
+        state.waiting -= 1;
         if has_driven {
-            (duty.was_driven, duty.pauses_left) = (true, 0);
+            (state.was_driven, state.intervals_left) = (true, 0);
         }
     }
 
@@ -252,7 +252,7 @@ impl Driver {
 impl Drop for Runtime {
     fn drop(&mut self) {
         let Some((driver, thread)) = self.running.take() else { return };
-        if self.refuse_fork().is_err() {
+        if self.ensure_not_forked().is_err() {
             // Shutting down would wait for a thread that does not exist here.
             std::mem::forget((driver, thread));
             return;
@@ -260,11 +260,11 @@ impl Drop for Runtime {
         let ended = std::mem::take(&mut self.ended);
         let finish = move || {
             let all = ended.iter().map(CancellationToken::cancelled);
-            let end = async { tokio::time::timeout(FINISH, join_all(all)).await };
+            let end = async { tokio::time::timeout(SHUTDOWN_TIMEOUT, join_all(all)).await };
             let _ = driver.tokio.block_on(end);
-            driver.duty.lock().ends = true;
-            driver.called.notify_one();
-            driver.relieved.notify_one();
+            driver.state.lock().is_shutting_down = true;
+            driver.wake_thread.notify_one();
+            driver.stop_driving.notify_one();
             let _ = thread.join();
             Driver::shut_down(driver);
         };
@@ -278,15 +278,15 @@ impl Drop for Runtime {
 
 /// Declare this after a guard, so that dropping the guard sends its release immediately.
 #[derive(Debug)]
-pub(super) struct Releasing(Arc<Runtime>);
+pub(super) struct FlushOnDrop(Arc<Runtime>);
 
-impl Releasing {
+impl FlushOnDrop {
     pub(super) fn on(runtime: &Arc<Runtime>) -> Self {
         Self(Arc::clone(runtime))
     }
 }
 
-impl Deref for Releasing {
+impl Deref for FlushOnDrop {
     type Target = Runtime;
 
     fn deref(&self) -> &Runtime {
@@ -294,7 +294,7 @@ impl Deref for Releasing {
     }
 }
 
-impl Drop for Releasing {
+impl Drop for FlushOnDrop {
     fn drop(&mut self) {
         self.0.flush();
     }
@@ -327,7 +327,7 @@ mod tests {
         let (alarm, fired) = mpsc::channel();
         runtime.driver().tokio.spawn(async move {
             // sleep: only completes if some thread drives the timers.
-            tokio::time::sleep(PAUSE * 4).await;
+            tokio::time::sleep(DRIVER_CHECK_INTERVAL * 4).await;
             alarm.send(()).unwrap();
         });
         fired
@@ -342,13 +342,17 @@ mod tests {
     #[test]
     fn the_thread_rests_longer_only_while_a_caller_waits() {
         let runtime = driven_here();
-        assert_eq!(runtime.driver().duty.lock().pauses_left, 0);
-        let mut duty = Duty { thread_rests: true, pauses_left: MOST_PAUSES, ..Duty::default() };
-        for _ in 0..=MOST_PAUSES {
-            assert!(duty.thread_rests);
-            duty.end_pause();
+        assert_eq!(runtime.driver().state.lock().intervals_left, 0);
+        let mut state = DriverState {
+            thread_is_parked: true,
+            intervals_left: MAX_YIELD_INTERVALS,
+            ..DriverState::default()
+        };
+        for _ in 0..=MAX_YIELD_INTERVALS {
+            assert!(state.thread_is_parked);
+            state.end_interval();
         }
-        assert!(!duty.thread_rests);
+        assert!(!state.thread_is_parked);
     }
 
     /// The Python binding polls each request once before waiting for it.
@@ -358,10 +362,10 @@ mod tests {
         let ((tell, started), (finish, told)) = (mpsc::channel(), mpsc::channel());
         runtime.spawn(async move { tell.send(()).map(|()| told.recv()) }).unwrap();
         started.recv_timeout(PATIENCE).unwrap();
-        runtime.driver().duty.lock().alone = ALONE;
+        runtime.driver().state.lock().uncontended_waits = UNCONTENDED_WAITS_TO_DRIVE;
         runtime.wait(async { Ok(tokio::spawn(async {})) }).unwrap();
         finish.send(()).unwrap();
-        assert_eq!(runtime.driver().duty.lock().alone, ALONE);
+        assert_eq!(runtime.driver().state.lock().uncontended_waits, UNCONTENDED_WAITS_TO_DRIVE);
     }
 
     /// An `on_wait` callback may block.

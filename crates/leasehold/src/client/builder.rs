@@ -282,7 +282,7 @@ impl ClientBuilder {
         let terms = Terms { ttl, owner, detached: self.detached };
         let background = background(self.linger).map_err(|error| error.at(&store))?;
         let store = match &background {
-            Some(background) => background.host(store),
+            Some(background) => background.wrap(store),
             None => store,
         };
         let settings = Settings {
@@ -392,7 +392,7 @@ fn check_demand(
     if missing.is_empty() {
         return Ok(());
     }
-    let mut says = vec![stores::without(missing, detached)];
+    let mut says = vec![stores::describe_missing(missing, detached)];
     let longest = ttl.max(ClientBuilder::DEFAULT_TTL);
     // Only suggest the option, because every client of the store must set it.
     let option = url.and_then(|url| stores::lacking_option(url, demand, detached, longest));
@@ -424,8 +424,8 @@ fn outer_holder() -> String {
 /// containers that share a host name and process IDs.
 fn namespace() -> Option<String> {
     /// The kernel's initial namespace (`PROC_PID_INIT_INO`). Others have higher numbers.
-    const FIRST: u64 = 0xefff_fffc;
+    const INITIAL_NAMESPACE: u64 = 0xefff_fffc;
     let link = leasehold_system::process::pid_namespace()?;
     let number: u64 = link.strip_prefix("pid:[")?.strip_suffix(']')?.parse().ok()?;
-    (number != FIRST).then(|| format!("/{}", number.abs_diff(FIRST)))
+    (number != INITIAL_NAMESPACE).then(|| format!("/{}", number.abs_diff(INITIAL_NAMESPACE)))
 }

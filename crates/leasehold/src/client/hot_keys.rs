@@ -12,14 +12,14 @@ use parking_lot::Mutex;
 
 /// Also limits how long a caller that acquires hot keys in order keeps its earlier keys, measured
 /// from the start of the call.
-pub(crate) const BRIEF: Duration = Duration::from_millis(250);
+pub(crate) const MAX_BRIEF_WAIT: Duration = Duration::from_millis(250);
 
 /// Both durations start when [`HotKeys::remember`] is called, at the end of a brief wait.
-const ASSUMED_BUSY: Duration = Duration::from_millis(100);
+const BUSY_DURATION: Duration = Duration::from_millis(100);
 
-const HOT: Duration = Duration::from_secs(5);
+const HOT_DURATION: Duration = Duration::from_secs(5);
 
-const MOST: usize = 32;
+const MAX_HOT_KEYS: usize = 32;
 
 /// What a client knows about contention on a call's keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,22 +39,22 @@ pub(crate) struct HotKeys(Mutex<VecDeque<(Key, Moment)>>);
 impl HotKeys {
     pub(crate) fn heat(&self, key: &Key, now: Moment) -> Heat {
         match self.0.lock().iter().find(|(hot, _)| hot == key).map(|(_, at)| now.since(*at)) {
-            Some(age) if age < ASSUMED_BUSY => Heat::Busy,
-            Some(age) if age < HOT => Heat::Hot,
+            Some(age) if age < BUSY_DURATION => Heat::Busy,
+            Some(age) if age < HOT_DURATION => Heat::Hot,
             _ => Heat::Cold,
         }
     }
 
     /// Records that a call's atomic attempt was rejected, but that it got all its locks within
-    /// [`BRIEF`].
+    /// [`MAX_BRIEF_WAIT`].
     pub(crate) fn remember(&self, key: &Key, now: Moment) {
         let mut keys = self.0.lock();
-        keys.retain(|(hot, at)| hot != key && now.since(*at) < HOT);
-        keys.truncate(MOST - 1);
+        keys.retain(|(hot, at)| hot != key && now.since(*at) < HOT_DURATION);
+        keys.truncate(MAX_HOT_KEYS - 1);
         keys.push_front((key.clone(), now));
     }
 
-    /// Records that a call with `key` gave up, or is taking longer than [`BRIEF`].
+    /// Records that a call with `key` gave up, or is taking longer than [`MAX_BRIEF_WAIT`].
     pub(crate) fn forget(&self, key: &Key) {
         self.0.lock().retain(|(hot, _)| hot != key);
     }

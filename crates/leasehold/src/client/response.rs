@@ -12,16 +12,16 @@ use super::Client;
 use crate::clock;
 use crate::session::Handle;
 
-const STEPS: u32 = 10;
+const TIMEOUT_STEPS: u32 = 10;
 
-const LATE: Duration = Duration::from_millis(50);
-const REPEATS: u32 = 5;
+const MAX_TIMER_LAG: Duration = Duration::from_millis(50);
+const MAX_STEP_ATTEMPTS: u32 = 5;
 
 /// One claim or key may need an attempt, a record read, and a retry of each.
-const ANSWERS_EACH: u64 = 4;
+const RESPONSES_PER_CLAIM: u64 = 4;
 
 /// This is longer because it includes connecting.
-const FIRST_TIMEOUT: Duration = Duration::from_secs(3);
+const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Client {
     /// The default for [`Client::with_response_timeout`].
@@ -50,35 +50,43 @@ impl Client {
         // Tokio's cooperative budget would make a task with thousands of these poll them
         // repeatedly.
         let Some(_admitted) = unconstrained(handle.shared.admission.admit()).await else {
-            return Err(silent(handle, timeout.unwrap_or(default_timeout(handle.answers()))));
+            return Err(timeout_error(
+                handle,
+                timeout.unwrap_or(default_timeout(handle.response_count())),
+            ));
         };
         tokio::select! {
             biased;
-            answer = request => answer,
+            response = request => response,
             // Boxed lazily, so that only requests that wait allocate.
-            error = async { Box::pin(unconstrained(self.silence(first, keys, timeout))).await } => {
-                Err(error)
-            }
+            error = async {
+                Box::pin(unconstrained(self.wait_for_silence(first, keys, timeout))).await
+            } => Err(error)
         }
     }
 
-    async fn silence(&self, first: &Key, keys: &[Key], timeout: Option<Duration>) -> Error {
+    async fn wait_for_silence(
+        &self,
+        first: &Key,
+        keys: &[Key],
+        timeout: Option<Duration>,
+    ) -> Error {
         let mut handles: Vec<&Handle> = keys.iter().map(|key| &**self.handle_of(key)).collect();
         handles.sort_by_key(|handle| std::ptr::from_ref(*handle));
         handles.dedup_by_key(|handle| std::ptr::from_ref(*handle));
-        let answers = || handles.iter().map(|handle| handle.answers()).sum::<u64>();
-        let mut seen = answers();
+        let response_count = || handles.iter().map(|handle| handle.response_count()).sum::<u64>();
+        let mut seen = response_count();
         let timeout = timeout.unwrap_or(default_timeout(seen));
         // Responses beyond this count belong to later requests, so they do not restart the timeout.
         let mut last = None;
         let quiet_since = loop {
             let began_with = seen;
             let silence = async {
-                for _ in 0..STEPS {
-                    step(timeout / STEPS).await;
-                    let before = std::mem::replace(&mut seen, answers());
+                for _ in 0..TIMEOUT_STEPS {
+                    step(timeout / TIMEOUT_STEPS).await;
+                    let before = std::mem::replace(&mut seen, response_count());
                     let ahead = || handles.iter().map(|it| it.claims()).sum::<usize>() + keys.len();
-                    let end = || seen + ANSWERS_EACH * ahead() as u64;
+                    let end = || seen + RESPONSES_PER_CLAIM * ahead() as u64;
                     if seen > before && before < *last.get_or_insert_with(end) {
                         return false;
                     }
@@ -93,17 +101,17 @@ impl Client {
         };
         let handle = self.handle_of(first);
         if seen == quiet_since {
-            handle.shared.admission.refuse_waiting();
+            handle.shared.admission.reject_waiting();
         }
-        silent(handle, timeout)
+        timeout_error(handle, timeout)
     }
 }
 
-const fn default_timeout(answers: u64) -> Duration {
-    if answers == 0 { FIRST_TIMEOUT } else { Client::DEFAULT_RESPONSE_TIMEOUT }
+const fn default_timeout(response_count: u64) -> Duration {
+    if response_count == 0 { FIRST_RESPONSE_TIMEOUT } else { Client::DEFAULT_RESPONSE_TIMEOUT }
 }
 
-fn silent(handle: &Handle, timeout: Duration) -> Error {
+fn timeout_error(handle: &Handle, timeout: Duration) -> Error {
     let detail = format!(
         "no response within the response timeout of {}. Check that the server is running, or set \
          a longer timeout",
@@ -115,10 +123,10 @@ fn silent(handle: &Handle, timeout: Duration) -> Error {
 /// Sleeps for `length`, and repeats if the timer fires late, because a busy or stopped process
 /// could not have read a response.
 async fn step(length: Duration) {
-    for _ in 0..REPEATS {
+    for _ in 0..MAX_STEP_ATTEMPTS {
         let began = clock::now();
         sleep(length).await;
-        if clock::now().since(began) < length + LATE {
+        if clock::now().since(began) < length + MAX_TIMER_LAG {
             return;
         }
     }

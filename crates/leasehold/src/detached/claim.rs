@@ -17,19 +17,19 @@ use leasehold_store::property::Property;
 use leasehold_store::random;
 use leasehold_store::store::LeaseScope;
 
-use super::{LastAnswer, short_limit, waiter_record};
+use super::{RetriedResponse, attempt_timeout, waiter_record};
 use crate::client::Client;
 use crate::clock;
 use crate::grant::{Grant, PlaceLease};
 use crate::lock::newest::Contender;
 use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
-use crate::session::{Claimant, Handle, close_later, frozen, heard, pursue};
+use crate::session::{Claimant, Handle, close_later, drive_claims, frozen, wake_event};
 
 pub(super) const ATTEMPT: &str = "claim";
 
 /// How long posting a deadlock notice may delay the claim's result.
-const NOTICE: Duration = Duration::from_secs(1);
+const NOTICE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The result of a request for a detached lock.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl Client {
     ///
     /// Fails if a store request fails, and abandons the claim in the background.
     pub async fn try_claim(&self, lock: &Lock) -> Result<Claimed> {
-        let lock = Box::pin(lock.with_present_share(Enter::Try)).await?;
+        let lock = Box::pin(lock.with_current_share(Enter::Try)).await?;
         self.begin(&lock, Enter::Try, std::future::ready(())).await
     }
 
@@ -66,19 +66,19 @@ impl Client {
         &self,
         lock: &Lock,
         place: Option<Grant>,
-        patience: impl Future<Output = ()>,
+        timeout: impl Future<Output = ()>,
     ) -> Result<Claimed> {
         match place {
-            None => self.begin(lock, Enter::Wait, patience).await,
-            Some(grant) => self.go_on(lock, grant, patience).await,
+            None => self.begin(lock, Enter::Wait, timeout).await,
+            Some(grant) => self.resume_claim(lock, grant, timeout).await,
         }
     }
 
-    async fn go_on(
+    async fn resume_claim(
         &self,
         lock: &Lock,
         mut grant: Grant,
-        patience: impl Future<Output = ()>,
+        timeout: impl Future<Output = ()>,
     ) -> Result<Claimed> {
         let share = Share::from(&grant.claim);
         // Tokens have millisecond precision.
@@ -89,17 +89,17 @@ impl Client {
             return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
         }
         grant.claim.note.clone_from(lock.wanted().note);
-        let mut next_try = NextTry::new();
-        let mut patience = pin!(maybe_done(patience));
+        let mut retry = SessionRetry::new();
+        let mut timeout = pin!(maybe_done(timeout));
         let extended = loop {
             let sent = clock::now();
             // Some stores only switch servers when the caller times out.
-            let is_last = (&mut patience).now_or_never().is_some();
-            let limit = if is_last { grant.ttl() } else { short_limit(grant.ttl()) };
+            let is_last = (&mut timeout).now_or_never().is_some();
+            let limit = if is_last { grant.ttl() } else { attempt_timeout(grant.ttl()) };
             match Box::pin(self.renew_place(&grant, limit)).await {
                 Ok(true) => break sent,
                 Ok(false) => return unless_superseded(lock, &grant, Err(gone(lock))).await,
-                Err(error) => next_try.after(error, &mut patience).await?,
+                Err(error) => retry.wait_after(error, &mut timeout).await?,
             }
         };
         if grant.lease == PlaceLease::Record {
@@ -107,8 +107,8 @@ impl Client {
         }
         let mut claim = DetachedClaim::new(self, lock, grant, extended);
         claim.is_known = true;
-        let course = Course::of_token((&mut patience).now_or_never().is_none());
-        let claimed = claim.settle(Enter::Stay, course, &mut patience).await;
+        let course = Course::of_token((&mut timeout).now_or_never().is_none());
+        let claimed = claim.settle(Enter::Stay, course, &mut timeout).await;
         unless_superseded(lock, &claim.grant, claimed).await
     }
 
@@ -128,7 +128,7 @@ impl Client {
     /// Fails if the store request fails.
     pub async fn end(&self, grant: &Grant) -> Result<()> {
         let closing = self.store_of(grant).close(&grant.session);
-        self.answered_within(grant.ttl(), grant, "end the session of", closing).await
+        self.with_timeout(grant.ttl(), grant, "end the session of", closing).await
     }
 
     /// Makes the store handle forget a claim that another process has released.
@@ -145,7 +145,9 @@ impl Client {
     /// Fails if the store request fails.
     pub async fn forget_claim(&self, grant: &Grant) -> Result<()> {
         let forgetting = || self.store_of(grant).forget_claim(&grant.session, &grant.claim);
-        self.insist(grant, "withdraw the request for", forgetting).await.map(|answer| answer.body)
+        self.with_retries(grant, "withdraw the request for", forgetting)
+            .await
+            .map(|response| response.body)
     }
 
     /// Renews the session of a resumed claim. Returns `false` if the claim is gone.
@@ -153,7 +155,7 @@ impl Client {
         let store = self.store_of(grant);
         if grant.lease == PlaceLease::Record {
             let retiring = waiter_record::retire(&**store, grant);
-            if !self.answered_within(limit, grant, ATTEMPT, retiring).await? {
+            if !self.with_timeout(limit, grant, ATTEMPT, retiring).await? {
                 return Ok(false);
             }
         }
@@ -162,7 +164,7 @@ impl Client {
             return Ok(true);
         }
         let renewing = store.renew(&grant.session, std::slice::from_ref(&grant.claim));
-        let renewed = self.answered_within(limit, grant, ATTEMPT, renewing).await?;
+        let renewed = self.with_timeout(limit, grant, ATTEMPT, renewing).await?;
         Ok(is_extended(&renewed))
     }
 
@@ -172,19 +174,19 @@ impl Client {
         &self,
         lock: &Lock,
         enter: Enter,
-        patience: impl Future<Output = ()>,
+        timeout: impl Future<Output = ()>,
     ) -> Result<Claimed> {
-        let (mut next_try, mut rounds) = (NextTry::new(), Rounds::new(enter, false));
-        let (mut patience, mut repeats) = (pin!(maybe_done(patience)), 0);
+        let (mut retry, mut rounds) = (SessionRetry::new(), Rounds::new(enter, false));
+        let (mut timeout, mut repeats) = (pin!(maybe_done(timeout)), 0);
         loop {
             let mut claim = match Box::pin(self.open_claim(lock)).await {
                 Ok(claim) => claim,
                 Err(error) => {
-                    next_try.after(error.about(lock.key()), &mut patience).await?;
+                    retry.wait_after(error.about(lock.key()), &mut timeout).await?;
                     continue;
                 }
             };
-            let claimed = claim.settle(enter, Course::detached(enter), &mut patience).await;
+            let claimed = claim.settle(enter, Course::detached(enter), &mut timeout).await;
             let claimed = match claimed {
                 Err(error) if error.kind() == ErrorKind::Disagrees => {
                     drop(claim);
@@ -193,7 +195,7 @@ impl Client {
                     let Some(freeze) = cause.await? else { continue };
                     tokio::select! {
                         biased;
-                        () = &mut patience => return Ok(Claimed::Refused(freeze)),
+                        () = &mut timeout => return Ok(Claimed::Refused(freeze)),
                         () = Box::pin(frozen::ended(handle, lock.key())) => continue,
                     }
                 }
@@ -201,14 +203,14 @@ impl Client {
             };
             claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
             let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
-            if !is_lost || claim.is_answered {
+            if !is_lost || claim.has_response {
                 return unless_superseded(lock, &claim.grant, claimed).await;
             }
             drop(claim);
             if rounds.after_failure(Setback::Lapsed) != Round::Quietly {
                 let detail = "the store did not receive the request. Try again";
                 let error = lock.error(ErrorKind::Unavailable, ATTEMPT, detail);
-                next_try.after(error, &mut patience).await?;
+                retry.wait_after(error, &mut timeout).await?;
             }
         }
     }
@@ -218,7 +220,7 @@ impl Client {
         let handle = self.handle_of(lock.key());
         let (claim, sent) = (handle.claim(&lock.wanted())?, clock::now());
         let opening = handle.store().open_for(&terms, &claim);
-        let session = handle.shared.answered(ATTEMPT, opening).await?;
+        let session = handle.shared.with_ttl_timeout(ATTEMPT, opening).await?;
         Ok(DetachedClaim::new(self, lock, Grant::new(session, claim, self.timing()), sent))
     }
 }
@@ -246,25 +248,25 @@ fn is_extended(renewed: &Renewed) -> bool {
     matches!(renewed, Renewed::Extended { lost } if lost.is_empty())
 }
 
-struct NextTry(Backoff);
+struct SessionRetry(Backoff);
 
-impl NextTry {
+impl SessionRetry {
     fn new() -> Self {
         Self(random::retries())
     }
 
-    /// Sleeps before a retry. Returns `error` if it is permanent or `patience` completes.
-    async fn after(
+    /// Sleeps before a retry. Returns `error` if it is permanent or `timeout` completes.
+    async fn wait_after(
         &mut self,
         error: Error,
-        patience: &mut (impl Future<Output = ()> + Unpin),
+        timeout: &mut (impl Future<Output = ()> + Unpin),
     ) -> Result<()> {
         if !error.is_transient() {
             return Err(error);
         }
         tokio::select! {
             biased;
-            () = patience => Err(error),
+            () = timeout => Err(error),
             () = tokio::time::sleep(self.0.next_wait()) => Ok(()),
         }
     }
@@ -282,7 +284,7 @@ struct DetachedClaim<'a> {
     is_known: bool,
     /// Whether the store may have the claim.
     has_entered: bool,
-    is_answered: bool,
+    has_response: bool,
     /// The deadlock notices, once the claim has waited.
     notices: Option<Vec<Claim>>,
 }
@@ -294,7 +296,7 @@ impl Claimant for DetachedClaim<'_> {
         self.lock.handle()
     }
 
-    async fn ask(&mut self, question: Question) -> Result<Event> {
+    async fn submit(&mut self, question: Question) -> Result<Event> {
         self.has_entered = true;
         let store = self.client.store_of(&self.grant);
         let lease = store.guarantees().lease;
@@ -302,16 +304,16 @@ impl Claimant for DetachedClaim<'_> {
             self.extend().await?;
         }
         let (grant, sent) = (&self.grant, clock::now());
-        let limit = if question.is_brief { short_limit(grant.ttl()) } else { grant.ttl() };
+        let limit = if question.is_brief { attempt_timeout(grant.ttl()) } else { grant.ttl() };
         let entering = store.enter(&grant.session, &grant.claim, question.enter);
-        let mut place = self.client.answered_within(limit, grant, ATTEMPT, entering).await?;
+        let mut place = self.client.with_timeout(limit, grant, ATTEMPT, entering).await?;
         if lease == LeaseScope::Claim {
             self.extended = sent;
         }
         self.has_entered = !matches!(place, Place::Refused(_));
-        self.is_answered = true;
+        self.has_response = true;
         if let Place::Waiting(waiting) = &mut place {
-            if self.shortens() {
+            if self.uses_short_lease() {
                 if lease == LeaseScope::Session {
                     self.grant.lease = PlaceLease::ShortSession;
                 }
@@ -329,7 +331,7 @@ impl Claimant for DetachedClaim<'_> {
         let due = self.extended + self.client.timing().renew_every();
         waiting.recheck = waiting.recheck.min(due.since(clock::now()));
         let store = self.client.store_of(&self.grant);
-        Ok(heard(store.woken(&self.grant.session, &self.grant.claim, waiting).await, true))
+        Ok(wake_event(store.woken(&self.grant.session, &self.grant.claim, waiting).await, true))
     }
 
     async fn pause(&mut self, pause: Duration) -> Result<Event> {
@@ -341,33 +343,33 @@ impl Claimant for DetachedClaim<'_> {
         gone(self.lock)
     }
 
-    async fn lengthen(&mut self) -> Result<()> {
+    async fn restore_lease(&mut self) -> Result<()> {
         if self.grant.lease == PlaceLease::ShortSession { self.renew().await } else { Ok(()) }
     }
 }
 
 impl<'a> DetachedClaim<'a> {
     const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
-        let (is_known, has_entered, is_answered) = (false, false, false);
-        Self { client, lock, grant, extended, is_known, has_entered, is_answered, notices: None }
+        let (is_known, has_entered, has_response) = (false, false, false);
+        Self { client, lock, grant, extended, is_known, has_entered, has_response, notices: None }
     }
 
     /// Whether the claim waits with a shortened lease. A token that was handed out must record this
     /// if its user has to renew the session after the grant.
-    fn shortens(&self) -> bool {
+    fn uses_short_lease(&self) -> bool {
         let handle = self.lock.handle();
-        handle.shared.shortens(true)
+        handle.shared.uses_short_lease(true)
             && (!self.is_known
                 || self.grant.lease == PlaceLease::ShortSession
                 || handle.store().guarantees().lease == LeaseScope::Claim)
     }
 
-    /// Drives the claim until it is granted or rejected, or `patience` completes.
+    /// Drives the claim until it is granted or rejected, or `timeout` completes.
     async fn settle(
         &mut self,
         enter: Enter,
         course: Course,
-        patience: &mut (impl Future<Output = ()> + Unpin),
+        timeout: &mut (impl Future<Output = ()> + Unpin),
     ) -> Result<Claimed> {
         let key = self.lock.key();
         let demanded = self.client.handle_of(key).shared.check_demand(ATTEMPT, true);
@@ -384,7 +386,7 @@ impl<'a> DetachedClaim<'a> {
         let superseded = contender.as_ref().filter(|_| !is_try).map(|it| Box::pin(it.superseded()));
         let mut end = tokio::select! {
             biased;
-            end = pursue(self, course, &mut backoff, patience) => end,
+            end = drive_claims(self, course, &mut backoff, timeout) => end,
             Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
             Some(superseded) = OptionFuture::from(superseded) => Err(superseded),
         };
@@ -416,7 +418,7 @@ impl<'a> DetachedClaim<'a> {
             |ahead: &Ahead| ahead.rank.is_none() && guarantees.longest_line < usize::MAX;
         match end {
             End::Held(fences) => {
-                self.take_notices_down();
+                self.remove_notices();
                 // A grant from the queue does not extend the lease.
                 self.extend().await?;
                 (self.grant.fence, self.grant.is_place) = (fences.first().copied(), false);
@@ -426,7 +428,7 @@ impl<'a> DetachedClaim<'a> {
             // position.
             End::InLine(ahead) if guarantees.has(Property::Line) && !is_outside(&ahead) => {
                 self.grant.is_place = true;
-                let short = self.shortens().then(|| clock::now() + LEASE - HEARTBEAT);
+                let short = self.uses_short_lease().then(|| clock::now() + LEASE - HEARTBEAT);
                 let until = short.into_iter().fold(self.deadline()?, Moment::min);
                 Ok(Claimed::Waiting(self.grant.clone(), until, ahead))
             }
@@ -440,10 +442,11 @@ impl<'a> DetachedClaim<'a> {
     async fn post_notices(&mut self) {
         let (client, grant, lock) = (self.client, &self.grant, self.lock);
         let notices = self.notices.get_or_insert_with(|| watch::notices(lock, grant.claim.id));
-        let (store, limit) = (client.store_of(grant), NOTICE.min(short_limit(grant.ttl())));
+        let (store, limit) =
+            (client.store_of(grant), NOTICE_TIMEOUT.min(attempt_timeout(grant.ttl())));
         let posting = notices.iter().map(|notice| {
             let entering = store.enter(&grant.session, notice, Enter::Try);
-            client.answered_within(limit, grant, ATTEMPT, entering)
+            client.with_timeout(limit, grant, ATTEMPT, entering)
         });
         if let Some(error) = join_all(posting).await.into_iter().find_map(Result::err) {
             tracing::debug!(%error, "could not publish a waiter's outer holds for deadlock \
@@ -453,7 +456,7 @@ impl<'a> DetachedClaim<'a> {
 
     /// Removes the notices in the background. A failure is harmless, because a notice only applies
     /// while its claim waits.
-    fn take_notices_down(&mut self) {
+    fn remove_notices(&mut self) {
         let earlier = || self.is_known.then(|| watch::notices(self.lock, self.grant.claim.id));
         for notice in self.notices.take().or_else(earlier).unwrap_or_default() {
             let store = Arc::clone(self.client.store_of(&self.grant));
@@ -472,10 +475,10 @@ impl<'a> DetachedClaim<'a> {
 
     async fn renew(&mut self) -> Result<()> {
         let (client, grant) = (self.client, &self.grant);
-        let roll = std::slice::from_ref(&grant.claim);
-        let renewing = || client.store_of(grant).renew(&grant.session, roll);
-        let LastAnswer { body, sent, .. } =
-            Box::pin(client.insist(grant, ATTEMPT, renewing)).await?;
+        let claims = std::slice::from_ref(&grant.claim);
+        let renewing = || client.store_of(grant).renew(&grant.session, claims);
+        let RetriedResponse { body, sent, .. } =
+            Box::pin(client.with_retries(grant, ATTEMPT, renewing)).await?;
         if !is_extended(&body) {
             return Err(gone(self.lock));
         }

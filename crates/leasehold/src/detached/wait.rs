@@ -8,8 +8,8 @@ use leasehold_core::Enter;
 use leasehold_core::line::Share;
 use leasehold_store::error::{ErrorKind, Result};
 
+use super::attempt_timeout;
 use super::claim::{ATTEMPT, Claimed};
-use super::short_limit;
 use crate::client::Client;
 use crate::clock;
 use crate::grant::Grant;
@@ -58,10 +58,10 @@ impl Client {
         // Rare paths are boxed to keep thousands of waiting futures small.
         let share = match &place {
             Some(place) => Share::from(&place.claim),
-            None => Box::pin(lock.with_present_share(Enter::Try)).await?.share(),
+            None => Box::pin(lock.with_current_share(Enter::Try)).await?.share(),
         };
         match lock.slot_share(share, place.is_none().then(clock::now)) {
-            Some(_) if place.is_some() && !lock.ends_outdated_place => {
+            Some(_) if place.is_some() && !lock.fails_on_outdated_place => {
                 Box::pin(async { self.claim_share(&lock.as_claimed(share), place, patience).await })
                     .await
             }
@@ -124,7 +124,7 @@ impl Client {
         let store = self.store_of(place);
         if store.guarantees().freezes {
             let ending = store.revoke_waiter(place.key(), &place.claim.id);
-            self.answered_within(short_limit(place.ttl()), place, ATTEMPT, ending).await?;
+            self.with_timeout(attempt_timeout(place.ttl()), place, ATTEMPT, ending).await?;
         }
         let detail = "the number of slots has changed. Release the `place`, and retry without it";
         Err(lock.error(ErrorKind::Lost, ATTEMPT, detail))

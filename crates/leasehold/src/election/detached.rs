@@ -62,7 +62,7 @@ impl Election {
             .map_err(|error| self.lock.error(ErrorKind::Invalid, attempt, error.to_string()))?;
         let claim = grant.claim.amended(note, NonZeroU32::MAX);
         let amending = handle.store().amend(&grant.session, &claim);
-        let amended = handle.shared.answered(attempt, amending).await;
+        let amended = handle.shared.with_ttl_timeout(attempt, amending).await;
         Ok(amended.map_err(|error| error.about(key))? && self.announce(grant, false).await?)
     }
 }

@@ -8,12 +8,12 @@ use leasehold_store::property::Property;
 use serde::{Deserialize, Serialize};
 
 use super::{Election, Leadership};
-use crate::key_list::{Arrival, KeyList};
+use crate::key_list::{AddOptions, KeyList};
 use crate::records;
 
 const KIND: &str = "election/1";
 
-const REMEMBERED: usize = 64;
+const MAX_CHANGES: usize = 64;
 
 /// Recent changes, oldest first.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub(super) struct History {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct ReadHistory {
+pub(super) struct HistoryCursor {
     last: u64,
     /// The highest term seen.
     term: u64,
@@ -59,7 +59,11 @@ impl Election {
         let Some(mut history) = self.history().await? else { return Ok(None) };
         history.add(change());
         if self.lock.recorder().is_some() {
-            drop(KeyList::OFFICES.enter(self.lock.handle(), self.lock.key(), Arrival::default()));
+            drop(KeyList::OFFICES.enter(
+                self.lock.handle(),
+                self.lock.key(),
+                AddOptions::default(),
+            ));
         }
         let Some(record) = history.record() else {
             let detail = "the owner and the note are too long to store together";
@@ -77,7 +81,7 @@ impl History {
         }
         self.last = self.last.saturating_add(1);
         self.changes.push_back(change);
-        while self.changes.len() > REMEMBERED {
+        while self.changes.len() > MAX_CHANGES {
             self.changes.pop_front();
         }
     }
@@ -95,16 +99,16 @@ impl History {
         }
     }
 
-    pub(super) fn all(&self) -> ReadHistory {
+    pub(super) fn cursor(&self) -> HistoryCursor {
         let terms = self.changes.iter().map(|change| change.term);
-        ReadHistory { last: self.last, term: terms.max().unwrap_or_default() }
+        HistoryCursor { last: self.last, term: terms.max().unwrap_or_default() }
     }
 
     /// Returns the number of missed changes, and the changes after `read`.
     ///
     /// A delayed duplicate write can undo a leader's later changes, and the next leader then reuses
     /// their sequence numbers. A higher term is therefore always new, whatever its number.
-    pub(super) fn since(&self, read: ReadHistory) -> (u64, impl Iterator<Item = &OfficeChange>) {
+    pub(super) fn since(&self, read: HistoryCursor) -> (u64, impl Iterator<Item = &OfficeChange>) {
         let remembered = u64::try_from(self.changes.len()).unwrap_or(u64::MAX);
         let new = self.last.saturating_sub(read.last);
         let missed = new.saturating_sub(remembered);
@@ -141,9 +145,9 @@ mod tests {
             history.add(change(term, "n"));
             history.add(change(term, "n"));
         }
-        assert_eq!((history.last, history.changes.len()), (100, REMEMBERED));
+        assert_eq!((history.last, history.changes.len()), (100, MAX_CHANGES));
         let terms = |last| {
-            let (missed, changes) = history.since(ReadHistory { last, term: 100 });
+            let (missed, changes) = history.since(HistoryCursor { last, term: 100 });
             (missed, changes.map(|change| change.term).collect::<Vec<_>>())
         };
         assert_eq!(terms(100), (0, vec![]));
@@ -159,7 +163,7 @@ mod tests {
         let mut history = History::default();
         history.add(change(7, "first note"));
         history.add(change(7, "second note"));
-        let read = history.all();
+        let read = history.cursor();
         // A duplicate of the first write arrives.
         history.changes.pop_back();
         history.last -= 1;
@@ -173,7 +177,7 @@ mod tests {
         let mut history = History { last: u64::MAX, ..History::default() };
         history.add(change(1, "n"));
         assert_eq!((history.last, history.changes.len()), (u64::MAX, 1));
-        assert_eq!(history.since(ReadHistory { last: 0, term: 0 }).0, u64::MAX - 1);
+        assert_eq!(history.since(HistoryCursor { last: 0, term: 0 }).0, u64::MAX - 1);
     }
 
     #[test]

@@ -6,10 +6,10 @@ use futures::stream::{self, Stream, StreamExt as _};
 use leasehold_core::{Fence, Note};
 use leasehold_store::error::{Error, Result};
 
-use super::history::{OfficeChange, ReadHistory};
+use super::history::{HistoryCursor, OfficeChange};
 use super::{Election, Leadership, Observed};
 
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// An election observer that polls on demand, for example right after the leader fails to respond.
 /// [`Election::observe`] polls automatically.
@@ -30,7 +30,7 @@ const LOOK: Duration = Duration::from_millis(500);
 pub struct OfficeObserver {
     election: Election,
     /// `None` before the first poll.
-    seen: Option<ReadHistory>,
+    seen: Option<HistoryCursor>,
     /// The last event, unless changes were missed since.
     latest: Option<Observed>,
     /// Events not yet returned to the caller.
@@ -65,7 +65,7 @@ impl OfficeObserver {
     async fn read(&mut self) -> Result<bool> {
         if self.seen.is_none() {
             // Read the history first, so that every later leader appears as a change.
-            self.seen = self.election.history().await?.map(|history| history.all());
+            self.seen = self.election.history().await?.map(|history| history.cursor());
         }
         let leader = self.election.leader().await?;
         let history = self.election.history().await?;
@@ -77,10 +77,10 @@ impl OfficeObserver {
                 self.latest = None;
             }
             for change in changes {
-                self.tell(change.into());
+                self.push_event(change.into());
                 is_changed = true;
             }
-            self.seen = Some(history.all());
+            self.seen = Some(history.cursor());
         }
         // If the history changed, it may be newer than `leader`, so leave that to the next read.
         if !is_changed {
@@ -88,12 +88,12 @@ impl OfficeObserver {
                 history.as_ref().is_some_and(|history| history.has_resigned(leader))
             };
             let leader = leader.filter(|leader| !has_resigned(leader));
-            self.tell(leader.map_or(Observed::Vacant, Observed::Leads));
+            self.push_event(leader.map_or(Observed::Vacant, Observed::Leads));
         }
         Ok(is_changed)
     }
 
-    fn tell(&mut self, event: Observed) {
+    fn push_event(&mut self, event: Observed) {
         if self.latest.as_ref() != Some(&event) {
             self.latest = Some(event.clone());
             self.news.push(event);
@@ -109,8 +109,8 @@ pub(super) fn events(
         let mut observer = observer?;
         tokio::time::sleep(pause).await;
         let looked = observer.look().await;
-        let goes_on = looked.as_ref().err().is_none_or(Error::is_transient);
-        Some((looked, (goes_on.then_some(observer), LOOK)))
+        let continues = looked.as_ref().err().is_none_or(Error::is_transient);
+        Some((looked, (continues.then_some(observer), POLL_INTERVAL)))
     };
     let looks = stream::unfold((Some(observer), Duration::ZERO), next);
     Box::pin(looks.flat_map(|looked| {

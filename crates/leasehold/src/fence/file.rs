@@ -45,7 +45,7 @@ const ATTEMPT: &str = "perform a fenced write";
 
 /// `FILE.fence` contains a decimal number and a newline. Future formats start with this prefix and
 /// their version, from 2.
-const NEWER: &[u8] = b"leasehold-fence/";
+const NEWER_FORMAT_PREFIX: &[u8] = b"leasehold-fence/";
 
 /// Replaces the contents of `path`, unless it has seen a higher token. This call blocks.
 ///
@@ -54,7 +54,7 @@ const NEWER: &[u8] = b"leasehold-fence/";
 /// [`ErrorKind::Stale`] for a stale token, in which case nothing changed. Other errors may leave
 /// the new token with the old file.
 pub fn write(path: &Path, token: Fence, contents: &[u8]) -> Result<()> {
-    guarded(path, token, |path| replace(path, &beside(path, ".fence.data"), contents))
+    guarded(path, token, |path| replace(path, &with_suffix(path, ".fence.data"), contents))
 }
 
 /// Runs `work` with exclusive access to `path`, unless it has seen a higher token. Lower tokens are
@@ -81,12 +81,12 @@ pub fn guarded<T>(
         // The file was deleted while we waited, so other processes are locking a new one.
         lock = wait_for_lock(path).map_err(named)?;
     }
-    let kept = beside(path, ".fence");
+    let kept = with_suffix(path, ".fence");
     let greatest = read(&kept)?;
     token.check(&path.display().to_string(), greatest)?;
     // Record the token first. Otherwise, after a crash, an older holder could overwrite the work.
     if greatest != Some(token) {
-        replace(&kept, &beside(path, ".fence.next"), format!("{token}\n").as_bytes())
+        replace(&kept, &with_suffix(path, ".fence.next"), format!("{token}\n").as_bytes())
             .map_err(named)?;
     }
     let done = work(path).map_err(named)?;
@@ -103,7 +103,7 @@ pub fn guarded<T>(
 }
 
 fn wait_for_lock(path: &Path) -> io::Result<File> {
-    let file = files::open_lock_file(&beside(path, ".fence.lock"))?;
+    let file = files::open_lock_file(&with_suffix(path, ".fence.lock"))?;
     file.lock()?;
     Ok(file)
 }
@@ -119,7 +119,7 @@ fn is_deleted(file: &File) -> io::Result<bool> {
 /// [`ErrorKind::Corrupt`] if `FILE.fence` is corrupt.
 pub fn greatest(path: &Path) -> Result<Option<Fence>> {
     let path = resolve(path).map_err(|error| failed(path, error))?;
-    read(&beside(&path, ".fence"))
+    read(&with_suffix(&path, ".fence"))
 }
 
 fn read(kept: &Path) -> Result<Option<Fence>> {
@@ -132,7 +132,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
     let fence = text.strip_suffix(b"\n").and_then(|text| str::from_utf8(text).ok()?.parse().ok());
     fence.map(Some).ok_or_else(|| {
         let kept = kept.display();
-        let detail = if text.starts_with(NEWER) {
+        let detail = if text.starts_with(NEWER_FORMAT_PREFIX) {
             format!("{kept} was written by a newer version of leasehold. Upgrade leasehold")
         } else {
             format!(
@@ -145,7 +145,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
 }
 
 /// Atomically replaces `path`.
-fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
+fn replace(path: &Path, temp_path: &Path, contents: &[u8]) -> io::Result<()> {
     let exists = match fs::metadata(path) {
         Ok(old) if old.is_file() => true,
         Ok(_) => {
@@ -156,19 +156,19 @@ fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
         Err(error) => return Err(error),
     };
     // Overwrites any leftover from a crash.
-    let mut file = File::create(aside)?;
+    let mut file = File::create(temp_path)?;
     let write = move || {
         if exists {
-            files::copy_rights(path, &file, aside)?;
+            files::copy_rights(path, &file, temp_path)?;
         }
         file.write_all(contents)?;
         file.sync_all()?;
         drop(file);
-        files::replace(aside, path)
+        files::replace(temp_path, path)
     };
     write().inspect_err(|_| {
         // A partial file would keep a full disk full.
-        let _ = fs::remove_file(aside);
+        let _ = fs::remove_file(temp_path);
     })
 }
 
@@ -191,7 +191,7 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
-fn beside(path: &Path, ending: &str) -> PathBuf {
+fn with_suffix(path: &Path, ending: &str) -> PathBuf {
     let mut name = OsString::from(path);
     name.push(ending);
     name.into()
@@ -237,7 +237,7 @@ mod tests {
         ) {
             let directory = tempfile::tempdir().unwrap();
             let path = directory.path().join("f");
-            fs::write(beside(&path, ".fence"), &text).unwrap();
+            fs::write(with_suffix(&path, ".fence"), &text).unwrap();
             match greatest(&path) {
                 Ok(seen) => assert_eq!(format!("{}\n", seen.unwrap()).as_bytes(), text),
                 Err(error) => assert_eq!(error.kind(), ErrorKind::Corrupt),
@@ -250,14 +250,14 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
         for garbled in ["", "3", "x\n", "-1\n", "99999999999999999999999\n"] {
-            fs::write(beside(&path, ".fence"), garbled).unwrap();
+            fs::write(with_suffix(&path, ".fence"), garbled).unwrap();
             let error = write(&path, Fence::new(u64::MAX), b"new").unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Corrupt, "{garbled:?}");
             assert!(!path.exists());
         }
         // An unreadable file must also reject writers.
-        fs::remove_file(beside(&path, ".fence")).unwrap();
-        fs::create_dir(beside(&path, ".fence")).unwrap();
+        fs::remove_file(with_suffix(&path, ".fence")).unwrap();
+        fs::create_dir(with_suffix(&path, ".fence")).unwrap();
         write(&path, Fence::new(u64::MAX), b"new").unwrap_err();
         assert!(!path.exists());
         assert!(greatest(&path).is_err());
@@ -301,7 +301,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("f");
         for ending in [".fence.next", ".fence.data"] {
-            fs::write(beside(&path, ending), "half of something much longer").unwrap();
+            fs::write(with_suffix(&path, ending), "half of something much longer").unwrap();
         }
         write(&path, Fence::new(7), b"seven").unwrap();
         assert_eq!(fs::read(&path).unwrap(), b"seven");
@@ -329,7 +329,7 @@ mod tests {
         assert_eq!(write(&path, Fence::new(6), b"").unwrap_err().kind(), ErrorKind::Stale);
         // Another process would create its own lock file and not wait.
         let unlocked =
-            guarded(&path, Fence::new(8), |path| fs::remove_file(beside(path, ".fence.lock")));
+            guarded(&path, Fence::new(8), |path| fs::remove_file(with_suffix(path, ".fence.lock")));
         assert_eq!(unlocked.unwrap_err().kind(), ErrorKind::Unavailable);
         let nowhere = directory.path().join("no/such/directory");
         assert_eq!(write(&nowhere, Fence::new(1), b"").unwrap_err().kind(), ErrorKind::Invalid);
@@ -349,7 +349,7 @@ mod tests {
         let mut next = None;
         let first = guarded(&path, Fence::new(7), |path| {
             let path = path.to_owned();
-            let lock = beside(&path, ".fence.lock");
+            let lock = with_suffix(&path, ".fence.lock");
             next = Some(std::thread::spawn(move || write(&path, Fence::new(8), b"eight")));
             while !is_waiting() {
                 std::thread::yield_now();

@@ -71,7 +71,7 @@ use super::Ledger;
 pub const HEADER: HeaderName = HeaderName::from_static("leasehold-fence");
 
 /// The manual page is named with a URN, because the application's server does not host it.
-const TYPES: &str = "urn:leasehold:docs/fences.md";
+const PROBLEM_TYPE_PREFIX: &str = "urn:leasehold:docs/fences.md";
 
 /// Why a request has no usable fencing token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -127,7 +127,7 @@ impl FenceLayer {
         self
     }
 
-    async fn judge(&self, resource: &str, headers: &HeaderMap) -> Result<Fence, Problem> {
+    async fn check(&self, resource: &str, headers: &HeaderMap) -> Result<Fence, Problem> {
         let token = fence_of(headers).map_err(Problem::Header)?;
         self.ledger.advance(resource, token).await.map_err(|error| Problem::of(&error))?;
         Ok(token)
@@ -177,11 +177,11 @@ where
         Box::pin(async move {
             let (mut parts, body) = request.into_parts();
             if let Some(resource) = (layer.resource)(&parts) {
-                match layer.judge(&resource, &parts.headers).await {
+                match layer.check(&resource, &parts.headers).await {
                     Ok(token) => {
                         parts.extensions.insert(token);
                     }
-                    Err(problem) => return Ok(problem.answer(&resource)),
+                    Err(problem) => return Ok(problem.to_response(&resource)),
                 }
             }
             inner.call(Request::from_parts(parts, body)).await
@@ -217,7 +217,7 @@ impl Problem {
         })
     }
 
-    fn answer<R: From<String>>(&self, resource: &str) -> Response<R> {
+    fn to_response<R: From<String>>(&self, resource: &str) -> Response<R> {
         let (status, name, title, detail) = match self {
             Self::Stale(_) => (
                 StatusCode::PRECONDITION_FAILED,
@@ -245,7 +245,7 @@ impl Problem {
             ),
         };
         let mut document = json!({
-            "type": format!("{TYPES}#{name}"),
+            "type": format!("{PROBLEM_TYPE_PREFIX}#{name}"),
             "title": title,
             "status": status.as_u16(),
             "detail": detail,

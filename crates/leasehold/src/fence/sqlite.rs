@@ -22,13 +22,13 @@ use crate::stores::sqlite::{
 const ATTEMPT: &str = "record a fencing token";
 
 /// Other users of the file each need it for one disk write.
-const PATIENCE: Duration = Duration::from_secs(10);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The ledger's format version. The file may be the user's own database, so `user_version` is not
 /// available. Future formats store their version in `leasehold_fences_format.format`.
 const FORMAT: i64 = 1;
 
-const PAUSE: Duration = Duration::from_millis(10);
+const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A ledger in a file, using the tables from [`sql::SQLITE`]. An accepted token is on disk before
 /// the call returns, so it survives a power failure.
@@ -64,7 +64,7 @@ impl SqliteLedger {
         // If `path` is a link, the write-ahead log is next to its target.
         let path = files::real_path(&path).unwrap_or(path);
         check_place(&path).map_err(|failure| failure.into_error(ATTEMPT))?;
-        Self::of(&path, connect_patiently)
+        Self::of(&path, connect_with_retries)
     }
 
     fn of(path: &Path, connect: impl Fn(&Path) -> rusqlite::Result<Connection>) -> Result<Self> {
@@ -141,11 +141,11 @@ impl fmt::Debug for SqliteLedger {
 
 /// `SQLite`'s busy timeout does not cover a journal mode change, so this retries while another
 /// process is creating the file.
-fn connect_patiently(path: &Path) -> rusqlite::Result<Connection> {
-    for _ in 0..PATIENCE.as_millis() / PAUSE.as_millis() {
+fn connect_with_retries(path: &Path) -> rusqlite::Result<Connection> {
+    for _ in 0..BUSY_TIMEOUT.as_millis() / RETRY_INTERVAL.as_millis() {
         match connect(path) {
             Err(error) if error.sqlite_error_code() == Some(ErrorCode::DatabaseBusy) => {
-                std::thread::sleep(PAUSE);
+                std::thread::sleep(RETRY_INTERVAL);
             }
             connected => return connected,
         }
@@ -156,7 +156,7 @@ fn connect_patiently(path: &Path) -> rusqlite::Result<Connection> {
 fn connect(path: &Path) -> rusqlite::Result<Connection> {
     let connection = Connection::open(sqlite::prepare(path))?;
     connection.execute_batch(sqlite::SYNC_SETTINGS)?;
-    connection.busy_timeout(PATIENCE)?;
+    connection.busy_timeout(BUSY_TIMEOUT)?;
     connection.pragma_update_and_check(None, "journal_mode", "wal", |_| Ok(()))?;
     connection.pragma_update(None, "synchronous", "full")?;
     if format_of(&connection)? <= FORMAT {

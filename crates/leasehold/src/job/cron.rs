@@ -70,16 +70,16 @@ impl Cron {
         let millis = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
         let now = Timestamp::from_millisecond(millis)
             .map_err(|error| format!("the store's time is out of range: {error}"))?;
-        let (begins, next): (Option<_>, Option<_>) = if self.follows_the_clock() {
+        let (begins, next): (Option<_>, Option<_>) = if self.follows_wall_clock() {
             let now = now.to_zoned(self.zone.clone());
             [self.last(&now), self.next(&now)].map(|time| Some(time?.timestamp())).into()
         } else {
-            let now = self.latest_shown(now);
-            [self.last(&now), self.next(&now)].map(|time| self.first_shown(time?).ok()).into()
+            let now = self.latest_local_time(now);
+            [self.last(&now), self.next(&now)].map(|time| self.first_instant_at(time?).ok()).into()
         };
-        let next = next.map(since_1970);
+        let next = next.map(unix_time);
         Ok(match begins {
-            Some(begins) => Period::from(since_1970(begins), next),
+            Some(begins) => Period::from(unix_time(begins), next),
             None => {
                 Period::before(next.ok_or("the cron expression never matches in this time zone")?)
             }
@@ -88,7 +88,7 @@ impl Cron {
 
     /// Whether the hour, minute or second is `*` or `*/N`. `croner`'s own rule differs, because it
     /// also includes lists such as `2,14`.
-    fn follows_the_clock(&self) -> bool {
+    fn follows_wall_clock(&self) -> bool {
         let times = &self.expression.times.pattern;
         [&times.hours, &times.minutes, &times.seconds].iter().any(|field| field.from_wildcard)
     }
@@ -97,7 +97,7 @@ impl Cron {
     fn last<T: ClockTime>(&self, now: &T) -> Option<T> {
         let times = &self.expression.times;
         let mut last = times.find_previous_occurrence(now, true).ok()?;
-        while !self.is_on(last.day()) {
+        while !self.matches_days_before_last(last.day()) {
             last = times.find_previous_occurrence(&last.at(Time::MIN)?.min(last), false).ok()?;
         }
         Some(last)
@@ -107,21 +107,21 @@ impl Cron {
     fn next<T: ClockTime>(&self, now: &T) -> Option<T> {
         let (times, end) = (&self.expression.times, Time::constant(23, 59, 59, 0));
         let mut next = times.find_next_occurrence(now, false).ok()?;
-        while !self.is_on(next.day()) {
+        while !self.matches_days_before_last(next.day()) {
             next = times.find_next_occurrence(&next.at(end)?.max(next), false).ok()?;
         }
         Some(next)
     }
 
     /// Checks a day found by `croner` against `L-N`.
-    fn is_on(&self, day: Date) -> bool {
+    fn matches_days_before_last(&self, day: Date) -> bool {
         let left = i32::from(day.days_in_month() - day.day());
         self.expression.before_last.is_none_or(|days| left == i32::from(days))
     }
 
     /// The latest local time reached by `now`. During a repeated hour this stays at the end of that
     /// hour, so that no time matches twice.
-    fn latest_shown(&self, now: Timestamp) -> DateTime {
+    fn latest_local_time(&self, now: Timestamp) -> DateTime {
         let shown = self.zone.to_datetime(now);
         // `preceding` excludes a transition at exactly the given time.
         let after = now.checked_add(SignedDuration::from_millis(1)).unwrap_or(now);
@@ -133,7 +133,7 @@ impl Cron {
     }
 
     /// The first instant at which the local time is `time` or later.
-    fn first_shown(&self, time: DateTime) -> Result<Timestamp, jiff::Error> {
+    fn first_instant_at(&self, time: DateTime) -> Result<Timestamp, jiff::Error> {
         let moments = self.zone.to_ambiguous_timestamp(time);
         let is_skipped = matches!(moments.offset(), AmbiguousOffset::Gap { .. });
         // For a skipped time, this is shortly before the transition.
@@ -143,7 +143,7 @@ impl Cron {
     }
 }
 
-fn since_1970(time: Timestamp) -> Duration {
+fn unix_time(time: Timestamp) -> Duration {
     Duration::from_millis(u64::try_from(time.as_millisecond()).unwrap_or_default())
 }
 
@@ -170,7 +170,7 @@ mod tests {
     }
 
     fn at(text: &str) -> Duration {
-        since_1970(text.parse().unwrap())
+        unix_time(text.parse().unwrap())
     }
 
     /// The start of the current period and of the next one.
@@ -326,7 +326,7 @@ mod tests {
                 if year.is_empty() && (*day == "*/15" || weekday == "*/2") {
                     continue;
                 }
-                let period = cron.period(since_1970(now.timestamp())).unwrap();
+                let period = cron.period(unix_time(now.timestamp())).unwrap();
                 assert_eq!(period.name, last.timestamp().as_millisecond().to_string(), "{times}");
                 compared += 1;
             }
@@ -384,7 +384,7 @@ mod tests {
                     let change = change.timestamp();
                     let starts = starts(&zone, &hours, &minutes, change - day, change + day);
                     for pair in starts.windows(2) {
-                        let expected = (since_1970(pair[0]), since_1970(pair[1]));
+                        let expected = (unix_time(pair[0]), unix_time(pair[1]));
                         let just_before = expected.1.checked_sub(Duration::from_millis(1)).unwrap();
                         for now in [expected.0, (expected.0 + expected.1) / 2, just_before] {
                             let found = around(&cron, now);

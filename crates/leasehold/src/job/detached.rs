@@ -49,21 +49,21 @@ impl Job {
     ///
     /// [`ErrorKind::Lost`] if the hold has been lost, or any error from [`Job::last`].
     pub async fn begin_detached(&self, grant: &Grant) -> Result<Option<Begin>> {
-        let looked = self.judge(true).await?;
-        if let Some(settled) = looked.settled() {
-            return Ok(Some(settled));
+        let due_check = self.check_due(true).await?;
+        if let Some(skip_reason) = due_check.skip_reason() {
+            return Ok(Some(skip_reason));
         }
-        let was_one_off = looked.is_one_off();
-        let state = looked.begun(self, grant.fence().unwrap_or(Fence::new(0)));
+        let was_one_off = due_check.is_one_off();
+        let state = due_check.begun(self, grant.fence().unwrap_or(Fence::new(0)));
         let (handle, key) = (self.lock.handle(), self.lock.key());
         if !records::write(handle, key, grant.provided_held(), &state.record()).await? {
             let detail = "the lock was lost before the run started";
             return Err(self.lock.error(ErrorKind::Lost, "start the job", detail));
         }
         if let Some(recorder) = self.lock.run_recorder() {
-            recorder.ran(key, state.past());
+            recorder.record_run(key, state.to_stored_run());
         }
-        drop(index::enter(handle, key, &state, was_one_off));
+        drop(index::spawn_listing(handle, key, &state, was_one_off));
         Ok(None)
     }
 
@@ -125,7 +125,7 @@ impl Job {
             && let Provided::Held(session, claim) = grant.provided_held()
         {
             let renewing = handle.store().renew_hold(session, claim);
-            if handle.shared.answered("renew", renewing).await? {
+            if handle.shared.with_ttl_timeout("renew", renewing).await? {
                 (state, reading) = records::read::<JobState>(handle, key, state::KIND).await?;
             }
         }
@@ -146,11 +146,11 @@ impl Job {
         let ended = state.ended(now, outcome, code);
         // The process that started the run may have exited before listing the job. Do not wait for
         // the list, because the caller still has to release the hold.
-        drop(index::enter(handle, key, &ended, false));
+        drop(index::spawn_listing(handle, key, &ended, false));
         let written = records::write(handle, key, grant.provided_held(), &ended.record()).await?;
         if written {
             if let Some(recorder) = lock.run_recorder() {
-                recorder.ran(key, ended.past());
+                recorder.record_run(key, ended.to_stored_run());
             }
             metrics::ran(&handle.settings().groups, key, ok);
         }

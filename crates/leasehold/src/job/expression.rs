@@ -9,7 +9,7 @@ use croner::parser::CronParser;
 use leasehold_core::text::quoted;
 
 /// The largest N for which `L-N` exists in every month.
-const MOST_BEFORE_LAST: u16 = 27;
+const MAX_DAYS_BEFORE_LAST: u16 = 27;
 
 const WEEKDAYS: [&str; 7] = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 const MONTHS: [&str; 12] =
@@ -44,16 +44,16 @@ pub(super) struct Expression {
 impl Expression {
     /// Parses an expression, and rejects one that never matches.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let refuse = |why: String| format!("the cron expression {} {why}", quoted(text));
+        let invalid = |why: String| format!("the cron expression {} {why}", quoted(text));
         let upper = text.trim().to_uppercase();
         let mut fields: Vec<&str> = upper.split_whitespace().collect();
         let count = fields.len();
         if upper.starts_with('@') {
-            return Self::named(&upper).map_err(refuse);
+            return Self::from_nickname(&upper).map_err(invalid);
         }
         if !(5..=7).contains(&count) {
             let noun = if count == 1 { "field" } else { "fields" };
-            return Err(refuse(format!(
+            return Err(invalid(format!(
                 "has {count} {noun}, but needs five (minute, hour, day of the month, month, day \
                  of the week), six (with seconds first) or seven (with seconds first and the year \
                  last)"
@@ -62,19 +62,19 @@ impl Expression {
         if count == 5 {
             fields.insert(0, "0");
         }
-        Self::of(&fields, count).map_err(|why| {
+        Self::from_fields(&fields, count).map_err(|why| {
             let shifted = [&["0"], &fields[..]].concat();
-            if count == 6 && Self::of(&shifted, 7).is_ok() {
-                let cure = "if the last field is the year, add 0 for the seconds at the start";
-                return refuse(format!(
-                    "{why}. With six fields the first one is the second, so {cure}"
+            if count == 6 && Self::from_fields(&shifted, 7).is_ok() {
+                let hint = "if the last field is the year, add 0 for the seconds at the start";
+                return invalid(format!(
+                    "{why}. With six fields the first one is the second, so {hint}"
                 ));
             }
-            refuse(why)
+            invalid(why)
         })
     }
 
-    fn named(name: &str) -> Result<Self, String> {
+    fn from_nickname(name: &str) -> Result<Self, String> {
         // Cron supports this name, but `croner` does not.
         let name = if name == "@MIDNIGHT" { "@DAILY" } else { name };
         let times = name.parse().map_err(|_| {
@@ -85,14 +85,15 @@ impl Expression {
     }
 
     /// Parses six or seven fields, of which the user wrote `count`.
-    fn of(fields: &[&str], count: usize) -> Result<Self, String> {
+    fn from_fields(fields: &[&str], count: usize) -> Result<Self, String> {
         let (day, weekday) = (fields[DAY], fields[WEEKDAY]);
         let before_last = day.strip_prefix("L-").and_then(|days| days.parse::<u16>().ok());
-        let before_last = before_last.filter(|days| *days <= MOST_BEFORE_LAST && is_any(weekday));
-        let translate = |(place, field): (usize, &&str)| match (place, before_last) {
+        let before_last =
+            before_last.filter(|days| *days <= MAX_DAYS_BEFORE_LAST && is_any(weekday));
+        let translate = |(index, field): (usize, &&str)| match (index, before_last) {
             (DAY, Some(days)) => Ok(format!("{}-{}", 28 - days, 31 - days)),
             (WEEKDAY, _) if weekday == "L" && is_any(day) => Ok("SAT".to_owned()),
-            _ => for_croner(place, field),
+            _ => translate_field(index, field),
         };
         let translated = fields.iter().enumerate().map(translate).collect::<Result<Vec<_>, _>>()?;
         let translated = translated.join(" ");
@@ -103,7 +104,7 @@ impl Expression {
         let mut readings = [needs_both, false].into_iter().filter_map(|both| {
             CronParser::builder().dom_and_dow(both).build().parse(&translated).ok()
         });
-        let times = readings.find(comes).ok_or(
+        let times = readings.find(ever_matches).ok_or(
             "never matches, because that day does not exist in any of its months (such as \
              February 30)",
         )?;
@@ -118,31 +119,32 @@ fn is_any(field: &str) -> bool {
 }
 
 /// The reference date comes after a leap day, so that February 29 is found.
-fn comes(times: &croner::Cron) -> bool {
+fn ever_matches(times: &croner::Cron) -> bool {
     let day = jiff::civil::date(2023, 11, 15).at(0, 0, 0, 0);
     times.find_previous_occurrence(&day, true).is_ok()
         || times.find_next_occurrence(&day, false).is_ok()
 }
 
 /// All other fields are `*`.
-fn alone(place: usize, field: &str) -> Option<croner::Cron> {
+fn parse_field(index: usize, field: &str) -> Option<croner::Cron> {
     let mut fields = ["*"; 7];
-    fields[place] = field;
+    fields[index] = field;
     fields.join(" ").parse().ok()
 }
 
-fn for_croner(place: usize, field: &str) -> Result<String, String> {
-    if alone(place, field).is_some() {
+fn translate_field(index: usize, field: &str) -> Result<String, String> {
+    if parse_field(index, field).is_some() {
         return Ok(field.to_owned());
     }
     let (both, items) = field.strip_prefix('+').map_or(("", field), |items| ("+", items));
-    let items = items.split(',').map(|item| Ok(spelt_out(place, item)?.unwrap_or(item.to_owned())));
+    let items =
+        items.split(',').map(|item| Ok(expand_item(index, item)?.unwrap_or(item.to_owned())));
     let items: Vec<String> = items.collect::<Result<_, String>>()?;
     let translated = format!("{both}{}", items.join(","));
-    if alone(place, &translated).is_some() {
+    if parse_field(index, &translated).is_some() {
         return Ok(translated);
     }
-    let (name, values, others) = &FIELDS[place];
+    let (name, values, others) = &FIELDS[index];
     // Jenkins uses `H`, and OpenBSD cron and cronie use `~`.
     if field.contains('~') || field.split(',').any(|item| item.starts_with('H')) {
         return Err(format!(
@@ -158,25 +160,25 @@ fn for_croner(place: usize, field: &str) -> Result<String, String> {
 
 /// Translates a step from a single value (`5/15`) or a range that wraps around (`FRI-MON`). Returns
 /// `None` for anything else.
-fn spelt_out(place: usize, item: &str) -> Result<Option<String>, String> {
-    let (first, last) = (*FIELDS[place].1.start(), *FIELDS[place].1.end());
+fn expand_item(index: usize, item: &str) -> Result<Option<String>, String> {
+    let (first, last) = (*FIELDS[index].1.start(), *FIELDS[index].1.end());
     let (range, step) = item.split_once('/').unwrap_or((item, "1"));
     let Some(step) = step.parse::<u16>().ok().filter(|step| *step > 0) else { return Ok(None) };
     if let Some((from, to)) = range.split_once('-') {
         // Spring allows a range to start with 7 for Sunday.
-        if place == WEEKDAY && from == "7" && to != "7" {
+        if index == WEEKDAY && from == "7" && to != "7" {
             return Ok(Some(format!("0-{to}/{step}")));
         }
-        let ends = value(place, from).zip(value(place, to));
-        let Some((from, to)) = ends.filter(|(from, to)| from > to && place != YEAR) else {
+        let ends = value(index, from).zip(value(index, to));
+        let Some((from, to)) = ends.filter(|(from, to)| from > to && index != YEAR) else {
             return Ok(None);
         };
         let values = (from..=last).chain(first..=to).step_by(step.into());
         return Ok(Some(values.map(|value| value.to_string()).collect::<Vec<_>>().join(",")));
     }
-    let from = if range.is_empty() { Some(first) } else { value(place, range) };
+    let from = if range.is_empty() { Some(first) } else { value(index, range) };
     let Some(from) = from.filter(|_| item.contains('/')) else { return Ok(None) };
-    if place == WEEKDAY && from > 0 && (7 - from) % step == 0 {
+    if index == WEEKDAY && from > 0 && (7 - from) % step == 0 {
         let days = WEEKDAYS[from.into()..].iter().step_by(step.into()).copied();
         let days = days.collect::<Vec<_>>().join(",");
         return Err(format!(
@@ -187,18 +189,18 @@ fn spelt_out(place: usize, item: &str) -> Result<Option<String>, String> {
     }
     // `0/5` means `*/5`, even across daylight saving changes. Day fields keep the explicit range,
     // because `*` also changes how they combine.
-    let is_all = from == first && place < DAY;
+    let is_all = from == first && index < DAY;
     Ok(Some(if is_all { format!("*/{step}") } else { format!("{from}-{last}/{step}") }))
 }
 
-fn value(place: usize, text: &str) -> Option<u16> {
-    let names: &[&str] = match place {
+fn value(index: usize, text: &str) -> Option<u16> {
+    let names: &[&str] = match index {
         MONTH => &MONTHS,
         WEEKDAY if text == "7" => return Some(0),
         WEEKDAY => &WEEKDAYS,
         _ => &[],
     };
-    let values = &FIELDS[place].1;
+    let values = &FIELDS[index].1;
     let found = values.clone().zip(names).find(|(_, name)| **name == text);
     found.map(|(value, _)| value).or(text.parse().ok()).filter(|value| values.contains(value))
 }
@@ -232,7 +234,8 @@ fn note(fields: &[&str], times: &croner::Cron) -> Option<String> {
     }
     let (ours, theirs) = (with_names(weekday, 0)?, with_names(weekday, 1)?);
     let days = |field: &str| {
-        let days = alone(WEEKDAY, &for_croner(WEEKDAY, field).ok()?)?.pattern.days_of_week;
+        let days =
+            parse_field(WEEKDAY, &translate_field(WEEKDAY, field).ok()?)?.pattern.days_of_week;
         Some((days.values(), days.has_modifiers().then_some(days)))
     };
     (days(&ours) != days(&theirs)).then(|| {

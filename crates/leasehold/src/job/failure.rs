@@ -5,12 +5,12 @@ use std::any::Any;
 
 use leasehold_core::text::printable;
 
-use crate::recorder::stored::shortened;
+use crate::recorder::stored::truncated;
 
-const LONGEST: usize = 200;
+const MAX_REASON_BYTES: usize = 200;
 /// Only this much of a line is scanned for passwords. The rest is dropped.
-const SEARCHED: usize = 8000;
-const HIDDEN: &str = "***";
+const MAX_SCANNED_BYTES: usize = 8000;
+const REDACTED: &str = "***";
 
 /// The reason for a run that was still working when `max_hold` expired.
 pub(super) const MAX_HOLD: &str = "reached max_hold";
@@ -36,23 +36,27 @@ fn sanitized(text: &str) -> Option<String> {
         };
     }
     // Redact before the final truncation, because a partial URL is harder to recognize.
-    let line = without_url_passwords(&shortened(&line, SEARCHED));
+    let line = redact_url_passwords(&truncated(&line, MAX_SCANNED_BYTES));
     let mut after_query = false;
     let words: Vec<_> =
-        line.split(' ').map(|word| without_query_values(word, &mut after_query)).collect();
-    let line = without_password_option(&words.join(" "));
-    Some(shortened(&printable(&line), LONGEST)).filter(|line| !line.is_empty())
+        line.split(' ').map(|word| redact_query_values(word, &mut after_query)).collect();
+    let line = redact_password_option(&words.join(" "));
+    Some(truncated(&printable(&line), MAX_REASON_BYTES)).filter(|line| !line.is_empty())
 }
 
 /// Falls back to the exit code or the signal if no reason was stored.
-pub(crate) fn shown(stored: &str, code: Option<i32>, signal: Option<i32>) -> Option<String> {
+pub(crate) fn display_reason(
+    stored: &str,
+    code: Option<i32>,
+    signal: Option<i32>,
+) -> Option<String> {
     (!stored.is_empty())
         .then(|| printable(stored))
         .or_else(|| code.map(|code| format!("exit code {code}")))
         .or_else(|| signal.map(|signal| format!("killed by signal {signal}")))
 }
 
-pub(super) fn of_panic(panic: &(dyn Any + Send)) -> String {
+pub(super) fn panic_reason(panic: &(dyn Any + Send)) -> String {
     let owned = panic.downcast_ref::<String>().map(String::as_str);
     let message = owned.or_else(|| panic.downcast_ref::<&str>().copied());
     format!("panic: {}", message.unwrap_or_default())
@@ -60,7 +64,7 @@ pub(super) fn of_panic(panic: &(dyn Any + Send)) -> String {
 
 /// Some errors quote a URL without its scheme or host. A query value may contain a space, so once
 /// `after_query` is set, `&name=` in any later word is treated as part of the query.
-fn without_query_values(word: &str, after_query: &mut bool) -> String {
+fn redact_query_values(word: &str, after_query: &mut bool) -> String {
     let url = word.trim_end_matches(['\'', '"', '`', ')', ']', '}', '>', ',', '.', ':', ';']);
     let is_query = |(path, query): &(&str, &str)| {
         path.contains('/') || (query.starts_with(char::is_alphanumeric) && query.contains('='))
@@ -74,13 +78,13 @@ fn without_query_values(word: &str, after_query: &mut bool) -> String {
         let parameter = part.trim_end_matches(['&', '#']);
         // A parameter without a name may be a token.
         let name = parameter.find('=').map_or("", |equals| &parameter[..=equals]);
-        format!("{name}{HIDDEN}{}", &part[parameter.len()..])
+        format!("{name}{REDACTED}{}", &part[parameter.len()..])
     });
     format!("{}{}{}", &url[..=path.len()], parameters.collect::<String>(), &word[url.len()..])
 }
 
 /// Redacts the rest of the line, because there is no way to tell where the password ends.
-fn without_password_option(line: &str) -> String {
+fn redact_password_option(line: &str) -> String {
     let lower = line.to_ascii_lowercase();
     let value_after = |(at, name): (usize, &str)| {
         let rest = lower[at + name.len()..].trim_start_matches([' ', '\'', '"', '\\']);
@@ -90,21 +94,21 @@ fn without_password_option(line: &str) -> String {
     };
     let names = ["password", "passwd", "pwd"].into_iter().flat_map(|it| lower.match_indices(it));
     match names.filter_map(value_after).min() {
-        Some(value) => format!("{}{HIDDEN}", &line[..value]),
+        Some(value) => format!("{}{REDACTED}", &line[..value]),
         None => line.to_owned(),
     }
 }
 
 /// Errors often quote invalid URLs, so a password may contain any character and the URL may be
 /// truncated. When in doubt, this redacts too much.
-fn without_url_passwords(line: &str) -> String {
+fn redact_url_passwords(line: &str) -> String {
     let (mut words, mut secrets) = (Vec::new(), Vec::new());
     for word in line.split(' ') {
-        let Some((start, end)) = password_in(word) else {
+        let Some((start, end)) = find_password(word) else {
             words.push(word.to_owned());
             continue;
         };
-        words.push(format!("{}{HIDDEN}{}", &word[..start], &word[end..]));
+        words.push(format!("{}{REDACTED}{}", &word[..start], &word[end..]));
         secrets.extend(word[start..end].split(['/', '?', '#']).next().filter(|it| !it.is_empty()));
         if end == word.len() {
             // The password may continue after a space, so drop the rest of the line.
@@ -113,14 +117,14 @@ fn without_url_passwords(line: &str) -> String {
     }
     // A parser's error may repeat the start of the password, for example as an invalid port.
     secrets.into_iter().fold(words.join(" "), |line, secret| match secret.len() {
-        ..4 => line.replace(&format!(":{secret}\""), &format!(":{HIDDEN}\"")),
-        _ => line.replace(secret, HIDDEN),
+        ..4 => line.replace(&format!(":{secret}\""), &format!(":{REDACTED}\"")),
+        _ => line.replace(secret, REDACTED),
     })
 }
 
 /// Returns the password's byte range in `scheme://user:password@`, `scheme://token@`,
 /// `user:password@`, `user/password@` or `scheme://user:password`.
-fn password_in(word: &str) -> Option<(usize, usize)> {
+fn find_password(word: &str) -> Option<(usize, usize)> {
     let at = word.rfind('@');
     let head = &word[..at.unwrap_or(word.len())];
     let after = |slashes: &str| Some(head.find(slashes)? + slashes.len());
@@ -152,7 +156,7 @@ mod tests {
             assert_eq!(sanitized(text).as_deref(), stored);
         }
         for long in ["鍵", "\x1b", "a://b:", "pwd="] {
-            assert!(sanitized(&long.repeat(50_000)).unwrap().len() <= LONGEST);
+            assert!(sanitized(&long.repeat(50_000)).unwrap().len() <= MAX_REASON_BYTES);
         }
     }
 
@@ -180,7 +184,7 @@ mod tests {
             "['mysql', '--password', 'SEKRET']",
         ] {
             let stored = sanitized(text).unwrap();
-            assert!(stored.contains(HIDDEN) && !stored.contains("SEKRET"), "{stored}");
+            assert!(stored.contains(REDACTED) && !stored.contains("SEKRET"), "{stored}");
         }
         for harmless in [
             "GET https://example.com:8443/a:b: 503, mail ops@example.com",

@@ -199,7 +199,7 @@ impl JobStatus {
     }
 
     fn consequence(&self) -> String {
-        let said = match self.failure {
+        let clause = match self.failure {
             Some(Failure::RetryIsLate) => {
                 return format!(", and no retry started {}", self.retry_limit());
             }
@@ -212,7 +212,7 @@ impl JobStatus {
             Some(Failure::RetryIsAllowed) => ", and an operator has allowed a retry",
             None => "",
         };
-        said.to_owned()
+        clause.to_owned()
     }
 
     const fn retry_limit(&self) -> &'static str {

@@ -12,43 +12,43 @@ use tokio::task::JoinHandle;
 
 use super::state::{self, JobState};
 use super::status::{self, JobStatus};
-use super::{pause, seen};
-use crate::key_list::{Arrival, Gap, KeyList, Listing, or_nothing};
+use super::{pause, snapshot};
+use crate::key_list::{AddOptions, Gap, KeyList, Listing, default_if_unusable};
 use crate::recorder::action_log::ActionReader;
 use crate::recorder::incident_log;
 use crate::recorder::stored::StoredHistory;
-use crate::records::{self, AT_ONCE};
+use crate::records::{self, MAX_CONCURRENT_READS};
 use crate::session::Handle;
 
-const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", has_left: Some(has_left) };
+const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", is_stale: Some(has_left) };
 
 /// The legacy list from release 2145e984. Nothing is added to it, and its key is not reserved.
-const FORMER: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
+const LEGACY_JOBS: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
 
-const LISTING: Duration = Duration::from_secs(1);
+const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longer, because monitors cannot see the failure until the job is listed.
-const LISTING_OF_TROUBLE: Duration = Duration::from_secs(3);
-const LISTING_OF_FIRST_RUN: Duration = Duration::from_millis(500);
+const FAILED_JOB_LISTING_TIMEOUT: Duration = Duration::from_secs(3);
+const FIRST_RUN_LISTING_TIMEOUT: Duration = Duration::from_millis(500);
 /// Used at process exit. An object store may only accept one new job per second.
-const FLUSHING: Duration = Duration::from_secs(10);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The task keeps running if this is dropped.
 #[derive(Debug)]
-pub(super) struct Entering(JoinHandle<()>, Key);
+pub(super) struct ListingTask(JoinHandle<()>, Key);
 
-impl Entering {
+impl ListingTask {
     /// Waits briefly, so that monitors notice an immediate crash.
     pub(super) async fn before_first_run(&mut self) {
-        let _ = tokio::time::timeout(LISTING_OF_FIRST_RUN, &mut self.0).await;
+        let _ = tokio::time::timeout(FIRST_RUN_LISTING_TIMEOUT, &mut self.0).await;
     }
 
     /// Waits briefly, because the process may be about to exit.
-    pub(super) async fn finish(self, is_in_trouble: bool) {
+    pub(super) async fn finish(self, is_unsuccessful: bool) {
         let Self(task, job) = self;
-        let patience = if is_in_trouble { LISTING_OF_TROUBLE } else { LISTING };
+        let timeout = if is_unsuccessful { FAILED_JOB_LISTING_TIMEOUT } else { LISTING_TIMEOUT };
         if !task.is_finished()
-            && tokio::time::timeout(patience, task).await.is_err()
-            && is_in_trouble
+            && tokio::time::timeout(timeout, task).await.is_err()
+            && is_unsuccessful
         {
             tracing::warn!(
                 ?job,
@@ -58,20 +58,20 @@ impl Entering {
     }
 }
 
-fn arrival(state: &JobState, may_have_left: bool) -> Arrival {
+fn arrival(state: &JobState, may_have_left: bool) -> AddOptions {
     let run = state.run();
     let period = run.next.zip(run.period_begins).map(|(next, begins)| next.saturating_sub(begins));
-    Arrival { period: period.unwrap_or_default(), may_have_left }
+    AddOptions { period: period.unwrap_or_default(), may_have_left }
 }
 
 /// `was_one_off` describes the job's state before this run.
-pub(super) fn enter(
+pub(super) fn spawn_listing(
     handle: &Arc<Handle>,
     job: &Key,
     state: &JobState,
     was_one_off: bool,
-) -> Entering {
-    Entering(JOBS.enter(handle, job, arrival(state, was_one_off)), job.clone())
+) -> ListingTask {
+    ListingTask(JOBS.enter(handle, job, arrival(state, was_one_off)), job.clone())
 }
 
 pub(super) async fn add(handle: &Handle, job: &Key, state: &JobState) -> Result<()> {
@@ -81,15 +81,15 @@ pub(super) async fn add(handle: &Handle, job: &Key, state: &JobState) -> Result<
 pub(crate) async fn flush(handle: &Handle) {
     // A closed tracker still accepts tasks.
     handle.listing.close();
-    let _ = tokio::time::timeout(FLUSHING, handle.listing.wait()).await;
+    let _ = tokio::time::timeout(FLUSH_TIMEOUT, handle.listing.wait()).await;
 }
 
 /// Unlists a job whose record has been deleted.
 pub(crate) async fn unlist(handle: &Handle, job: &Key) -> Result<()> {
-    or_nothing(FORMER.remove_from_first(handle, job).await)?;
+    default_if_unusable(LEGACY_JOBS.remove_from_first(handle, job).await)?;
     JOBS.remove(handle, job).await?;
     // A concurrent run may have seen the old entry and skipped adding it.
-    match or_nothing(records::read::<JobState>(handle, job, state::KIND).await)? {
+    match default_if_unusable(records::read::<JobState>(handle, job, state::KIND).await)? {
         (Some(state), _) => add(handle, job, &state).await,
         (None, _) => Ok(()),
     }
@@ -102,8 +102,9 @@ fn has_left(handle: &Handle, job: Key) -> BoxFuture<'_, bool> {
             return false;
         };
         let now = reading.at.unwrap_or_else(crate::clock::wall);
-        let is_unpaused = |pause: Option<pause::Pause>| pause.is_none_or(|it| !it.lasts_at(now));
-        state.is_over(now) && pause::last(handle, &job).await.is_ok_and(is_unpaused)
+        let is_unpaused =
+            |pause: Option<pause::Pause>| pause.is_none_or(|it| !it.is_active_at(now));
+        state.is_expired_one_off(now) && pause::last(handle, &job).await.is_ok_and(is_unpaused)
     })
 }
 
@@ -116,7 +117,7 @@ async fn unlisted(handle: &Handle, prefix: &str) -> BTreeSet<String> {
 
 pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobStatus>> {
     let (present, gaps) = JOBS.keys(handle).await?;
-    let former = or_nothing(FORMER.first_keys(handle).await)?;
+    let former = default_if_unusable(LEGACY_JOBS.first_keys(handle).await)?;
     let mut names = Box::pin(unlisted(handle, prefix)).await;
     names.extend(present.union(&former).cloned());
     let names = names.iter().filter(|name| name.starts_with(prefix));
@@ -127,7 +128,8 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
         tokio::task::yield_now().await;
         (read(handle, &key, actions).await, key)
     });
-    let (mut reading, mut all) = (reading.buffered(AT_ONCE), Listing { found: Vec::new(), gaps });
+    let (mut reading, mut all) =
+        (reading.buffered(MAX_CONCURRENT_READS), Listing { found: Vec::new(), gaps });
     while let Some((found, key)) = reading.next().await {
         let is_present = present.contains(key.as_str());
         let is_former = !is_present && former.contains(key.as_str());
@@ -144,7 +146,7 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
                      lock. Check again after the store's quarantine"
                 )
             }
-            Ok(ListedJob::Left) => continue,
+            Ok(ListedJob::Expired) => continue,
             // The legacy list may contain jobs that a later release has deleted.
             Ok(ListedJob::Missing) if !is_present => continue,
             // An unlisted key may belong to a lock, an election or another user.
@@ -163,19 +165,21 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
 
 enum ListedJob {
     Status(Box<JobStatus>),
-    Left,
+    Expired,
     Missing,
 }
 
 async fn read(handle: &Handle, key: &Key, actions: &ActionReader) -> Result<ListedJob> {
-    let Some(look) = seen::look_at(handle, key).await? else { return Ok(ListedJob::Missing) };
-    if look.state.is_over(look.now) && look.lasting_pause().is_none() {
-        return Ok(ListedJob::Left);
+    let Some(snapshot) = snapshot::read_job(handle, key).await? else {
+        return Ok(ListedJob::Missing);
+    };
+    if snapshot.state.is_expired_one_off(snapshot.now) && snapshot.active_pause().is_none() {
+        return Ok(ListedJob::Expired);
     }
     let actions = actions.of_key(handle, key).await?;
     // Most jobs in a long list have run only once, so skip reading their history.
-    let status = if look.state.is_one_off() && look.state.past().after == Some(0) {
-        Some(status::of(key, look, StoredHistory::default(), actions))
+    let status = if snapshot.state.is_one_off() && snapshot.state.to_stored_run().after == Some(0) {
+        Some(status::from_snapshot(key, snapshot, StoredHistory::default(), actions))
     } else {
         status::status(handle, key, actions).await?
     };
@@ -250,9 +254,9 @@ mod tests {
     #[tokio::test]
     async fn another_use_of_the_former_key_breaks_no_list() {
         let client = client();
-        client.slots(FORMER.key).unwrap().set(3).await.unwrap();
+        client.slots(LEGACY_JOBS.key).unwrap().set(3).await.unwrap();
         assert!(client.jobs("").await.unwrap().is_empty());
         client.forget("job").await.unwrap();
-        assert_eq!(client.slots(FORMER.key).unwrap().get().await.unwrap(), Some(3));
+        assert_eq!(client.slots(LEGACY_JOBS.key).unwrap().get().await.unwrap(), Some(3));
     }
 }

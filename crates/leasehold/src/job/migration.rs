@@ -8,11 +8,11 @@ use leasehold_core::job::Purpose;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use super::{Begin, Job, Turn};
-use crate::lock::within::{self, Polled};
+use crate::lock::outer_holds::{self, Polled};
 
-struct Unfinished(Option<Turn>);
+struct GiveUpOnDrop(Option<Turn>);
 
-impl Drop for Unfinished {
+impl Drop for GiveUpOnDrop {
     fn drop(&mut self) {
         if let (Some(turn), Ok(runtime)) = (self.0.take(), tokio::runtime::Handle::try_current()) {
             runtime.spawn(turn.give_up());
@@ -61,10 +61,10 @@ impl Job {
         work: impl AsyncFnOnce(&Turn) -> Result<(), E>,
     ) -> Result<bool, E> {
         let Some(turn) = Box::pin(self.begin_migration()).await? else { return Ok(false) };
-        let mut unfinished = Unfinished(None);
+        let mut unfinished = GiveUpOnDrop(None);
         let turn = &*unfinished.0.insert(turn);
-        let held = within::running(turn.guard(), Polled::ByFuture);
-        let work = AssertUnwindSafe(within::HELD.scope(held, async { work(turn).await }));
+        let held = outer_holds::running(turn.guard(), Polled::ByFuture);
+        let work = AssertUnwindSafe(outer_holds::HELD.scope(held, async { work(turn).await }));
         let ended = tokio::select! {
             biased;
             () = turn.guard().lost() => Ok(Err(turn.guard().loss_error().into())),

@@ -4,12 +4,12 @@ mod actions;
 #[cfg(feature = "cron")]
 mod cron;
 mod detached;
+mod due_check;
 #[cfg(feature = "cron")]
 mod expression;
 mod failure;
 mod health;
 mod index;
-mod look;
 mod migration;
 mod next;
 mod no_turn;
@@ -18,7 +18,7 @@ mod pause;
 mod retry;
 mod run;
 mod schedule;
-mod seen;
+mod snapshot;
 mod state;
 mod status;
 mod turn;
@@ -33,10 +33,10 @@ use leasehold_store::error::{ErrorKind, Result};
 use self::schedule::Alarms;
 use crate::clock;
 use crate::guard::Guard;
-use crate::lock::{Attempt, Lock, within};
+use crate::lock::{Attempt, Lock, outer_holds};
 use crate::records;
 
-pub(crate) use self::failure::shown as shown_failure;
+pub(crate) use self::failure::display_reason as display_failure_reason;
 pub use self::health::{JobHealth, JobVerdict};
 pub(crate) use self::index::{flush, list, unlist};
 pub(crate) use self::migration::result_of_migration;
@@ -248,8 +248,8 @@ impl Job {
     pub async fn begin(&self) -> Result<Begin> {
         loop {
             // Skip the lock if the job is not due.
-            if let Some(settled) = self.look().await? {
-                return Ok(settled);
+            if let Some(skip_reason) = self.look().await? {
+                return Ok(skip_reason);
             }
             let guard = match self.lock.attempt().await? {
                 Attempt::Held(guard) => guard,
@@ -273,13 +273,13 @@ impl Job {
     /// Same as [`Job::begin`], except that this queues again if the lock is lost before the run
     /// starts, and waits for the lock like [`Lock::lock`].
     pub async fn begin_or_wait(&self) -> Result<Begin> {
-        let asked = clock::now();
+        let requested_at = clock::now();
         loop {
-            if let Some(settled) = self.asked_at(asked).look().await? {
-                return Ok(settled);
+            if let Some(skip_reason) = self.waiting_since(requested_at).look().await? {
+                return Ok(skip_reason);
             }
             let guard = self.lock.lock().await?;
-            match self.asked_at(asked).take_turn(guard).await {
+            match self.waiting_since(requested_at).take_turn(guard).await {
                 // The lock was lost before the run started, so queue again.
                 Err(error) if error.kind() == ErrorKind::Lost => {
                     tracing::info!(%error, "the job did not start, waiting again");
@@ -291,9 +291,9 @@ impl Job {
         }
     }
 
-    /// Extends the lateness limit by the time spent waiting since `asked`.
-    fn asked_at(&self, asked: Moment) -> Self {
-        let (mut job, waited) = (self.clone(), clock::now().since(asked));
+    /// Extends the lateness limit by the time spent waiting since `requested_at`.
+    fn waiting_since(&self, requested_at: Moment) -> Self {
+        let (mut job, waited) = (self.clone(), clock::now().since(requested_at));
         job.policy.late = job.policy.late.map(|late| late.saturating_add(waited));
         job
     }
@@ -311,13 +311,13 @@ impl Job {
     ///
     /// [`ErrorKind::Nested`] as for [`Job::begin`], or any error from [`Job::last`].
     pub async fn look(&self) -> Result<Option<Begin>> {
-        self.refuse_nesting().await?;
+        self.ensure_not_nested().await?;
         loop {
-            let mut looked = self.judge(false).await?;
-            let Due::Soon(soon) = looked.due else {
-                let settled = looked.settled();
-                Box::pin(looked.tell_monitors(self, settled.is_some())).await;
-                return Ok(settled);
+            let mut due_check = self.check_due(false).await?;
+            let Due::Soon(soon) = due_check.due else {
+                let skip_reason = due_check.skip_reason();
+                Box::pin(due_check.report_to_monitors(self, skip_reason.is_some())).await;
+                return Ok(skip_reason);
             };
             tracing::debug!(job = ?self.lock.key(), ?soon, "it is not due yet");
             tokio::time::sleep(soon).await;
@@ -325,10 +325,10 @@ impl Job {
     }
 
     /// A caller that holds the key would mistake its own hold for another client's run.
-    async fn refuse_nesting(&self) -> Result<()> {
+    async fn ensure_not_nested(&self) -> Result<()> {
         let detail = "it is nested inside a hold on the same key, so it would never run. Use a \
                       different key from the enclosing lock or job";
-        if within::is_nested(&self.lock).await? {
+        if outer_holds::is_nested(&self.lock).await? {
             return Err(self.lock.error(ErrorKind::Nested, "start the job", detail));
         }
         Ok(())
@@ -346,15 +346,15 @@ impl Job {
     /// different key, or any error from [`Job::last`].
     pub async fn take_turn(&self, guard: Guard) -> Result<Begin> {
         self.lock.check_key_of(&guard, "start the job")?;
-        let looked = self.judge(true).await?;
-        let began = (looked.now, clock::now());
-        if let Some(settled) = looked.settled() {
+        let due_check = self.check_due(true).await?;
+        let began = (due_check.now, clock::now());
+        if let Some(skip_reason) = due_check.skip_reason() {
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
-            return Ok(settled);
+            return Ok(skip_reason);
         }
-        let was_one_off = looked.is_one_off();
-        let state = looked.begun(self, guard.fence());
+        let was_one_off = due_check.is_one_off();
+        let state = due_check.begun(self, guard.fence());
         let recorder = self.lock.run_recorder().cloned();
         Turn::begin(guard, state, began, was_one_off, recorder).await.map(Begin::Turn)
     }
@@ -367,7 +367,7 @@ impl Job {
     /// - [`ErrorKind::Invalid`] if the key's record is not a job.
     /// - [`ErrorKind::Corrupt`] if the record is corrupt or has a newer format.
     pub async fn last(&self) -> Result<Option<Run>> {
-        seen::last_of(self.lock.handle(), self.lock.key()).await
+        snapshot::read_last_run(self.lock.handle(), self.lock.key()).await
     }
 
     /// Returns the job's previous and next scheduled times by the store's clock, or `None` for a
@@ -380,7 +380,7 @@ impl Job {
         if self.schedule.version_name().is_some() {
             return Ok(None);
         }
-        let Period { begins: previous, next, .. } = self.judge(false).await?.period;
+        let Period { begins: previous, next, .. } = self.check_due(false).await?.period;
         let zone = self.schedule.zone().unwrap_or("UTC").to_owned();
         Ok(Some(Times { previous, next, zone, note: self.schedule.note().map(str::to_owned) }))
     }

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use super::pause::Pause;
 use super::schedule::Schedule;
-use super::state::{GRACE, JobState};
+use super::state::{ALARM_GRACE, JobState};
 use crate::records::millis;
 
 /// How far a daylight saving change moves a trigger relative to UTC.
-const SHIFT: Duration = Duration::from_hours(1);
+const DST_SHIFT: Duration = Duration::from_hours(1);
 
 /// The first period after the last run in which the job may run.
 pub(super) struct NextPeriod {
@@ -42,7 +42,7 @@ impl NextPeriod {
         if last.ok == Some(true) {
             // Skip periods in which `at_least` may reject the trigger.
             let allowed = last.started.saturating_add(plan.at_least());
-            from = from.max(allowed.saturating_sub(usual.saturating_sub(SHIFT)));
+            from = from.max(allowed.saturating_sub(usual.saturating_sub(DST_SHIFT)));
         }
         let length = next.saturating_sub(before);
         let begins = match schedule {
@@ -60,18 +60,18 @@ impl NextPeriod {
         let ends = schedule.and_then(|schedule| schedule.period(begins).ok()?.next);
         let ends = ends.unwrap_or(begins.saturating_add(length));
         let length = ends.saturating_sub(begins);
-        let patience = match plan.late() {
+        let allowed_delay = match plan.late() {
             Some(late) => late.min(length),
             // Only older releases write this kind of plan.
-            None if is_cron => GRACE.min(length),
+            None if is_cron => ALARM_GRACE.min(length),
             None => {
                 // The offset is unknown until a new schedule has run.
                 let usual = if plan.has_had_no_run { length } else { usual };
-                let shift = if length > SHIFT { SHIFT } else { Duration::ZERO };
-                usual.saturating_add(GRACE).min(length).saturating_add(shift)
+                let shift = if length > DST_SHIFT { DST_SHIFT } else { Duration::ZERO };
+                usual.saturating_add(ALARM_GRACE).min(length).saturating_add(shift)
             }
         };
-        Some(Self { begins, ends, overdue_at: begins.saturating_add(patience) })
+        Some(Self { begins, ends, overdue_at: begins.saturating_add(allowed_delay) })
     }
 
     /// Returns the end of the current period if it started more than `late` ago, or else `now`.

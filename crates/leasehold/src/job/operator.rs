@@ -12,14 +12,18 @@ use crate::session::Handle;
 use crate::{clock, records};
 
 /// Fails for an unknown job, because a mistyped key would leave the real job running.
-pub(super) async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobState> {
+pub(super) async fn read_known_job(
+    handle: &Handle,
+    job: &Key,
+    attempt: &'static str,
+) -> Result<JobState> {
     records::ensure_records(handle.store(), attempt, job)?;
     let (state, reading) = records::read::<JobState>(handle, job, state::KIND).await?;
     let state = if state.is_some() {
         state
     } else {
         let (last, now) = (pause::last(handle, job).await?, reading.at.unwrap_or_else(clock::wall));
-        last.filter(|last| last.lasts_at(now)).as_ref().map(JobState::only_paused)
+        last.filter(|last| last.is_active_at(now)).as_ref().map(JobState::paused_placeholder)
     };
     let detail = "no job has run under this key. Use `leasehold jobs` to list the jobs in this \
                   store";
@@ -35,7 +39,7 @@ pub(crate) async fn pause(
     end: PauseEnd,
 ) -> Result<(Pause, Duration)> {
     const ATTEMPT: &str = "pause the job";
-    let state = known(handle, job, ATTEMPT).await?;
+    let state = read_known_job(handle, job, ATTEMPT).await?;
     let pausing = pause::change(handle, job, |last, now| {
         let until = match end {
             PauseEnd::Never => None,
@@ -43,13 +47,13 @@ pub(crate) async fn pause(
             PauseEnd::At(time) => Some(time),
         };
         let (since, previous_end) = match last {
-            Some(last) if last.lasts_at(now) => (last.since, last.previous_end),
+            Some(last) if last.is_active_at(now) => (last.since, last.previous_end),
             last => (now, last.and_then(|last| last.until).unwrap_or_default()),
         };
         let pause =
             Pause { by: by.to_owned(), reason: reason.to_owned(), since, until, previous_end };
         let is_near = until.is_none_or(|until| until <= now.saturating_add(Record::MAX_KEEP));
-        (pause.lasts_at(now) && is_near).then_some(pause)
+        (pause.is_active_at(now) && is_near).then_some(pause)
     });
     let Some(pause) = pausing.await? else {
         let detail = "the pause would end in the past, or more than ten years from now";
@@ -61,11 +65,11 @@ pub(crate) async fn pause(
 }
 
 pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
-    let state = known(handle, job, "resume the job").await?;
+    let state = read_known_job(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
         // With a coarse store clock, the next caller may read an earlier time.
         let until = Some(now.saturating_sub(handle.store().guarantees().clock_uncertainty));
-        last.filter(|last| last.lasts_at(now)).map(|last| Pause { until, ..last })
+        last.filter(|last| last.is_active_at(now)).map(|last| Pause { until, ..last })
     };
     let ended = pause::change(handle, job, ended).await?;
     if ended.is_some() && !state.has_run() {

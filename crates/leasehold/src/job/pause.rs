@@ -64,7 +64,7 @@ impl Pause {
         }
     }
 
-    pub(super) fn lasts_at(&self, now: Duration) -> bool {
+    pub(super) fn is_active_at(&self, now: Duration) -> bool {
         self.until.is_none_or(|until| now < until)
     }
 }

@@ -9,9 +9,9 @@ use leasehold_core::{Key, Provided};
 use leasehold_store::error::Result;
 
 use super::no_turn::utc;
-use super::operator::known;
+use super::operator::read_known_job;
 use super::run::RunState;
-use super::seen::{self, SeenJob};
+use super::snapshot::{self, JobSnapshot};
 use super::state::JobState;
 use crate::records;
 use crate::session::Handle;
@@ -33,31 +33,34 @@ pub(crate) async fn retry(
     version: Option<&str>,
 ) -> Result<(Retry, Option<String>)> {
     let rejected = |detail| Ok((Retry { is_allowed: false, detail }, None));
-    known(handle, job, "retry the job").await?;
+    read_known_job(handle, job, "retry the job").await?;
     loop {
-        let Some(seen) = seen::look_at(handle, job).await? else {
-            return rejected(format!("has no recorded runs. {CATCH_UP}"));
+        let Some(snapshot) = snapshot::read_job(handle, job).await? else {
+            return rejected(format!("has no recorded runs. {CATCH_UP_HINT}"));
         };
-        let last_version = seen.last.period_begins.is_none().then_some(seen.last.period.as_str());
+        let last_version =
+            snapshot.last.period_begins.is_none().then_some(snapshot.last.period.as_str());
         let version = version.or(last_version);
         let what = match version {
             Some(version) => format!("version {}", quoted(version)),
             None => {
                 format!(
                     "the period that started at {}",
-                    utc(seen.last.period_begins.unwrap_or_default())
+                    utc(snapshot.last.period_begins.unwrap_or_default())
                 )
             }
         };
-        let state = match decide(&seen, version.filter(|_| version != last_version), &what) {
+        let state = match decide(&snapshot, version.filter(|_| version != last_version), &what) {
             Ok(state) => state,
             Err(detail) => return rejected(detail),
         };
         // This fails if a run has started since the read. A runner that has read the record but not
         // yet written it overwrites the retry, which at worst leaves another version failed.
-        if records::write(handle, job, Provided::Unchanged(seen.version), &state.record()).await? {
+        if records::write(handle, job, Provided::Unchanged(snapshot.version), &state.record())
+            .await?
+        {
             let holder = handle.holder(job).await.ok().flatten();
-            let when = match (seen.lasting_pause(), holder) {
+            let when = match (snapshot.active_pause(), holder) {
                 (Some(_), _) => " after it has been resumed",
                 (_, Some(holder)) if holder.is_freeze() => " after it has been unfrozen",
                 _ => "",
@@ -69,16 +72,16 @@ pub(crate) async fn retry(
     }
 }
 
-const CATCH_UP: &str = "The current period needs no retry, so call the job to run it. If that call \
-                        is too late, pass `--catch-up` or a longer `no_later_than`";
+const CATCH_UP_HINT: &str = "The current period needs no retry, so call the job to run it. If that \
+                        call is too late, pass `--catch-up` or a longer `no_later_than`";
 
 /// Returns the new state, or why there is nothing to retry. `earlier` is a version other than the
 /// last run's, and `what` describes the period or version.
-fn decide(seen: &SeenJob, earlier: Option<&str>, what: &str) -> Result<JobState, String> {
-    let SeenJob { state, last, now, .. } = seen;
+fn decide(snapshot: &JobSnapshot, earlier: Option<&str>, what: &str) -> Result<JobState, String> {
+    let JobSnapshot { state, last, now, .. } = snapshot;
     let succeeded = format!("has succeeded for {what}, so there is nothing to retry");
     match (last.state, earlier) {
-        (RunState::Missed, _) => Err(format!("has no recorded runs. {CATCH_UP}")),
+        (RunState::Missed, _) => Err(format!("has no recorded runs. {CATCH_UP_HINT}")),
         (RunState::Running, _) => {
             Err("is running, so it was not retried. Wait for this run to end".to_owned())
         }
@@ -87,7 +90,7 @@ fn decide(seen: &SeenJob, earlier: Option<&str>, what: &str) -> Result<JobState,
             format!("has no failure recorded for {what}. `leasehold history` lists its versions")
         }),
         _ if last.next.is_some_and(|next| next <= *now) => {
-            Err(format!("last ran for {what}, which is over. {CATCH_UP}"))
+            Err(format!("last ran for {what}, which is over. {CATCH_UP_HINT}"))
         }
         (RunState::Succeeded, _) if state.has_earlier_failures() => {
             Err(format!("{succeeded}. To retry an earlier version, specify that version"))

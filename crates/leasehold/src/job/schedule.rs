@@ -110,8 +110,8 @@ impl Schedule {
     pub fn cron(times: &str, zone: &str) -> Result<Self> {
         let find = |zone: &str| {
             jiff::tz::TimeZone::get(zone).map_err(|_| {
-                let (zone, cure) = (quoted(zone), "Use a name such as Europe/Berlin or UTC");
-                invalid(format!("{zone} is not a known time zone on this machine. {cure}"))
+                let (zone, hint) = (quoted(zone), "Use a name such as Europe/Berlin or UTC");
+                invalid(format!("{zone} is not a known time zone on this machine. {hint}"))
             })
         };
         let (mut times, mut found) = (times.trim_start(), find(zone)?);
@@ -158,12 +158,12 @@ impl Schedule {
     }
 
     /// Cron periods have to be enumerated, so counting them is capped.
-    const COUNTED: u64 = 2000;
+    const MAX_COUNTED_PERIODS: u64 = 2000;
 
     /// Whether a count from [`Schedule::periods`] is exact rather than capped. 0.1.0 capped it at
     /// 100.
     pub(super) const fn is_exact(count: u64) -> bool {
-        count != Self::COUNTED && count != 100
+        count != Self::MAX_COUNTED_PERIODS && count != 100
     }
 
     /// The number of whole periods between `from` and `until`, and the end of the last of them.
@@ -174,7 +174,11 @@ impl Schedule {
             millis(end.saturating_sub(from)) / millis(*every).max(1)
         } else {
             let times = std::iter::successors(Some(from), |time| around(*time)?.next);
-            times.skip(1).zip(1..=Self::COUNTED).take_while(|(time, _)| *time <= end).count() as u64
+            times
+                .skip(1)
+                .zip(1..=Self::MAX_COUNTED_PERIODS)
+                .take_while(|(time, _)| *time <= end)
+                .count() as u64
         };
         (count, end)
     }

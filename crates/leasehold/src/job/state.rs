@@ -16,17 +16,17 @@ use crate::records::{self, millis};
 
 pub(super) const KIND: &str = "job/1";
 
-const REMEMBERED: usize = 64;
+const MAX_DONE_VERSIONS: usize = 64;
 
-const REMEMBERED_FAILURES: usize = 32;
+const MAX_TRIED_VERSIONS: usize = 32;
 
 /// Each further crash is treated as a failure.
-const DEATHS: u32 = 3;
+const MAX_CONSECUTIVE_CRASHES: u32 = 3;
 
 /// How much later than usual a run may start, unless the job sets a limit.
-pub(super) const GRACE: Duration = Duration::from_mins(5);
+pub(super) const ALARM_GRACE: Duration = Duration::from_mins(5);
 
-const LISTED: Duration = Duration::from_hours(24 * 7);
+const ONE_OFF_LISTING_PERIOD: Duration = Duration::from_hours(24 * 7);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Failure {
@@ -110,7 +110,7 @@ impl JobState {
     ///
     /// Older releases read this as an interrupted run. Its empty name matches no period, so it does
     /// not affect scheduling.
-    pub(super) fn unbegun(period: &Period, now: Duration, owner: &str, plan: StoredPlan) -> Self {
+    pub(super) fn never_run(period: &Period, now: Duration, owner: &str, plan: StoredPlan) -> Self {
         Self {
             period_begins: period.begins.map(millis),
             owner: owner.to_owned(),
@@ -123,12 +123,12 @@ impl JobState {
 
     /// A placeholder for a paused job without a record, which the store may have lost or 0.1.0 may
     /// have deleted.
-    pub(super) fn only_paused(pause: &Pause) -> Self {
+    pub(super) fn paused_placeholder(pause: &Pause) -> Self {
         let period = Period::from(pause.since, None);
-        Self::unbegun(&period, pause.since, &pause.by, StoredPlan::default())
+        Self::never_run(&period, pause.since, &pause.by, StoredPlan::default())
     }
 
-    /// False for a [`JobState::unbegun`] placeholder.
+    /// False for a [`JobState::never_run`] placeholder.
     pub(super) const fn has_run(&self) -> bool {
         !(self.period.is_empty() && self.fence == 0 && self.period_begins.is_some())
     }
@@ -137,7 +137,7 @@ impl JobState {
     pub(super) fn without_runner(mut self) -> Self {
         if self.ended.is_none() {
             self.deaths = self.deaths.saturating_add(1);
-            if self.deaths > DEATHS {
+            if self.deaths > MAX_CONSECUTIVE_CRASHES {
                 (self.ok, self.failures) = (Some(false), self.failures.saturating_add(1));
             }
         }
@@ -160,7 +160,7 @@ impl JobState {
         let is_version = self.period_begins.is_none() && !self.period.is_empty();
         if is_version && !is_repeated && self.ok != Some(true) {
             tried.push((self.period, self.failures));
-            let forgotten = tried.len().saturating_sub(REMEMBERED_FAILURES);
+            let forgotten = tried.len().saturating_sub(MAX_TRIED_VERSIONS);
             tried.drain(..forgotten);
         }
         Self {
@@ -270,10 +270,13 @@ impl JobState {
             RunState::Failed if self.failing && self.failures == 0 => Some(Failure::RetryIsAllowed),
             RunState::Failed if self.failures > retries => Some(Failure::NoRetryLeft),
             _ if self.failing => Some(Failure::Earlier),
-            _ if self.tries() > retries.saturating_add(1 + DEATHS) => Some(Failure::TooManyTries),
+            _ if self.tries() > retries.saturating_add(1 + MAX_CONSECUTIVE_CRASHES) => {
+                Some(Failure::TooManyTries)
+            }
             RunState::Running => None,
             _ => {
-                let expected = self.ended.unwrap_or(self.started).saturating_add(millis(GRACE));
+                let expected =
+                    self.ended.unwrap_or(self.started).saturating_add(millis(ALARM_GRACE));
                 let is_late = expected.min(self.next.unwrap_or(u64::MAX)) <= millis(now);
                 is_late.then_some(Failure::RetryIsLate)
             }
@@ -292,8 +295,8 @@ impl JobState {
         is_done && is_alone && self.plan.is_some()
     }
 
-    pub(super) fn is_over(&self, now: Duration) -> bool {
-        let is_old = |ended: Duration| ended.saturating_add(LISTED) < now;
+    pub(super) fn is_expired_one_off(&self, now: Duration) -> bool {
+        let is_old = |ended: Duration| ended.saturating_add(ONE_OFF_LISTING_PERIOD) < now;
         self.is_one_off() && self.last_success().is_some_and(is_old)
     }
 
@@ -309,7 +312,7 @@ impl JobState {
         self.ended.filter(|_| self.ok == Some(true)).or(self.succeeded).map(Duration::from_millis)
     }
 
-    pub(super) fn past(&self) -> StoredRun {
+    pub(super) fn to_stored_run(&self) -> StoredRun {
         let is_only_run = self.is_one_off()
             && self.tries() == 1
             && self.succeeded.is_none()
@@ -345,7 +348,7 @@ impl JobState {
         } else if outcome == Outcome::Success && self.period_begins.is_none() {
             self.done.retain(|name| *name != self.period);
             self.done.push(self.period.clone());
-            let forgotten = self.done.len().saturating_sub(REMEMBERED);
+            let forgotten = self.done.len().saturating_sub(MAX_DONE_VERSIONS);
             self.done.drain(..forgotten);
             // An earlier version must not run after a later one, so earlier versions that crashed
             // or were abandoned are now treated as failed.
@@ -371,7 +374,7 @@ impl JobState {
     }
 
     /// Whether this state includes the result in `ended`, or is a successor of it.
-    pub(super) fn remembers(&self, ended: &Self) -> bool {
+    pub(super) fn includes_result(&self, ended: &Self) -> bool {
         if self.is_of(ended) {
             return self.ok == ended.ok;
         }
@@ -416,7 +419,7 @@ impl JobState {
             code: self.code,
             signal: self.signal,
             reached_max_hold: self.reached_max_hold,
-            failure_reason: failure::shown(self.stored_reason(), self.code, self.signal)
+            failure_reason: failure::display_reason(self.stored_reason(), self.code, self.signal)
                 .filter(|_| state == RunState::Failed),
             failures: self.failures,
             next: self.next.map(Duration::from_millis),

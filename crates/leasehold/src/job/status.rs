@@ -9,16 +9,16 @@ use super::next::{self, NextPeriod};
 use super::pause::Pause;
 use super::run::{PastRun, Run, RunState};
 use super::schedule::Schedule;
-use super::seen::{self, SeenJob};
-use super::state::{Failure, GRACE};
+use super::snapshot::{self, JobSnapshot};
+use super::state::{ALARM_GRACE, Failure};
 use super::{actions, failure};
 use crate::recorder::action_log::OperatorAction;
 use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
-const ENOUGH_RUNS: usize = 3;
+const MIN_RUNS_FOR_ESTIMATE: usize = 3;
 /// Versions do different work, so one must take this much longer than the others to be too long.
-const SLACK_OF_A_VERSION: Duration = Duration::from_hours(1);
+const VERSION_SLACK: Duration = Duration::from_hours(1);
 
 /// A job's status and recent runs. Times are relative to the Unix epoch, by the store's clock if it
 /// has one.
@@ -54,7 +54,7 @@ pub struct JobStatus {
     pub(crate) alarm_after: Option<Duration>,
     /// A version that was requested too soon and has not run since.
     pub(crate) postponed: Option<String>,
-    /// See [`SeenJob::is_in_doubt`].
+    /// See [`JobSnapshot::is_in_doubt`].
     pub(crate) is_in_doubt: bool,
     /// Runs before this time may never have been recorded.
     pub(crate) unrecorded_until: Option<Duration>,
@@ -83,19 +83,21 @@ pub(crate) async fn status_with(
     stored: StoredHistory,
     actions: Vec<OperatorAction>,
 ) -> Result<Option<JobStatus>> {
-    Ok(seen::look_at(handle, key).await?.map(|seen| of(key, seen, stored, actions)))
+    Ok(snapshot::read_job(handle, key)
+        .await?
+        .map(|snapshot| from_snapshot(key, snapshot, stored, actions)))
 }
 
-pub(super) fn of(
+pub(super) fn from_snapshot(
     key: &Key,
-    seen: SeenJob,
+    snapshot: JobSnapshot,
     mut stored: StoredHistory,
     actions: Vec<OperatorAction>,
 ) -> JobStatus {
-    let lasting = seen.lasting_pause().cloned();
-    let SeenJob { state, last, is_in_doubt, pause, now, .. } = seen;
+    let active = snapshot.active_pause().cloned();
+    let JobSnapshot { state, last, is_in_doubt, pause, now, .. } = snapshot;
     if state.has_run() {
-        stored.add_run(state.past());
+        stored.add_run(state.to_stored_run());
     }
     let mut runs = Vec::new();
     for run in &stored.runs {
@@ -103,7 +105,7 @@ pub(super) fn of(
             let [first, end] = [first, run.period.unwrap_or(first)].map(Duration::from_millis);
             missed(first, end, count)
         }));
-        runs.push(past(run, &last));
+        runs.push(to_past_run(run, &last));
     }
     let plan = state.plan();
     let (schedule, late) = (plan.schedule(), plan.late());
@@ -121,15 +123,16 @@ pub(super) fn of(
     }
     let succeeded = runs.iter().filter(|run| run.state == RunState::Succeeded);
     let alarm_after = plan.alarm_after();
-    let longest =
-        plan.too_long().or_else(|| longest(&last, &runs).filter(|_| alarm_after.is_none()));
+    let run_limit = plan
+        .too_long()
+        .or_else(|| default_run_limit(&last, &runs).filter(|_| alarm_after.is_none()));
     let (postponed, from) = state.postponed().unzip();
     // No run is expected during a pause.
     let resumed = pause.as_ref().map_or(Some(Duration::ZERO), |pause| pause.until);
     let after = |since: Duration, limit| Some(since.max(resumed?).saturating_add(limit));
     let overdue_at = match (alarm_after, from) {
         (Some(limit), _) => after(state.without_success_since(), limit),
-        (None, Some(from)) => after(from, GRACE),
+        (None, Some(from)) => after(from, ALARM_GRACE),
         (None, None) => next.as_ref().map(|next| next.overdue_at),
     };
     let is_tolerated = alarm_after.is_some() && overdue_at.is_none_or(|limit| now <= limit);
@@ -138,8 +141,8 @@ pub(super) fn of(
         last_success: succeeded.filter_map(|run| run.ended).max().max(state.last_success()),
         due_at: from.or(next.map(|next| next.begins)),
         overdue_at,
-        too_long_at: longest.map(|longest| last.started.saturating_add(longest)),
-        pause: lasting,
+        too_long_at: run_limit.map(|run_limit| last.started.saturating_add(run_limit)),
+        pause: active,
         actions: actions::of_job(key, actions, pause.as_ref(), schedule.as_ref(), &runs, now),
         reported: None,
         failure: state.failure(last.state, now).filter(|_| !is_tolerated),
@@ -153,14 +156,14 @@ pub(super) fn of(
     }
 }
 
-fn longest(last: &Run, runs: &[PastRun]) -> Option<Duration> {
+fn default_run_limit(last: &Run, runs: &[PastRun]) -> Option<Duration> {
     let period =
         last.period_begins.zip(last.next).map(|(begins, next)| next.saturating_sub(begins));
-    let slack = if last.period_begins.is_some() { GRACE } else { SLACK_OF_A_VERSION };
+    let slack = if last.period_begins.is_some() { ALARM_GRACE } else { VERSION_SLACK };
     let succeeded = runs.iter().filter(|run| run.state == RunState::Succeeded);
     let took: Vec<_> =
         succeeded.filter_map(|run| Some(run.ended?.saturating_sub(run.started))).collect();
-    let usual = took.iter().max().filter(|_| took.len() >= ENOUGH_RUNS);
+    let usual = took.iter().max().filter(|_| took.len() >= MIN_RUNS_FOR_ESTIMATE);
     period.into_iter().chain(usual.map(|usual| usual.saturating_add(slack.max(*usual)))).min()
 }
 
@@ -178,7 +181,7 @@ fn missed(first: Duration, end: Duration, count: u64) -> PastRun {
 }
 
 /// Only the `last` run can still be in progress.
-fn past(run: &StoredRun, last: &Run) -> PastRun {
+fn to_past_run(run: &StoredRun, last: &Run) -> PastRun {
     let (fence, started) =
         ((run.fence > 0).then(|| Fence::new(run.fence)), Duration::from_millis(run.began));
     let state = match (run.ended, run.ok) {
@@ -198,7 +201,7 @@ fn past(run: &StoredRun, last: &Run) -> PastRun {
         ended: run.ended.map(Duration::from_millis),
         code: run.code,
         signal: run.signal,
-        failure_reason: failure::shown(&run.reason, run.code, run.signal)
+        failure_reason: failure::display_reason(&run.reason, run.code, run.signal)
             .filter(|_| state == RunState::Failed),
         tries: run.tries,
         missed: 0,

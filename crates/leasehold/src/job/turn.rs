@@ -12,11 +12,11 @@ use leasehold_store::error::{ErrorKind, Result};
 use parking_lot::Mutex;
 
 use super::failure;
-use super::index::{self, Entering};
+use super::index::{self, ListingTask};
 use super::state::{self, JobState};
 use crate::guard::{Certainty, Guard, Released};
 use crate::recorder::Recorder;
-use crate::session::{ClaimEnd, Handle};
+use crate::session::{Handle, ReleaseMode};
 use crate::{clock, metrics, records};
 
 /// The right to run a job now. If it is dropped without a result, the next client runs the job, as
@@ -35,10 +35,10 @@ pub struct Turn {
     began: (Duration, Moment),
     /// Whether the write of `state` may still arrive late.
     certainty: Certainty,
-    has_told_loss: AtomicBool,
+    has_reported_loss: AtomicBool,
     failure_reason: Mutex<Option<String>>,
     recorder: Option<Arc<Recorder>>,
-    pub(super) listing: Entering,
+    pub(super) listing: ListingTask,
 }
 
 impl Turn {
@@ -52,14 +52,14 @@ impl Turn {
     ) -> Result<Self> {
         // The run may be recorded but never start, if the caller cancels or the response is lost.
         // That must not be recorded as a dead runner.
-        let unbegun = state.clone().ended(began.0, Outcome::Interruption, None).record();
-        guard.if_dropped(ClaimEnd::AfterRecord(Box::new(unbegun)));
+        let abandoned = state.clone().ended(began.0, Outcome::Interruption, None).record();
+        guard.set_release_mode(ReleaseMode::AfterRecord(Box::new(abandoned)));
         let certainty = guard.write(&state.record()).await?;
         let max_hold = guard.handle().settings().max_hold;
         let overrun = max_hold.map(|_| ended(&guard, &state, began, Outcome::Overrun, None));
         guard.entry().begin_run(overrun.as_ref().map(JobState::record));
-        let mut listing = index::enter(guard.handle(), guard.key(), &state, was_one_off);
-        if state.past().after == Some(0) {
+        let mut listing = index::spawn_listing(guard.handle(), guard.key(), &state, was_one_off);
+        if state.to_stored_run().after == Some(0) {
             listing.before_first_run().await;
         }
         // The store may have been slow to respond.
@@ -67,14 +67,14 @@ impl Turn {
             guard.entry().take_overrun();
             return Err(lost);
         }
-        guard.if_dropped(ClaimEnd::Now);
-        let (has_told_loss, failure_reason) = Default::default();
+        guard.set_release_mode(ReleaseMode::Now);
+        let (has_reported_loss, failure_reason) = Default::default();
         let turn = Self {
             guard,
             state,
             began,
             certainty,
-            has_told_loss,
+            has_reported_loss,
             failure_reason,
             recorder,
             listing,
@@ -85,7 +85,7 @@ impl Turn {
 
     fn add_to_history(&self, state: &JobState) {
         if let Some(recorder) = &self.recorder {
-            recorder.ran(self.guard.key(), state.past());
+            recorder.record_run(self.guard.key(), state.to_stored_run());
         }
     }
 
@@ -108,7 +108,7 @@ impl Turn {
 
     /// Checks that the lock is still held. See [`Guard::check`].
     pub fn check(&self) -> Result<()> {
-        self.guard.check().inspect_err(|_| self.has_told_loss.store(true, Ordering::Relaxed))
+        self.guard.check().inspect_err(|_| self.has_reported_loss.store(true, Ordering::Relaxed))
     }
 
     /// Returns how many earlier runs failed in this period.
@@ -212,7 +212,7 @@ impl Turn {
             // The result was recorded while the lock was held. If the release failed, the lease
             // will expire.
             Certainty::Done => Ok(()),
-            Certainty::MayComeAgain => {
+            Certainty::MayBeReplayed => {
                 released?;
                 confirm(&handle, &key, &state).await
             }
@@ -228,7 +228,7 @@ impl Turn {
                 let mut reason = self.failure_reason.lock();
                 *reason = reason.take().or_else(|| failure::to_store(any::type_name::<E>(), true));
             }
-            Err(panic) => self.set_failure_reason(&failure::of_panic(&**panic)),
+            Err(panic) => self.set_failure_reason(&failure::panic_reason(&**panic)),
         }
         false
     }
@@ -236,7 +236,7 @@ impl Turn {
     /// Finishes the run after the caller's function. If that function saw a loss, it may have
     /// returned early, so the run is given up.
     pub(crate) async fn end_work(self, has_returned: bool) -> Result<()> {
-        if !self.has_told_loss.load(Ordering::Relaxed) {
+        if !self.has_reported_loss.load(Ordering::Relaxed) {
             return Box::pin(self.end(has_returned, None)).await;
         }
         let lost = self.guard.loss_error();
@@ -278,7 +278,10 @@ impl Turn {
     /// Whether the session recorded this result before it released the lock.
     async fn has_recorded(&self, ended: &JobState) -> bool {
         let read = records::read::<JobState>(self.guard.handle(), self.guard.key(), state::KIND);
-        matches!(read.await, Ok((Some(found), _)) if found.is_of(ended) && found.remembers(ended))
+        matches!(
+            read.await,
+            Ok((Some(found), _)) if found.is_of(ended) && found.includes_result(ended)
+        )
     }
 
     async fn release(self, ok: Option<bool>) -> Result<Released> {
@@ -314,7 +317,7 @@ fn ended(
     // The session and the runner must write identical records for an overrun.
     let (at, code) = if outcome == Outcome::Overrun {
         state.signal = None;
-        (guard.entry().capped_at(), None)
+        (guard.entry().max_hold_lost_at(), None)
     } else {
         (clock::now(), code)
     };
@@ -326,7 +329,7 @@ fn ended(
 async fn confirm(handle: &Handle, key: &Key, ended: &JobState) -> Result<()> {
     loop {
         let (found, reading) = records::read::<JobState>(handle, key, state::KIND).await?;
-        if found.as_ref().is_some_and(|found| found.remembers(ended)) {
+        if found.as_ref().is_some_and(|found| found.includes_result(ended)) {
             return Ok(());
         }
         let Some(version) = reading.written.filter(|_| found.is_some_and(|it| it.is_of(ended)))

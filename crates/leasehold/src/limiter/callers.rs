@@ -18,10 +18,10 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::clock;
 
-const LEFT_ALONE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+const OUTAGE_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
 /// How long to trust another process's reservation, which may be refunded.
-const REFUND_POLL: Duration = Duration::from_secs(1);
+const REFUND_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What a limiter does during a store outage.
 ///
@@ -53,9 +53,9 @@ pub(super) struct LimiterState {
     pub(super) queue: VecDeque<PermitCall>,
     /// Whether a task is serving the queue. Only that task takes permits from the store.
     pub(super) served: bool,
-    pub(super) failed: Option<Error>,
+    pub(super) last_error: Option<Error>,
     /// During an outage: its cause, and when to retry.
-    pub(super) away: Option<(Error, Moment)>,
+    pub(super) outage: Option<(Error, Moment)>,
     backoff: Backoff,
     /// The local rate limit used during an outage.
     pub(super) alone: Meter,
@@ -64,10 +64,10 @@ pub(super) struct LimiterState {
     /// When to recheck other processes' reservations.
     recheck_at: Option<Moment>,
     /// Dropped once this process has no reservation.
-    closings: Vec<oneshot::Sender<()>>,
+    refund_waiters: Vec<oneshot::Sender<()>>,
     /// Whether the last known state predicted that the current exchange would get permits.
-    pub(super) hopeful: bool,
-    pub(super) told: Option<(Rate, u32)>,
+    pub(super) expects_permits: bool,
+    pub(super) logged_conflict: Option<(Rate, u32)>,
     warned: bool,
 }
 
@@ -78,11 +78,11 @@ pub(super) struct PermitCall {
     pub(super) away: Away,
     /// Whether the current exchange includes this call's permits.
     pub(super) planned: bool,
-    pub(super) answer: oneshot::Sender<Result<Decision>>,
+    pub(super) reply: oneshot::Sender<Result<Decision>>,
 }
 
 pub(super) enum NextStep {
-    Ask,
+    SendRequest,
     WaitUntil(Moment),
     /// Return a cancelled caller's reserved permits.
     Refund(Reservation),
@@ -96,27 +96,27 @@ impl Callers {
             batch: Batch::new(quota),
             queue: VecDeque::new(),
             served: false,
-            failed: None,
-            away: None,
-            backoff: random::backoff(LEFT_ALONE),
+            last_error: None,
+            outage: None,
+            backoff: random::backoff(OUTAGE_BACKOFF),
             alone: Meter::new(quota, 0),
             crowd: Crowd::new(random::seed()),
             turn: Turn::default(),
             recheck_at: None,
-            closings: Vec::new(),
-            hopeful: false,
-            told: None,
+            refund_waiters: Vec::new(),
+            expects_permits: false,
+            logged_conflict: None,
             warned: false,
         };
         Self { store, key, quota, state: Mutex::new(state), changed: Notify::new() }
     }
 
-    pub(super) fn named(&self, error: Error) -> Error {
+    pub(super) fn with_context(&self, error: Error) -> Error {
         error.at(&self.store).about(&self.key)
     }
 
-    pub(super) fn trouble(&self) -> Option<Error> {
-        self.state.lock().failed.clone()
+    pub(super) fn last_error(&self) -> Option<Error> {
+        self.state.lock().last_error.clone()
     }
 
     /// Plans the next order: permits for the queued calls, plus some to prefetch.
@@ -125,10 +125,10 @@ impl Callers {
         let mut state = self.state.lock();
         let state = &mut *state;
         if state.turn.reserved() > 0 {
-            state.hopeful = false;
+            state.expects_permits = false;
             return Order::new(self.quota, [], 0).0;
         }
-        state.hopeful = state.has_seen_enough(now);
+        state.expects_permits = state.has_seen_enough(now);
         let queue = state.queue.iter().map(|caller| caller.permits);
         let (order, covered) = state.batch.order(now, queue);
         for (at, caller) in state.queue.iter_mut().enumerate() {
@@ -138,7 +138,7 @@ impl Callers {
     }
 
     /// Warns once if other clients use a different rate or burst for this key.
-    pub(super) fn compare(&self, rate: Rate, burst: u32) {
+    pub(super) fn check_quota_conflict(&self, rate: Rate, burst: u32) {
         let ours = self.quota;
         let theirs = (rate, burst);
         let mut state = self.state.lock();
@@ -146,8 +146,8 @@ impl Callers {
             // A reservation's time is only valid for one rate.
             state.turn.end();
         }
-        if (ours.rate(), ours.burst()) != theirs && state.told != Some(theirs) {
-            state.told = Some(theirs);
+        if (ours.rate(), ours.burst()) != theirs && state.logged_conflict != Some(theirs) {
+            state.logged_conflict = Some(theirs);
             drop(state);
             tracing::warn!(
                 key = ?self.key,
@@ -162,8 +162,8 @@ impl Callers {
     pub(super) fn request_refund(&self) -> Option<oneshot::Receiver<()>> {
         let mut state = self.state.lock();
         state.served.then(|| {
-            let (closing, refunded) = oneshot::channel();
-            state.closings.push(closing);
+            let (waiter, refunded) = oneshot::channel();
+            state.refund_waiters.push(waiter);
             self.changed.notify_one();
             refunded
         })
@@ -172,12 +172,12 @@ impl Callers {
     pub(super) fn next(&self) -> NextStep {
         let now = clock::now();
         let mut state = self.state.lock();
-        state.queue.retain(|caller| !caller.answer.is_closed());
-        let away = state.away.clone().filter(|(_, until)| now < *until);
+        state.queue.retain(|caller| !caller.reply.is_closed());
+        let away = state.outage.clone().filter(|(_, until)| now < *until);
         if let Some((error, _)) = &away {
-            state.serve_alone(now, error);
+            state.serve_locally(now, error);
         }
-        let keeps_turn = state.closings.is_empty()
+        let keeps_turn = state.refund_waiters.is_empty()
             && state.queue.front().is_some_and(|it| it.waits && state.turn.suits(it.permits));
         if !keeps_turn
             && let Some(reservation) = state.turn.end()
@@ -185,7 +185,7 @@ impl Callers {
         {
             return NextStep::Refund(reservation);
         }
-        state.closings.clear();
+        state.refund_waiters.clear();
         let Some(first) = state.queue.front() else {
             state.served = false;
             return NextStep::End;
@@ -196,11 +196,11 @@ impl Callers {
             return NextStep::WaitUntil(alone.map_or(until, |alone| alone.min(until)));
         }
         if !first.waits {
-            return NextStep::Ask;
+            return NextStep::SendRequest;
         }
         let permits = first.permits;
-        let due = state.next_question(now, permits);
-        if due > now { NextStep::WaitUntil(due) } else { NextStep::Ask }
+        let due = state.next_request_at(now, permits);
+        if due > now { NextStep::WaitUntil(due) } else { NextStep::SendRequest }
     }
 
     /// Fails all queued calls because the task's runtime has shut down.
@@ -208,7 +208,7 @@ impl Callers {
         let mut state = self.state.lock();
         state.served = false;
         state.queue.clear();
-        state.closings.clear();
+        state.refund_waiters.clear();
     }
 
     /// Distributes the permits from an exchange that started at `began`.
@@ -216,28 +216,28 @@ impl Callers {
         let now = clock::now();
         let mut state = self.state.lock();
         let state = &mut *state;
-        state.is_there();
+        state.clear_outage();
         let Drawn { meter, taken, .. } = drawn;
         if taken > 0 {
             state.crowd.won();
-        } else if state.hopeful && !state.queue.is_empty() {
+        } else if state.expects_permits && !state.queue.is_empty() {
             state.crowd.lost(now);
         }
         let earned = state.turn.answered(now, drawn, self.store.guarantees().clock_uncertainty);
         let others_reserved = state.turn.reserved() == 0 && !meter.wait_for(0).is_zero();
-        state.recheck_at = others_reserved.then(|| now + REFUND_POLL);
+        state.recheck_at = others_reserved.then(|| now + REFUND_POLL_INTERVAL);
         let mut left = state.batch.arrive(now, began, meter, earned);
         let (mut stays, mut queued) = (VecDeque::new(), 0_u32);
         let (mut blocked, mut missed) = (false, false);
         for caller in std::mem::take(&mut state.queue) {
-            if caller.answer.is_closed() {
+            if caller.reply.is_closed() {
                 continue;
             }
             let spare = left.checked_sub(caller.permits).filter(|_| !blocked);
             if let Some(spare) = spare {
                 // A cancelled caller's permits remain available to the others.
                 let decision = state.batch.granted(now, spare);
-                left = if caller.answer.send(Ok(decision)).is_ok() { spare } else { left };
+                left = if caller.reply.send(Ok(decision)).is_ok() { spare } else { left };
                 continue;
             }
             let decision = if caller.waits {
@@ -245,12 +245,12 @@ impl Callers {
             } else if caller.planned && (blocked || !missed) {
                 // The exchange requested these permits, but the store did not have them.
                 missed = true;
-                Some(behind(queued, state.batch.refused(now, left, caller.permits)))
+                Some(subtract_queued(queued, state.batch.refused(now, left, caller.permits)))
             } else {
-                state.refuse(now, caller.permits, queued)
+                state.deny_locally(now, caller.permits, queued)
             };
             if let Some(decision) = decision {
-                let _ = caller.answer.send(Ok(decision));
+                let _ = caller.reply.send(Ok(decision));
             } else {
                 blocked |= caller.waits;
                 queued = queued.saturating_add(caller.permits);
@@ -269,7 +269,7 @@ impl Callers {
         let now = clock::now();
         let mut state = self.state.lock();
         let state = &mut *state;
-        state.is_there();
+        state.clear_outage();
         state.crowd.lost(now);
         let until = state.crowd.until(now).unwrap_or(now);
         let mut stays = VecDeque::new();
@@ -279,7 +279,7 @@ impl Callers {
                 continue;
             }
             let decision = state.batch.held_back(now, caller.permits, until);
-            let _ = caller.answer.send(Ok(decision));
+            let _ = caller.reply.send(Ok(decision));
         }
         state.queue = stays;
     }
@@ -289,15 +289,15 @@ impl Callers {
         let now = clock::now();
         let mut warns = false;
         let mut state = self.state.lock();
-        if is_away(error) {
+        if is_outage(error) {
             // Only warn if some caller will not see the error itself.
-            let goes_on = |caller: &PermitCall| caller.waits || caller.away == Away::Open;
-            warns = !state.warned && state.queue.iter().any(goes_on);
+            let misses_error = |caller: &PermitCall| caller.waits || caller.away == Away::Open;
+            warns = !state.warned && state.queue.iter().any(misses_error);
             state.warned |= warns;
             let until = now + state.backoff.next_wait();
-            state.away = Some((error.clone(), until));
+            state.outage = Some((error.clone(), until));
         }
-        state.serve_alone(now, error);
+        state.serve_locally(now, error);
         drop(state);
         if warns {
             tracing::warn!(%error, key = ?self.key, "the rate limiter's store is unavailable");
@@ -307,16 +307,16 @@ impl Callers {
 
 impl LimiterState {
     pub(super) fn booking(&self, now: Moment) -> Option<Booking> {
-        let waiters = self.queue.iter().take_while(|it| it.waits && !it.answer.is_closed());
+        let waiters = self.queue.iter().take_while(|it| it.waits && !it.reply.is_closed());
         self.turn.booking(now, waiters.map(|caller| caller.permits), self.queue.front()?.until)
     }
 
     /// The first call is waiting for `permits`.
-    fn next_question(&mut self, now: Moment, permits: u32) -> Moment {
+    fn next_request_at(&mut self, now: Moment, permits: u32) -> Moment {
         self.turn.waits(now);
-        let look = self.turn.next_look(now, permits);
+        let next_poll = self.turn.next_look(now, permits);
         if self.turn.reserved() > 0 {
-            return look.unwrap_or(now);
+            return next_poll.unwrap_or(now);
         }
         if let Some(until) = self.crowd.until(now) {
             return until;
@@ -325,7 +325,7 @@ impl LimiterState {
             return now;
         }
         let wait = self.batch.wait_for(now, permits, self.queued()).unwrap_or_default();
-        look.into_iter().chain(self.recheck_at).fold(now + wait.min(RECHECK), Moment::min)
+        next_poll.into_iter().chain(self.recheck_at).fold(now + wait.min(RECHECK), Moment::min)
     }
 
     pub(super) fn queued(&self) -> u32 {
@@ -333,12 +333,12 @@ impl LimiterState {
     }
 
     fn needed_by(&self, which: impl Fn(&PermitCall) -> bool) -> u32 {
-        let calls = self.queue.iter().filter(|caller| !caller.answer.is_closed() && which(caller));
+        let calls = self.queue.iter().filter(|caller| !caller.reply.is_closed() && which(caller));
         calls.fold(0, |sum, caller| sum.saturating_add(caller.permits))
     }
 
-    fn is_there(&mut self) {
-        (self.failed, self.away, self.warned) = (None, None, false);
+    fn clear_outage(&mut self) {
+        (self.last_error, self.outage, self.warned) = (None, None, false);
         self.backoff.reset();
     }
 
@@ -350,21 +350,21 @@ impl LimiterState {
 
     /// Denies a call locally if this process is backing off or the store would certainly deny it.
     /// Earlier calls need `queued` permits.
-    pub(super) fn refuse(&self, now: Moment, permits: u32, queued: u32) -> Option<Decision> {
-        let refusal = match self.crowd.until(now) {
+    pub(super) fn deny_locally(&self, now: Moment, permits: u32, queued: u32) -> Option<Decision> {
+        let denial = match self.crowd.until(now) {
             Some(until) => Some(self.batch.held_back(now, permits, until)),
             None if self.recheck_at.is_some_and(|at| at <= now) => None,
             // The meter's debt already includes the reserved permits.
             None => self.batch.refuse(now, permits, queued.saturating_sub(self.turn.reserved())),
         };
-        refusal.map(|refusal| behind(queued, refusal))
+        denial.map(|denial| subtract_queued(queued, denial))
     }
 
-    fn serve_alone(&mut self, now: Moment, error: &Error) {
+    fn serve_locally(&mut self, now: Moment, error: &Error) {
         let (mut stays, mut before) = (VecDeque::new(), 0_u32);
         while let Some(caller) = self.queue.pop_front() {
-            if let Some(outcome) = self.decide_alone(now, &caller, error, before) {
-                let _ = caller.answer.send(outcome);
+            if let Some(outcome) = self.decide_locally(now, &caller, error, before) {
+                let _ = caller.reply.send(outcome);
                 continue;
             }
             if caller.away == Away::Open {
@@ -375,20 +375,20 @@ impl LimiterState {
         self.queue = stays;
     }
 
-    pub(super) fn waiting_alone(&self) -> u32 {
+    pub(super) fn local_permits_needed(&self) -> u32 {
         self.needed_by(|caller| caller.waits && caller.away == Away::Open)
     }
 
     /// Returns `None` if the call must keep waiting. Earlier calls are waiting for `before` local
     /// permits.
-    pub(super) fn decide_alone(
+    pub(super) fn decide_locally(
         &mut self,
         now: Moment,
         caller: &PermitCall,
         error: &Error,
         before: u32,
     ) -> Option<Result<Decision>> {
-        if !is_away(error) {
+        if !is_outage(error) {
             return Some(Err(error.clone()));
         }
         match caller.away {
@@ -412,12 +412,12 @@ impl LimiterState {
 }
 
 /// The `queued` permits belong to earlier calls.
-const fn behind(queued: u32, mut refusal: Decision) -> Decision {
-    refusal.remaining = refusal.remaining.saturating_sub(queued);
-    refusal
+const fn subtract_queued(queued: u32, mut denial: Decision) -> Decision {
+    denial.remaining = denial.remaining.saturating_sub(queued);
+    denial
 }
 
-pub(super) fn is_away(error: &Error) -> bool {
+pub(super) fn is_outage(error: &Error) -> bool {
     error.is_transient()
 }
 

@@ -19,9 +19,9 @@ fn callers() -> Callers {
 
 /// Queues a call as part of the current exchange.
 fn queue(callers: &Callers, permits: u32, waits: bool) -> Outcome {
-    let (answer, outcome) = oneshot::channel();
+    let (reply, outcome) = oneshot::channel();
     let caller =
-        PermitCall { permits, waits, until: None, away: Away::Closed, planned: true, answer };
+        PermitCall { permits, waits, until: None, away: Away::Closed, planned: true, reply };
     callers.state.lock().queue.push_back(caller);
     outcome
 }
@@ -73,8 +73,8 @@ fn away(kind: ErrorKind) -> Error {
 }
 
 fn caller(permits: u32, away: Away) -> (PermitCall, Outcome) {
-    let (answer, outcome) = oneshot::channel();
-    (PermitCall { permits, waits: false, until: None, away, planned: false, answer }, outcome)
+    let (reply, outcome) = oneshot::channel();
+    (PermitCall { permits, waits: false, until: None, away, planned: false, reply }, outcome)
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn a_lost_race_is_no_trouble_and_delays_later_tries() {
     callers.yield_to_others();
     assert_eq!(allowed(tries), Some(false));
     assert_eq!(allowed(waits), None, "the call goes on waiting");
-    assert!(callers.state.lock().away.is_none() && callers.trouble().is_none());
+    assert!(callers.state.lock().outage.is_none() && callers.last_error().is_none());
     // During the backoff, this client does not contact the store.
     for away in [Away::Open, Away::Closed] {
         callers.state.lock().crowd.lost(clock::now() + std::time::Duration::from_mins(1));
@@ -122,9 +122,9 @@ fn a_try_leaves_the_stock_to_who_waits() {
 
 #[test]
 fn a_full_store_is_away_and_a_corrupt_record_is_not() {
-    assert!(is_away(&away(ErrorKind::Full)) && is_away(&away(ErrorKind::Unavailable)));
+    assert!(is_outage(&away(ErrorKind::Full)) && is_outage(&away(ErrorKind::Unavailable)));
     for kind in [ErrorKind::Corrupt, ErrorKind::Denied, ErrorKind::Invalid] {
-        assert!(!is_away(&away(kind)), "{kind:?}");
+        assert!(!is_outage(&away(kind)), "{kind:?}");
     }
 }
 
@@ -132,11 +132,11 @@ fn a_full_store_is_away_and_a_corrupt_record_is_not() {
 fn a_store_that_is_away_is_not_asked_for_a_while() {
     let callers = callers();
     callers.fail(&away(ErrorKind::Unavailable));
-    let (_, until) = callers.state.lock().away.clone().unwrap();
+    let (_, until) = callers.state.lock().outage.clone().unwrap();
     assert!(until > clock::now(), "for 25 milliseconds at least");
-    callers.state.lock().failed = Some(away(ErrorKind::Unavailable));
+    callers.state.lock().last_error = Some(away(ErrorKind::Unavailable));
     bring(&callers, 0);
-    assert!(callers.state.lock().away.is_none() && callers.trouble().is_none());
+    assert!(callers.state.lock().outage.is_none() && callers.last_error().is_none());
 }
 
 /// Otherwise a slow log would block all callers.
@@ -165,7 +165,7 @@ fn an_open_limiter_alone_keeps_to_the_burst_and_the_rate() {
     let alone = |now| {
         let (caller, _) = caller(10, Away::Open);
         let error = away(ErrorKind::Unavailable);
-        callers.state.lock().decide_alone(now, &caller, &error, 0).unwrap().unwrap().allowed
+        callers.state.lock().decide_locally(now, &caller, &error, 0).unwrap().unwrap().allowed
     };
     assert!(alone(now) && !alone(now));
     let hours = std::time::Duration::from_hours;
@@ -177,7 +177,7 @@ fn without_the_store_the_calls_keep_their_order_too() {
     let callers = Arc::new(callers());
     let error = away(ErrorKind::Unavailable);
     let until = clock::now() + std::time::Duration::from_hours(10);
-    callers.state.lock().away = Some((error, until));
+    callers.state.lock().outage = Some((error, until));
     let full = || Meter::new(callers.quota, clock::now().as_nanos());
     callers.state.lock().alone = full();
     callers.state.lock().alone.take(4);

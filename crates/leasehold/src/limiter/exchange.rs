@@ -10,30 +10,31 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use tokio::sync::oneshot;
 
-use super::callers::{Away, Callers, NextStep, PermitCall, is_away};
+use super::callers::{Away, Callers, NextStep, PermitCall, is_outage};
 use crate::clock;
 use crate::metrics;
 use crate::records;
 
 const ATTEMPT: &str = "limit";
 
-const TRIES: u32 = 3;
+const MAX_FAILED_ATTEMPTS: u32 = 3;
 /// The rest of [`ANSWER`] is left for the last response.
-const REPEATED: Duration = Duration::from_millis(500);
+const RETRY_WINDOW: Duration = Duration::from_millis(500);
 /// Used on stores that cannot take permits atomically.
-const CONFLICT: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(250));
-const TROUBLE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(40));
+const CONFLICT_BACKOFF: (Duration, Duration) =
+    (Duration::from_millis(1), Duration::from_millis(250));
+const ERROR_BACKOFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(40));
 
 /// Takes `permits` from the local cache, or queues for the store.
-pub(super) async fn ask(
+pub(super) async fn request_permits(
     callers: &Arc<Callers>,
     permits: u32,
     waits: bool,
     until: Option<Moment>,
     away: Away,
 ) -> Result<Decision> {
-    let (answer, outcome) = oneshot::channel();
-    let caller = PermitCall { permits, waits, until, away, planned: false, answer };
+    let (reply, outcome) = oneshot::channel();
+    let caller = PermitCall { permits, waits, until, away, planned: false, reply };
     if let Some(outcome) = enqueue(callers, caller)? {
         return outcome;
     }
@@ -42,7 +43,7 @@ pub(super) async fn ask(
         let detail = "the runtime that was sending this process's requests was shut down. Try \
                       again";
         let error = Error::new(ErrorKind::Unavailable, "get a permit for", detail);
-        Err(callers.named(error).outcome_unknown())
+        Err(callers.with_context(error).outcome_unknown())
     })
 }
 
@@ -60,13 +61,13 @@ pub(super) fn enqueue(
     {
         return Ok(Some(Ok(decision)));
     }
-    if let Some((error, _)) = state.away.clone().filter(|(_, until)| now < *until) {
-        let before = state.waiting_alone();
-        if let Some(outcome) = state.decide_alone(now, &caller, &error, before) {
+    if let Some((error, _)) = state.outage.clone().filter(|(_, until)| now < *until) {
+        let before = state.local_permits_needed();
+        if let Some(outcome) = state.decide_locally(now, &caller, &error, before) {
             return Ok(Some(outcome));
         }
     } else if !caller.waits
-        && let Some(decision) = state.refuse(now, caller.permits, state.queued())
+        && let Some(decision) = state.deny_locally(now, caller.permits, state.queued())
     {
         return Ok(Some(Ok(decision)));
     }
@@ -76,7 +77,7 @@ pub(super) fn enqueue(
     if let Some(runtime) = runtime {
         state.served = true;
         drop(state);
-        runtime.spawn(serve(ServiceTurn::new(callers)));
+        runtime.spawn(serve(ServeGuard::new(callers)));
     } else if !waits {
         // The task may be sleeping for seconds until the first call's permits accrue.
         callers.changed.notify_one();
@@ -88,19 +89,20 @@ pub(super) fn enqueue(
 pub(super) fn runtime(callers: &Callers) -> Result<tokio::runtime::Handle> {
     tokio::runtime::Handle::try_current().map_err(|error| {
         let detail = "no tokio runtime is running. Use leasehold::blocking outside a runtime";
-        callers.named(Error::new(ErrorKind::Invalid, "use the client", detail).because(error))
+        callers
+            .with_context(Error::new(ErrorKind::Invalid, "use the client", detail).because(error))
     })
 }
 
 /// Reads the store's meter, or the local one when failing open.
 pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision> {
     runtime(callers)?;
-    let seen = look(callers).await;
+    let seen = read_meter(callers).await;
     let now = clock::now();
     let mut state = callers.state.lock();
     let (meter, stock, alone) = match seen {
         Ok(meter) => (meter, state.batch.stock(now), false),
-        Err(error) if is_away(&error) && away == Away::Open => {
+        Err(error) if is_outage(&error) && away == Away::Open => {
             state.alone = state.alone.drained_to(now.as_nanos());
             (state.alone, 0, true)
         }
@@ -125,12 +127,12 @@ impl Drop for QueuedCall<'_> {
 
 /// Serves the queue, one exchange at a time. This is a separate task so that cancelling one caller
 /// cannot lose the others' permits.
-async fn serve(mut turn: ServiceTurn) {
-    let callers = Arc::clone(&turn.callers);
+async fn serve(mut guard: ServeGuard) {
+    let callers = Arc::clone(&guard.callers);
     loop {
         match callers.next() {
             NextStep::End => {
-                turn.over = true;
+                guard.over = true;
                 return;
             }
             NextStep::WaitUntil(moment) => tokio::select! {
@@ -140,10 +142,10 @@ async fn serve(mut turn: ServiceTurn) {
             },
             NextStep::Refund(reservation) => {
                 // If this fails, the permits are lost, as if the waiter had crashed.
-                let _ = within(ANSWER, refund(Arc::clone(&callers), reservation)).await;
+                let _ = with_timeout(ANSWER, refund(Arc::clone(&callers), reservation)).await;
                 callers.state.lock().batch.forget();
             }
-            NextStep::Ask => match bring(&callers).await {
+            NextStep::SendRequest => match run_exchange(&callers).await {
                 Ok(Some((began, drawn))) => callers.settle(began, drawn),
                 Ok(None) => callers.yield_to_others(),
                 Err(error) => callers.fail(&error),
@@ -154,18 +156,18 @@ async fn serve(mut turn: ServiceTurn) {
 
 /// Created before the task is spawned, so that callers never wait for a task that did not start or
 /// was dropped with its runtime.
-struct ServiceTurn {
+struct ServeGuard {
     callers: Arc<Callers>,
     over: bool,
 }
 
-impl ServiceTurn {
+impl ServeGuard {
     fn new(callers: &Arc<Callers>) -> Self {
         Self { callers: Arc::clone(callers), over: false }
     }
 }
 
-impl Drop for ServiceTurn {
+impl Drop for ServeGuard {
     fn drop(&mut self) {
         if !self.over {
             self.callers.abandon();
@@ -178,53 +180,54 @@ impl Drop for ServiceTurn {
 ///
 /// After a failure, the permits are treated as taken even if the write never happened. At worst
 /// they are lost, and the next exchange reads the true state.
-async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
+async fn run_exchange(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
     let start = clock::now();
-    let (mut conflict, mut trouble) = (random::backoff(CONFLICT), random::backoff(TROUBLE));
+    let (mut conflict_backoff, mut error_backoff) =
+        (random::backoff(CONFLICT_BACKOFF), random::backoff(ERROR_BACKOFF));
     let (mut contended, mut failures, mut began) = (false, 0, start);
     loop {
-        let patience = (start + ANSWER).since(clock::now());
-        let (order, asking) = (callers.plan(), Arc::clone(callers));
+        let timeout = (start + ANSWER).since(clock::now());
+        let (order, shared) = (callers.plan(), Arc::clone(callers));
         let booking = callers.state.lock().booking(clock::now());
         let taking = async move {
             match booking {
-                Some(booking) => reserve(&asking, booking, contended).await,
-                None => take(&asking, order).await,
+                Some(booking) => reserve(&shared, booking, contended).await,
+                None => take(&shared, order).await,
             }
         };
-        let answer = within(patience, metrics::request(ATTEMPT, taking)).await;
+        let response = with_timeout(timeout, metrics::request(ATTEMPT, taking)).await;
         // After a process pause, a response may be ready but too old for its permits to be valid.
-        let answer = answer.filter(|_| clock::now() <= start + ANSWER);
-        if booking.is_some() && !matches!(answer, Some(Ok(_))) {
+        let response = response.filter(|_| clock::now() <= start + ANSWER);
+        if booking.is_some() && !matches!(response, Some(Ok(_))) {
             // The store may have made a reservation that will go unused. Wait like a new caller
             // before reserving again.
             callers.state.lock().turn.end();
         }
-        let pause = match answer {
+        let pause = match response {
             Some(Ok(Some(drawn))) => return Ok(Some((began, drawn))),
             Some(Ok(None)) => {
                 contended = true;
-                conflict.next_wait()
+                conflict_backoff.next_wait()
             }
             Some(Err(error)) => {
-                let error = callers.named(error);
-                callers.state.lock().failed = Some(error.clone());
+                let error = callers.with_context(error);
+                callers.state.lock().last_error = Some(error.clone());
                 failures += 1;
-                if failures >= TRIES || !is_away(&error) {
+                if failures >= MAX_FAILED_ATTEMPTS || !is_outage(&error) {
                     return Err(error);
                 }
-                trouble.next_wait()
+                error_backoff.next_wait()
             }
             None if contended => return Ok(None),
             None => {
-                let error = callers.named(late().outcome_unknown());
-                callers.state.lock().failed = Some(error.clone());
+                let error = callers.with_context(timeout_error().outcome_unknown());
+                callers.state.lock().last_error = Some(error.clone());
                 return Err(error);
             }
         };
         began = clock::now() + pause;
-        if began > start + REPEATED {
-            match callers.trouble() {
+        if began > start + RETRY_WINDOW {
+            match callers.last_error() {
                 Some(error) if !contended => return Err(error),
                 _ => return Ok(None),
             }
@@ -235,15 +238,15 @@ async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
 
 /// The request keeps running after the timeout. Otherwise a store that takes longer than that to
 /// connect would never become available.
-async fn within<T: Send + 'static>(
-    patience: Duration,
+async fn with_timeout<T: Send + 'static>(
+    timeout: Duration,
     request: impl Future<Output = Result<T>> + Send + 'static,
 ) -> Option<Result<T>> {
-    let answer = tokio::time::timeout(patience, tokio::spawn(request)).await;
-    answer.ok()?.ok()
+    let response = tokio::time::timeout(timeout, tokio::spawn(request)).await;
+    response.ok()?.ok()
 }
 
-fn late() -> Error {
+fn timeout_error() -> Error {
     Error::new(ErrorKind::Unavailable, ATTEMPT, format!("no response within {ANSWER:?}"))
 }
 
@@ -251,7 +254,7 @@ fn late() -> Error {
 async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
     if let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await? {
         if let Some(burst) = drawn.burst {
-            callers.compare(order.quota().rate(), burst);
+            callers.check_quota_conflict(order.quota().rate(), burst);
         }
         return Ok(Some(drawn));
     }
@@ -309,13 +312,13 @@ async fn read(callers: &Callers) -> Result<(Option<Version>, Option<Meter>, Now)
         let (kind, detail) = other.unwrap_or_else(damaged);
         Error::new(kind, ATTEMPT, format!("the key has an incompatible record: {detail}"))
     })?;
-    let meter = respelled(meter, callers.quota.rate());
-    callers.compare(meter.quota().rate(), meter.quota().burst());
+    let meter = normalize_rate(meter, callers.quota.rate());
+    callers.check_quota_conflict(meter.quota().rate(), meter.quota().burst());
     Ok((version, Some(meter), now))
 }
 
 /// Converts the meter to `ours` if the rates are equivalent, like `600/min` and `10/s`.
-fn respelled(meter: Meter, ours: Rate) -> Meter {
+fn normalize_rate(meter: Meter, ours: Rate) -> Meter {
     let theirs = meter.quota().rate();
     let is_equal = u128::from(ours.permits()) * theirs.period().as_nanos()
         == u128::from(theirs.permits()) * ours.period().as_nanos();
@@ -326,10 +329,10 @@ fn respelled(meter: Meter, ours: Rate) -> Meter {
     }
 }
 
-async fn look(callers: &Arc<Callers>) -> Result<Meter> {
+async fn read_meter(callers: &Arc<Callers>) -> Result<Meter> {
     let reading = Arc::clone(callers);
-    let looked = within(ANSWER, async move { read(&reading).await }).await;
-    let looked = looked.unwrap_or_else(|| Err(late()));
-    let (_, written, now) = looked.map_err(|error| callers.named(error))?;
+    let result = with_timeout(ANSWER, async move { read(&reading).await }).await;
+    let result = result.unwrap_or_else(|| Err(timeout_error()));
+    let (_, written, now) = result.map_err(|error| callers.with_context(error))?;
     Ok(Meter::opened(callers.quota, written, now).0)
 }

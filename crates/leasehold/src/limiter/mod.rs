@@ -118,7 +118,7 @@ impl Limiter {
     /// - The store's error, except during an outage if the limiter [fails open](Away::Open). If the
     ///   outcome is unknown, the permits are treated as taken.
     pub async fn try_acquire(&self, permits: u32) -> Result<Decision> {
-        self.ask(permits, false, None).await
+        self.request_permits(permits, false, None).await
     }
 
     /// Waits until `permits` are available, and takes them.
@@ -149,7 +149,7 @@ impl Limiter {
     /// [`ErrorKind::Invalid`] as for [`Limiter::try_acquire`], or any permanent store error. During
     /// an outage, the call keeps waiting or decides locally (see [`Away`]).
     pub async fn acquire(&self, permits: u32) -> Result<Decision> {
-        self.ask(permits, true, None).await
+        self.request_permits(permits, true, None).await
     }
 
     /// Takes `permits`, waiting up to `wait` for them but always long enough for one response from
@@ -185,11 +185,12 @@ impl Limiter {
         }
         exchange::runtime(&self.shared)?;
         let left = wait.saturating_sub(clock::now().since(begun));
-        let waiting = self.ask(permits, true, Some(begun + wait.min(Quota::MAX_REFILL)));
+        let waiting =
+            self.request_permits(permits, true, Some(begun + wait.min(Quota::MAX_REFILL)));
         if let Ok(outcome) = tokio::time::timeout(left, waiting).await {
             return outcome;
         }
-        let error = match self.shared.trouble() {
+        let error = match self.shared.last_error() {
             None => {
                 let detail = match permits {
                     1 => format!("no permit became available within {}", exact(wait)),
@@ -204,7 +205,7 @@ impl Limiter {
                 Error::new(error.kind(), "get a permit for", detail).because(error)
             }
         };
-        Err(self.shared.named(error))
+        Err(self.shared.with_context(error))
     }
 
     /// Returns how many permits are available, without taking any.
@@ -218,9 +219,15 @@ impl Limiter {
         exchange::peek(&self.shared, self.away).await
     }
 
-    async fn ask(&self, permits: u32, waits: bool, until: Option<Moment>) -> Result<Decision> {
+    async fn request_permits(
+        &self,
+        permits: u32,
+        waits: bool,
+        until: Option<Moment>,
+    ) -> Result<Decision> {
         self.check(permits)?;
-        let decision = exchange::ask(&self.shared, permits, waits, until, self.away).await;
+        let decision =
+            exchange::request_permits(&self.shared, permits, waits, until, self.away).await;
         metrics::decided(&self.limiters.groups, self.key(), permits, &decision);
         decision
     }
@@ -238,7 +245,7 @@ impl Limiter {
                  once"
             )
         };
-        Err(self.shared.named(Error::new(ErrorKind::Invalid, "get a permit for", detail)))
+        Err(self.shared.with_context(Error::new(ErrorKind::Invalid, "get a permit for", detail)))
     }
 }
 

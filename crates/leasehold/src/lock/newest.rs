@@ -16,12 +16,12 @@ use crate::session::{self, Handle};
 const KIND: &str = "newest/1";
 
 /// Slow stores use ten times this interval.
-const PAUSE: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// If a record without a sequence number expires, waiters announce themselves again.
-const KEEP: Duration = Duration::from_hours(24 * 7);
+const UNNUMBERED_RETENTION: Duration = Duration::from_hours(24 * 7);
 
-const START_ANEW: &str = ". If the numbering has restarted, for example after renaming a \
+const RENUMBERING_ADVICE: &str = ". If the numbering has restarted, for example after renaming a \
                           workflow, run `leasehold forget KEY`";
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -87,15 +87,15 @@ impl<'a> Contender<'a> {
 
     /// Registers this request as the newest waiter, or fails if a higher number has started.
     pub(crate) async fn announce(&self) -> Result<()> {
-        self.judge(true, false).await
+        self.check_and_update(true, false).await
     }
 
     pub(crate) async fn superseded(&self) -> Error {
         let is_slow = self.lock.handle().store().guarantees().answers_slowly;
         loop {
-            tokio::time::sleep(if is_slow { PAUSE * 10 } else { PAUSE }).await;
+            tokio::time::sleep(if is_slow { POLL_INTERVAL * 10 } else { POLL_INTERVAL }).await;
             // The lock wait already reports transient errors.
-            if let Err(error) = self.judge(false, false).await
+            if let Err(error) = self.check_and_update(false, false).await
                 && !error.is_transient()
             {
                 return error;
@@ -106,7 +106,7 @@ impl<'a> Contender<'a> {
     /// Records that the work is starting, or fails if a newer request exists. `is_new` means that
     /// this request has not been announced.
     pub(crate) async fn start(&self, is_new: bool) -> Result<()> {
-        self.judge(is_new, true).await
+        self.check_and_update(is_new, true).await
     }
 
     /// Fails if a newer request exists. Call this before reporting a detached claim as expired, or
@@ -119,15 +119,15 @@ impl<'a> Contender<'a> {
         self.verdict(&stored, false).map(drop)
     }
 
-    pub(super) async fn insist<F: Future<Output = Result<()>>>(
+    pub(super) async fn with_retries<F: Future<Output = Result<()>>>(
         &self,
         step: impl Fn() -> F,
     ) -> Result<()> {
         let Lock { handle, key, observer, .. } = self.lock;
-        session::outlast(handle, key, observer.as_ref(), step).await
+        session::retry_transient(handle, key, observer.as_ref(), step).await
     }
 
-    async fn judge(&self, is_new: bool, starts: bool) -> Result<()> {
+    async fn check_and_update(&self, is_new: bool, starts: bool) -> Result<()> {
         let (handle, own) = (self.lock.handle(), self.own.candidate());
         loop {
             let (stored, reading) = records::read::<Stored>(handle, &self.record, KIND).await?;
@@ -144,7 +144,7 @@ impl<'a> Contender<'a> {
                 stored.started = Some(Named { sequence, ..self.own.clone() });
             }
             let is_numbered = stored.started.as_ref().is_some_and(|it| it.sequence.is_some());
-            let keep = if is_numbered { Record::MAX_KEEP } else { KEEP };
+            let keep = if is_numbered { Record::MAX_KEEP } else { UNNUMBERED_RETENTION };
             let record = records::record(KIND, &stored, keep).ok_or_else(|| {
                 self.lock.error(
                     ErrorKind::Invalid,
@@ -163,7 +163,9 @@ impl<'a> Contender<'a> {
     fn verdict(&self, stored: &Stored, is_new: bool) -> Result<Verdict> {
         let verdict = stored.contest().judge(self.own.candidate(), is_new);
         match (verdict, &stored.announced, &stored.started) {
-            (Verdict::YieldsToStarted, _, Some(newer)) => Err(self.ended_by(newer, START_ANEW)),
+            (Verdict::YieldsToStarted, _, Some(newer)) => {
+                Err(self.ended_by(newer, RENUMBERING_ADVICE))
+            }
             (Verdict::YieldsToWaiter, Some(newer), _) => Err(self.ended_by(newer, "")),
             _ => Ok(verdict),
         }

@@ -8,43 +8,43 @@ use leasehold_core::{Claim, ClaimId};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use tokio::time::sleep;
 
-use super::{Lock, Purpose, within};
+use super::{Lock, Purpose, outer_holds};
 use crate::clock;
 use crate::guard::Guard;
 use crate::session::{Notices, Observer, Wait};
 use crate::why::{NamedHold, Notice, OwnDeadlock, WaitGraph, Why, has_boards};
 
 /// Shorter waits send no deadlock detection requests.
-const QUIET: Duration = Duration::from_millis(100);
+const DETECTION_DELAY: Duration = Duration::from_millis(100);
 
 /// The delay before the first check and before confirming a deadlock. It lets concurrently posted
 /// or removed notices arrive.
-const SETTLE: Duration = Duration::from_millis(200);
+const SETTLE_DELAY: Duration = Duration::from_millis(200);
 
 /// Also the delay before reposting a notice.
-const PAUSE: Duration = Duration::from_secs(1);
+const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A check normally follows notices. It lists all keys instead if a process under `leasehold run`
 /// is waiting for that run's locks, and then backs off to the longer interval.
-const LONGEST: Duration = Duration::from_secs(30);
-const LONGEST_AFTER_LIST: Duration = Duration::from_mins(5);
+const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(30);
+const MAX_INTERVAL_AFTER_LISTING: Duration = Duration::from_mins(5);
 
-const MOST_HOLDS: usize = 128;
+const MAX_PUBLISHED_HOLDS: usize = 128;
 
-const MOST_SHOWN: usize = 8;
+const MAX_HOLDS_IN_MESSAGE: usize = 8;
 
 /// Whether a wait for `lock` could be part of a detectable deadlock.
 pub(crate) fn applies(lock: &Lock, taken: &[Guard]) -> bool {
     let is_inside =
-        !taken.is_empty() || lock.handle.settings().watch.is_inner || within::is_inside();
+        !taken.is_empty() || lock.handle.settings().watch.is_inner || outer_holds::is_inside();
     is_inside && lock.purpose != Purpose::OneOfSeveral && has_boards(lock.handle.store().as_ref())
 }
 
 /// Monitors a task's wait, and returns only if it is chosen as the deadlock victim.
 pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
-    sleep(QUIET).await;
+    sleep(DETECTION_DELAY).await;
     let settings = &lock.handle.settings().watch;
-    let is_in_scope = !taken.is_empty() || within::is_inside();
+    let is_in_scope = !taken.is_empty() || outer_holds::is_inside();
     let _turn = if is_in_scope { &settings.in_scopes } else { &settings.in_run }.acquire().await;
     let mut watch = Watch::new(lock, taken);
     if watch.holds.is_empty() && !settings.is_inner {
@@ -55,21 +55,21 @@ pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
             Ok((id, notices)) => tokio::select! {
                 biased;
                 () = notices.lost() => {}
-                deadlock = watch.until_it_gives_way(id) => return deadlock,
+                deadlock = watch.until_chosen_as_victim(id) => return deadlock,
             },
             Err(error) => {
                 tracing::debug!(%error, "could not publish a waiter's outer holds for deadlock \
                                          detection");
             }
         }
-        sleep(PAUSE).await;
+        sleep(MIN_CHECK_INTERVAL).await;
     }
 }
 
 /// Monitors a detached claim, which posts its own [`notices`].
 pub(crate) async fn of_detached(lock: &Lock, claim: ClaimId) -> Error {
-    sleep(QUIET).await;
-    Watch::new(lock, &[]).until_it_gives_way(claim).await
+    sleep(DETECTION_DELAY).await;
+    Watch::new(lock, &[]).until_chosen_as_victim(claim).await
 }
 
 /// The claims that publish a detached claim's enclosing holds.
@@ -80,35 +80,41 @@ pub(crate) fn notices(lock: &Lock, claim: ClaimId) -> Vec<Claim> {
 struct Watch<'a> {
     lock: &'a Lock,
     holds: Vec<NamedHold>,
-    has_told: bool,
+    has_reported: bool,
 }
 
 impl<'a> Watch<'a> {
     fn new(lock: &'a Lock, taken: &[Guard]) -> Self {
-        Self { lock, holds: within::named(lock, taken, MOST_HOLDS), has_told: false }
+        Self {
+            lock,
+            holds: outer_holds::named(lock, taken, MAX_PUBLISHED_HOLDS),
+            has_reported: false,
+        }
     }
 
     fn claims(&self, id: ClaimId, detached: bool) -> Vec<Claim> {
-        let Lock { key, share, note, gives_way, .. } = self.lock;
-        Notice::new(*share, note, *gives_way, detached).claims(key, id, &self.holds)
+        let Lock { key, share, note, fails_on_deadlock, .. } = self.lock;
+        Notice::new(*share, note, *fails_on_deadlock, detached).claims(key, id, &self.holds)
     }
 
-    async fn until_it_gives_way(&mut self, id: ClaimId) -> Error {
-        let (mut pause, mut may_list) = (SETTLE, false);
-        while self.lock.gives_way || !self.has_told {
+    async fn until_chosen_as_victim(&mut self, id: ClaimId) -> Error {
+        let (mut pause, mut may_list) = (SETTLE_DELAY, false);
+        while self.lock.fails_on_deadlock || !self.has_reported {
             sleep(pause).await;
             let began = clock::now();
             // The lock wait already reports store errors.
-            let (found, has_listed) = self.look(id, may_list).await.unwrap_or_default();
+            let (found, has_listed) = self.find_deadlock(id, may_list).await.unwrap_or_default();
             pause = match (&found, has_listed) {
-                (None, true) => (pause * 5).min(LONGEST_AFTER_LIST),
-                (None, false) => (pause * 2).min(LONGEST),
+                (None, true) => (pause * 5).min(MAX_INTERVAL_AFTER_LISTING),
+                (None, false) => (pause * 2).min(MAX_CHECK_INTERVAL),
                 // The deadlock may persist after another victim fails.
-                (Some(_), _) => PAUSE,
+                (Some(_), _) => MIN_CHECK_INTERVAL,
             };
-            pause = pause.max(PAUSE).max((clock::now().since(began) * 10).min(LONGEST));
+            pause = pause
+                .max(MIN_CHECK_INTERVAL)
+                .max((clock::now().since(began) * 10).min(MAX_CHECK_INTERVAL));
             may_list = true;
-            if let Some(error) = found.and_then(|found| self.tell(&found)) {
+            if let Some(error) = found.and_then(|found| self.report(&found)) {
                 return error;
             }
         }
@@ -116,42 +122,46 @@ impl<'a> Watch<'a> {
     }
 
     /// Returns the deadlock if two reads confirm it, and whether all keys were listed.
-    async fn look(&self, id: ClaimId, may_list: bool) -> Result<(Option<OwnDeadlock>, bool)> {
+    async fn find_deadlock(
+        &self,
+        id: ClaimId,
+        may_list: bool,
+    ) -> Result<(Option<OwnDeadlock>, bool)> {
         let (settings, key) = (self.lock.handle.settings(), &self.lock.key);
         let (store, owner) = (settings.watch.store.as_ref(), settings.terms.owner.as_str());
         // A cycle leads back to an enclosing hold, but those of a `leasehold run` are unknown here.
         let own = settings.watch.is_inner.then(|| key.clone());
         let keys = self.holds.iter().filter_map(NamedHold::key).chain(own).collect();
-        let (mut graph, has_listed) = WaitGraph::behind(store, keys, may_list).await?;
+        let (mut graph, has_listed) = WaitGraph::read_reachable(store, keys, may_list).await?;
         if graph.deadlock_of(key, id, owner).is_none() {
             return Ok((None, has_listed));
         }
-        sleep(SETTLE).await;
+        sleep(SETTLE_DELAY).await;
         graph.confirm(store, graph.deadlocked_keys(), Duration::MAX).await?;
         Ok((graph.deadlock_of(key, id, owner), has_listed))
     }
 
     /// Reports a deadlock once. Returns an error if this wait is the victim.
-    fn tell(&mut self, found: &OwnDeadlock) -> Option<Error> {
-        let (lock, is_news) = (self.lock, !std::mem::replace(&mut self.has_told, true));
-        if let (true, Some(Observer(observer))) = (is_news, &lock.observer) {
+    fn report(&mut self, found: &OwnDeadlock) -> Option<Error> {
+        let (lock, is_first_report) = (self.lock, !std::mem::replace(&mut self.has_reported, true));
+        if let (true, Some(Observer(observer))) = (is_first_report, &lock.observer) {
             observer(Wait::Deadlock(&found.why));
         }
-        if let Some(recorder) = lock.recorder().filter(|_| is_news) {
+        if let Some(recorder) = lock.recorder().filter(|_| is_first_report) {
             let links = found.why.deadlock().iter().map(|link| (&link.key, &link.holder));
             let owner = lock.handle.settings().terms.owner.as_str();
             recorder.deadlocked(&lock.key, owner, &links.collect::<Vec<_>>());
         }
-        let circle = describe(&found.why);
-        if lock.gives_way && found.is_victim {
+        let cycle = describe(&found.why);
+        if lock.fails_on_deadlock && found.is_victim {
             let detail = format!(
-                "this wait is part of a deadlock and would never end: {circle}. Acquire keys \
+                "this wait is part of a deadlock and would never end: {cycle}. Acquire keys \
                  in the same order everywhere"
             );
             return Some(lock.error(ErrorKind::Deadlock, "lock", detail));
         }
-        if is_news {
-            tracing::warn!(key = ?lock.key, "this wait is part of a deadlock: {circle}");
+        if is_first_report {
+            tracing::warn!(key = ?lock.key, "this wait is part of a deadlock: {cycle}");
         }
         None
     }
@@ -159,9 +169,9 @@ impl<'a> Watch<'a> {
 
 /// Describes a cycle. Holder names are untrusted, so they are escaped.
 fn describe(why: &Why) -> String {
-    let shown = why.links.iter().take(MOST_SHOWN).map(|link| {
+    let shown = why.links.iter().take(MAX_HOLDS_IN_MESSAGE).map(|link| {
         format!("{:?} is held by {}", link.key.as_str(), link.holder.owner.as_str().escape_debug())
     });
-    let more = (why.links.len() > MOST_SHOWN).then(|| "so on".to_owned());
+    let more = (why.links.len() > MAX_HOLDS_IN_MESSAGE).then(|| "so on".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", and ")
 }

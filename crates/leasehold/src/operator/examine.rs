@@ -82,11 +82,11 @@ impl Client {
                 "The lock test did not finish, because its runtime was shut down.",
             )),
         }
-        judge_time(timing, &mut found);
-        judge_clocks(timing, &mut found);
+        check_latency(timing, &mut found);
+        check_clocks(timing, &mut found);
         // A user without permission for these records may still use the store.
         if let Ok(locks) = self.experiences(prefix).await {
-            judge_ttls(&locks, store.guarantees().min_ttl, &mut found);
+            check_ttls(&locks, store.guarantees().min_ttl, &mut found);
         }
         note_limits(store.guarantees(), &mut found);
         found.sort();
@@ -98,12 +98,12 @@ impl Client {
 struct ProbeFailure {
     finding: Finding,
     /// Whether the store rejected the lock, as it would during a quarantine.
-    is_refusal: bool,
+    is_rejection: bool,
 }
 
 impl From<Finding> for ProbeFailure {
     fn from(finding: Finding) -> Self {
-        Self { finding, is_refusal: false }
+        Self { finding, is_rejection: false }
     }
 }
 
@@ -112,14 +112,14 @@ impl From<Error> for ProbeFailure {
         let why = in_full(&error);
         let says = format!("Could not acquire, renew and release a test lock: {why}.");
         let finding = Finding::danger("probe", says);
-        Self { finding, is_refusal: waits_for_quarantine(&error) }
+        Self { finding, is_rejection: waits_for_quarantine(&error) }
     }
 }
 
 /// A rejection during a quarantine is expected, but other failures are still dangers.
 fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
     let in_quarantine = found.about("quarantine").next().is_some();
-    if in_quarantine && failure.is_refusal {
+    if in_quarantine && failure.is_rejection {
         let says = "The lock test was skipped, because no new locks are granted until the \
                     quarantine ends. Run it again then.";
         return Finding::note("probe", says);
@@ -135,8 +135,8 @@ async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, P
     let mut times = Probe::default();
     let session = timed(&mut times.open, store.open(&terms)).await?;
     let taken: Result<_, ProbeFailure> = async {
-        let first = take_once(&*store, &session, &key, &mut times).await?;
-        Ok([first, take_once(&*store, &session, &key, &mut times).await?])
+        let first = lock_once(&*store, &session, &key, &mut times).await?;
+        Ok([first, lock_once(&*store, &session, &key, &mut times).await?])
     }
     .await;
     let closed = store.close(&session).await;
@@ -153,7 +153,7 @@ async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, P
 }
 
 /// Acquires, renews and releases a lock, recording the maximum latencies in `times`.
-async fn take_once(
+async fn lock_once(
     store: &dyn Store,
     session: &SessionId,
     key: &Key,
@@ -165,7 +165,7 @@ async fn take_once(
     let fence = held?;
     match left? {
         Left::Released => Ok(fence),
-        _ => Err(broken("was lost before its release").into()),
+        _ => Err(interference("was lost before its release").into()),
     }
 }
 
@@ -178,24 +178,24 @@ async fn hold(
     let place = timed(&mut times.enter, store.enter(session, claim, Enter::Try)).await;
     let fence = match place {
         Ok(Place::Held(fence)) => fence,
-        Ok(_) => return Err(refused()),
+        Ok(_) => return Err(rejected()),
         Err(error) if error.kind() == ErrorKind::Denied => {
-            return Err(out_of_reach(claim, &error).into());
+            return Err(permission_denied(claim, &error).into());
         }
         Err(error) => return Err(error.into()),
     };
     match timed(&mut times.renew, store.renew(session, std::slice::from_ref(claim))).await? {
         Renewed::Extended { lost } if lost.is_empty() => Ok(fence),
-        _ => Err(broken("was lost before its renewal").into()),
+        _ => Err(interference("was lost before its renewal").into()),
     }
 }
 
 /// Awaits a request, recording the maximum latency in `longest`.
 async fn timed<T>(longest: &mut Duration, request: impl Future<Output = T>) -> T {
     let began = clock::now();
-    let answer = request.await;
+    let response = request.await;
     *longest = clock::now().since(began).max(*longest);
-    answer
+    response
 }
 
 /// Whether a quorum failed only because some servers are in quarantine.
@@ -211,13 +211,13 @@ fn waits_for_quarantine(_: &Error) -> bool {
     false
 }
 
-fn refused() -> ProbeFailure {
-    let finding = broken("was rejected, even though no other client can know its key");
-    ProbeFailure { finding, is_refusal: true }
+fn rejected() -> ProbeFailure {
+    let finding = interference("was rejected, even though no other client can know its key");
+    ProbeFailure { finding, is_rejection: true }
 }
 
 /// The user could open a session but may not use the test key, so other keys may still work.
-fn out_of_reach(claim: &Claim, error: &Error) -> Finding {
+fn permission_denied(claim: &Claim, error: &Error) -> Finding {
     let says = format!(
         "Could not take a test lock, because this user has no permission for the key {:?}: \
          {error}. Pass a key prefix that the user is allowed to use.",
@@ -226,12 +226,12 @@ fn out_of_reach(claim: &Claim, error: &Error) -> Finding {
     Finding::unknown("probe", says).change("leasehold doctor PREFIX")
 }
 
-fn broken(what: &str) -> Finding {
+fn interference(what: &str) -> Finding {
     let says = format!("A test lock {what}. Another program is writing to this store's data.");
     Finding::danger("probe", says)
 }
 
-fn judge_time(timing: Timing, found: &mut Examination) {
+fn check_latency(timing: Timing, found: &mut Examination) {
     let round_trips = found.servers.iter().filter_map(|server| server.round_trip);
     // Only renewals have a deadline, and the first acquisition may be unusually slow.
     let renewal = found.probe.map(|probe| probe.renew);
@@ -241,7 +241,7 @@ fn judge_time(timing: Timing, found: &mut Examination) {
     let (ttl, patience) = (timing.ttl(), timing.patience());
     let (room, silence) = (timing.slack(), timing.outage().saturating_sub(slowest));
     let enough = Timing::MIN_TTL.max(ttl).max(slowest * 36);
-    let longer = format!("--ttl {0}, or ClientBuilder::ttl: at least {0}", whole(enough));
+    let longer = format!("--ttl {0}, or ClientBuilder::ttl: at least {0}", format_seconds(enough));
     found.add(if usual >= patience || usual >= room {
         Finding::danger(
             "ttl",
@@ -278,12 +278,12 @@ fn judge_time(timing: Timing, found: &mut Examination) {
 }
 
 /// Rounds up, for use on a command line.
-fn whole(span: Duration) -> String {
+fn format_seconds(span: Duration) -> String {
     format!("{}s", span.as_secs() + u64::from(span.subsec_nanos() > 0))
 }
 
 /// Checks whether a server's clock could be corrected by more than the drift margin.
-fn judge_clocks(timing: Timing, found: &mut Examination) {
+fn check_clocks(timing: Timing, found: &mut Examination) {
     let drift = timing.drift();
     let mut judged = Vec::new();
     for server in &found.servers {
@@ -321,26 +321,26 @@ fn judge_clocks(timing: Timing, found: &mut Examination) {
     found.findings.extend(judged);
 }
 
-fn judge_ttls(locks: &[(Key, Experience)], least: Duration, found: &mut Examination) {
-    const NAMED: usize = 5;
+fn check_ttls(locks: &[(Key, Experience)], min_ttl: Duration, found: &mut Examination) {
+    const MAX_NAMED_KEYS: usize = 5;
     let short = locks.iter().filter_map(|(key, seen)| {
         let present = seen.ttl?;
-        let advice = match seen.advice(least, present) {
-            Some(ttl) if ttl > present => format!("recommended {}", whole(ttl)),
+        let advice = match seen.advice(min_ttl, present) {
+            Some(ttl) if ttl > present => format!("recommended {}", format_seconds(ttl)),
             None if seen.delays.greatest() >= present => "no TTL is long enough".to_owned(),
             _ => return None,
         };
-        Some(format!("{key:?} (now {}, {advice})", whole(present)))
+        Some(format!("{key:?} (now {}, {advice})", format_seconds(present)))
     });
     let short: Vec<String> = short.collect();
     if short.is_empty() {
         return;
     }
-    let others = match short.len().saturating_sub(NAMED) {
+    let others = match short.len().saturating_sub(MAX_NAMED_KEYS) {
         0 => String::new(),
         others => format!(", and {others} more"),
     };
-    let named = short[..short.len().min(NAMED)].join(", ");
+    let named = short[..short.len().min(MAX_NAMED_KEYS)].join(", ");
     let says = format!(
         "These locks have a TTL that is too short for their renewal delays, so healthy holders \
          can lose them: {named}{others}."
@@ -386,7 +386,7 @@ mod tests {
 
     fn severity(slowest: Duration, timing: Timing) -> (Severity, Option<String>) {
         let mut found = found(slowest, 0);
-        judge_time(timing, &mut found);
+        check_latency(timing, &mut found);
         (found.findings[0].severity, found.findings[0].change.clone())
     }
 
@@ -422,7 +422,7 @@ mod tests {
         };
         let judge = |locks: &[(Key, Experience)]| {
             let mut found = Examination::default();
-            judge_ttls(locks, SECOND, &mut found);
+            check_ttls(locks, SECOND, &mut found);
             found.findings
         };
         assert!(judge(&[lock("fine", Duration::from_millis(10))]).is_empty());
@@ -437,11 +437,11 @@ mod tests {
 
     #[test]
     fn only_a_refusal_is_harmless_during_a_quarantine() {
-        let lost = broken("was lost before its renewal");
+        let lost = interference("was lost before its renewal");
         let mut found = Examination::default();
-        assert_eq!(explain(refused(), &found).severity, Severity::Danger);
+        assert_eq!(explain(rejected(), &found).severity, Severity::Danger);
         found.add(Finding::note("quarantine", "The server restarted."));
-        assert_eq!(explain(refused(), &found).severity, Severity::Note);
+        assert_eq!(explain(rejected(), &found).severity, Severity::Note);
         assert_eq!(explain(lost.into(), &found).severity, Severity::Danger, "another fault");
     }
 
@@ -474,15 +474,15 @@ mod tests {
         let mut found = found(quick, 0);
         let slow = Duration::from_millis(180);
         found.probe.insert(Probe::default()).renew = slow;
-        judge_time(timing, &mut found);
+        check_latency(timing, &mut found);
         assert_eq!(found.worst(), Severity::Danger, "given up after 172 ms");
         // An occasional slow response is less serious than a slow server.
         let mut rarely = super::tests::found(quick, 0);
         rarely.servers[0].round_trip.insert(RoundTrip::default()).max = slow;
-        judge_time(timing, &mut rarely);
+        check_latency(timing, &mut rarely);
         assert_eq!(rarely.worst(), Severity::Warning);
         let mut nothing = Examination::default();
-        judge_time(timing, &mut nothing);
+        check_latency(timing, &mut nothing);
         assert!(nothing.findings.is_empty());
     }
 
@@ -500,7 +500,7 @@ mod tests {
             (i64::MIN, Severity::Warning),
         ] {
             let mut found = found(Duration::ZERO, ahead);
-            judge_clocks(timing, &mut found);
+            check_clocks(timing, &mut found);
             assert_eq!(found.worst(), severity, "{ahead}: {found:?}");
             assert_eq!(found.findings[0].server.as_deref(), Some("h:1"));
         }

@@ -45,7 +45,7 @@ impl Client {
     ///
     /// Fails if the store is unreachable or rejects the request.
     pub async fn experiences(&self, prefix: &str) -> Result<Vec<(Key, Experience)>> {
-        let Some((handle, list)) = self.experienced() else { return Ok(Vec::new()) };
+        let Some((handle, list)) = self.statistics_index() else { return Ok(Vec::new()) };
         let (listed, _) = records::read::<ExperiencedKeys>(handle, &list, LIST_KIND).await?;
         let keys = listed.unwrap_or_default().keys;
         let mut found = records::read_listed(keys, prefix, |key| self.experience(key)).await?;
@@ -78,12 +78,12 @@ impl Client {
         if name(handle, &key).is_none() {
             return Ok(());
         }
-        let new = statistics::of_a_hold(handle, held);
+        let new = statistics::for_hold(handle, held);
         statistics::add(|key| &**self.handle_of(key), &key, &new, true).await
     }
 
     /// Returns `None` if the store keeps no records.
-    fn experienced(&self) -> Option<(&Handle, Key)> {
+    fn statistics_index(&self) -> Option<(&Handle, Key)> {
         let list = Key::new(records::EXPERIENCES).ok()?;
         let handle: &Handle = self.handle_of(&list);
         handle.store().guarantees().has(Property::Records).then_some((handle, list))

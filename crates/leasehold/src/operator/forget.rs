@@ -9,7 +9,7 @@ use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
 use crate::job;
-use crate::key_list::{KeyList, or_nothing};
+use crate::key_list::{KeyList, default_if_unusable};
 use crate::lock::{Attempt, Lock, newest};
 use crate::recorder::action_log::{ActionKind, StoredAction};
 use crate::recorder::incident_log::{self, LogChange};
@@ -97,16 +97,16 @@ impl Client {
             for name in &past {
                 delete(handle, name).await?;
             }
-            or_nothing(budget::refund(handle, &past).await)?;
+            default_if_unusable(budget::refund(handle, &past).await)?;
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
             self.record(key, StoredAction::new(ActionKind::Forget, key, by, reason)).await;
             forgotten = Forgotten::Done;
         }
         // A key may have incidents even if its history did not fit the budget.
-        or_nothing(incident_log::write(handle, &[LogChange::Forget(key.clone())]).await)?;
+        default_if_unusable(incident_log::write(handle, &[LogChange::Forget(key.clone())]).await)?;
         job::unlist(handle, key).await?;
-        or_nothing(KeyList::OFFICES.remove(handle, key).await)?;
+        default_if_unusable(KeyList::OFFICES.remove(handle, key).await)?;
         Ok(forgotten)
     }
 }

@@ -11,11 +11,11 @@ use leasehold_store::property::Property;
 
 use crate::client::Client;
 use crate::job::{self, PastRun, RunState};
-use crate::key_list::or_nothing;
+use crate::key_list::default_if_unusable;
 use crate::recorder::action_log::{ActionKind, ActionReader, OperatorAction, StoredAction};
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
-use crate::recorder::stored::{self, HoldState, KEPT, StoredHistory, StoredHold, id_of};
-use crate::recorder::{LAG, budget, of_party};
+use crate::recorder::stored::{self, HoldState, MAX_ENTRIES, StoredHistory, StoredHold, id_of};
+use crate::recorder::{MAX_END_WRITE_LAG, budget, hold_from_party};
 use crate::records::{self, millis};
 use crate::session::Handle;
 
@@ -183,10 +183,10 @@ impl Client {
         if let Some(recorder) = self.run_recorder() {
             recorder.written(&key).await;
         }
-        let mut look = HistoryLook::take(handle, &key).await?;
-        if let Some(doubt) = look.pause() {
-            tokio::time::sleep(doubt).await;
-            look = HistoryLook::take(handle, &key).await?;
+        let mut snapshot = HistorySnapshot::take(handle, &key).await?;
+        if let Some(delay) = snapshot.recheck_delay() {
+            tokio::time::sleep(delay).await;
+            snapshot = HistorySnapshot::take(handle, &key).await?;
         }
         let actions = ActionReader::default();
         let (own, ledger, logged) = futures::join!(
@@ -195,27 +195,27 @@ impl Client {
             actions.of_key(handle, &key)
         );
         let (own, ledger, logged) =
-            (own?.written, or_nothing(ledger.map(|found| found.body))?, logged?);
+            (own?.written, default_if_unusable(ledger.map(|found| found.body))?, logged?);
         let (kind, job) = match own.and_then(|own| records::primitive(&own.value)).as_deref() {
             Some("election") => (KeyKind::Office, None),
             Some("job") => (
                 KeyKind::Job,
-                job::status_with(handle, &key, look.stored.clone(), logged.clone()).await?,
+                job::status_with(handle, &key, snapshot.stored.clone(), logged.clone()).await?,
             ),
             _ => (KeyKind::Lock, None),
         };
         let (runs, unrecorded, actions) = job.map_or((Vec::new(), None, logged), |job| {
             (job.runs, job.unrecorded_until, job.actions)
         });
-        let (left_out, left_out_is_exact) = (look.stored.left_out, !look.stored.was_hot);
+        let (left_out, left_out_is_exact) = (snapshot.stored.left_out, !snapshot.stored.was_hot);
         let short_until = ledger.map_or(0, |ledger| ledger.tight_until.max(ledger.full_until));
-        let (now, holds) = (Duration::from_millis(look.now), look.holds());
+        let (now, holds) = (Duration::from_millis(snapshot.now), snapshot.holds());
         let complete_since =
-            look.complete_since(&runs, short_until).max(unrecorded.unwrap_or_default());
+            snapshot.complete_since(&runs, short_until).max(unrecorded.unwrap_or_default());
         let first = runs.first().map(|run| run.started).or(holds.first().map(|hold| hold.began));
         let is_complete = first.is_some_and(|first| complete_since <= first)
             && unrecorded.is_none()
-            && if runs.is_empty() { left_out == 0 } else { !look.stored.may_lack_runs() };
+            && if runs.is_empty() { left_out == 0 } else { !snapshot.stored.may_lack_runs() };
         Ok(KeyHistory {
             key,
             kind,
@@ -291,52 +291,59 @@ impl Client {
 }
 
 /// A snapshot of a key's history record and current holders.
-pub(crate) struct HistoryLook {
+pub(crate) struct HistorySnapshot {
     stored: StoredHistory,
     holders: Vec<Party>,
-    living: HashSet<u64>,
+    live_claims: HashSet<u64>,
     /// Whether the store may have forgotten holders that are still working.
     is_in_quarantine: bool,
     now: u64,
 }
 
-impl HistoryLook {
+impl HistorySnapshot {
     /// Reads the holders first, so that any that have left have already reported their end.
     pub(crate) async fn take(handle: &Handle, key: &Key) -> Result<Self> {
-        let head = |most| handle.shared.answered(ATTEMPT, handle.store().head(key, most));
-        let mut line = head(KEPT).await.map_err(|error| error.about(key))?;
+        let head = |max_entries| {
+            handle.shared.with_ttl_timeout(ATTEMPT, handle.store().head(key, max_entries))
+        };
+        let mut line = head(MAX_ENTRIES).await.map_err(|error| error.about(key))?;
         if line.more_holders > 0 {
             line = head(usize::MAX).await.map_err(|error| error.about(key))?;
         }
         let (holders, is_in_quarantine) = (line.line.holders, line.line.quarantine.is_some());
-        let living = holders.iter().filter_map(|holder| holder.claim.as_ref()).map(id_of).collect();
+        let live_claims =
+            holders.iter().filter_map(|holder| holder.claim.as_ref()).map(id_of).collect();
         let (stored, now) = stored::read(handle, key).await?;
-        Ok(Self { stored, holders, living, is_in_quarantine, now })
+        Ok(Self { stored, holders, live_claims, is_in_quarantine, now })
     }
 
     /// Whether the hold at index `at` is unfinished, and the store has it or may get it back.
-    fn goes_on(&self, at: usize) -> bool {
+    fn is_active(&self, at: usize) -> bool {
         let hold = &self.stored.holds[at];
         let is_passed_on = self.stored.holds[at + 1..].iter().any(|later| later.id == hold.id);
         let may_return = self.is_in_quarantine
             && self.stored.successor(at).is_none()
-            && hold.lapsed_by().is_none_or(|lapsed| self.now <= lapsed);
-        hold.goes_on() && (self.living.contains(&hold.id) || may_return) && !is_passed_on
+            && hold.expired_by().is_none_or(|lapsed| self.now <= lapsed);
+        hold.is_active() && (self.live_claims.contains(&hold.id) || may_return) && !is_passed_on
     }
 
     /// How much longer the end of the hold at index `at` may take to be written.
-    fn doubt(&self, at: usize) -> Option<Duration> {
+    fn pending_end_delay(&self, at: usize) -> Option<Duration> {
         let hold = &self.stored.holds[at];
-        let left = LAG.checked_sub(Duration::from_millis(self.now.saturating_sub(hold.until)));
-        left.filter(|_| hold.goes_on() && !self.goes_on(at))
+        let left = MAX_END_WRITE_LAG
+            .checked_sub(Duration::from_millis(self.now.saturating_sub(hold.until)));
+        left.filter(|_| hold.is_active() && !self.is_active(at))
     }
 
     /// How long to wait before rereading, because a departed holder may still be writing its end.
-    pub(crate) fn pause(&self) -> Option<Duration> {
+    pub(crate) fn recheck_delay(&self) -> Option<Duration> {
         let pause = |(at, hold): (usize, &StoredHold)| {
-            let is_recent = self.now - self.stored.ended_by(at, self.now) < millis(LAG);
-            let is_gone = hold.goes_on() && !self.goes_on(at) && hold.ttl.is_some();
-            (is_gone && is_recent).then_some(LAG).or_else(|| self.doubt(at))
+            let is_recent =
+                self.now - self.stored.ended_by(at, self.now) < millis(MAX_END_WRITE_LAG);
+            let is_gone = hold.is_active() && !self.is_active(at) && hold.ttl.is_some();
+            (is_gone && is_recent)
+                .then_some(MAX_END_WRITE_LAG)
+                .or_else(|| self.pending_end_delay(at))
         };
         self.stored.holds.iter().enumerate().filter_map(pause).max()
     }
@@ -346,11 +353,11 @@ impl HistoryLook {
         let others = self.others();
         let death = |(at, hold): (usize, &StoredHold)| {
             let past = self.hold(at, &others);
-            let ended = past.ended.filter(|_| hold.goes_on() && past.state == HoldState::Died)?;
+            let ended = past.ended.filter(|_| hold.is_active() && past.state == HoldState::Died)?;
             Some(StoredIncident::death(key, hold, millis(ended)).into())
         };
         let deaths = self.stored.holds.iter().enumerate().filter_map(death);
-        incident_log::all_of(key, &self.stored).into_iter().chain(deaths).collect()
+        incident_log::changes_for(key, &self.stored).into_iter().chain(deaths).collect()
     }
 
     /// See [`KeyHistory::complete_since`]. The budget was tight until `short_until`.
@@ -373,8 +380,8 @@ impl HistoryLook {
         let known: HashSet<u64> = self.stored.holds.iter().map(|hold| hold.id).collect();
         // A quarantined server appears as a placeholder holder with no limit.
         let others = self.holders.iter().filter(|holder| holder.limit > 0);
-        let others = others.map(|holder| of_party(holder, self.now));
-        others.filter(|hold| !known.contains(&hold.id)).take(KEPT).collect()
+        let others = others.map(|holder| hold_from_party(holder, self.now));
+        others.filter(|hold| !known.contains(&hold.id)).take(MAX_ENTRIES).collect()
     }
 
     fn holds(&self) -> Vec<PastHold> {
@@ -389,7 +396,7 @@ impl HistoryLook {
     /// `others` are the current holds that are missing from the record.
     fn hold(&self, at: usize, others: &[StoredHold]) -> PastHold {
         let hold = &self.stored.holds[at];
-        if self.goes_on(at) {
+        if self.is_active(at) {
             return past(hold, HoldState::Held, self.now, None);
         }
         let present = others.iter().filter(|other| hold.excludes(other));
@@ -397,7 +404,7 @@ impl HistoryLook {
             .filter_map(|next| next.began)
             .fold(self.stored.ended_by(at, self.now), u64::min);
         let (state, ended) = match hold.state {
-            HoldState::Held if self.doubt(at).is_some() => (HoldState::Ended, latest),
+            HoldState::Held if self.pending_end_delay(at).is_some() => (HoldState::Ended, latest),
             HoldState::Held => (HoldState::Died, latest),
             HoldState::Released | HoldState::Broken => (hold.state, hold.until),
             // The end may have been noticed long after it happened.

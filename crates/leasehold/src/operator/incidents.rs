@@ -9,19 +9,19 @@ use leasehold_core::Key;
 use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
-use crate::job::{JobStatus, PastRun, RunState, shown_failure};
+use crate::job::{JobStatus, PastRun, RunState, display_failure_reason};
 use crate::key_list::Listing;
-use crate::operator::history::{HistoryLook, ensure_history};
+use crate::operator::history::{HistorySnapshot, ensure_history};
 use crate::recorder::action_log::{self, OperatorAction};
 use crate::recorder::incident_log::{self, IncidentKind, LogChange, StoredIncident};
-use crate::recorder::stored::{self, HOLD_AGE, StoredHold};
+use crate::recorder::stored::{self, HOLD_RETENTION_MS, StoredHold};
 use crate::recorder::{budget, watch_list};
 use crate::session::Handle;
 
 /// The CLI matches this wording in gateway responses.
 pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
 const NOTHING_RECORDED: &str = "no client has recorded anything in this store";
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT_READS: usize = 16;
 /// The CLI also matches this wording in gateway responses.
 const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
                           turned off, is older than 0.2.3, or could not write it";
@@ -97,7 +97,7 @@ impl From<StoredIncident> for Incident {
         let (earlier, first) = stored.earlier.unwrap_or((0, stored.at));
         let is_failure = stored.kind == IncidentKind::Failed;
         Self {
-            failure_reason: shown_failure(&stored.reason, stored.code, stored.signal)
+            failure_reason: display_failure_reason(&stored.reason, stored.code, stored.signal)
                 .filter(|_| is_failure),
             kind: stored.kind,
             key: stored.key,
@@ -144,7 +144,7 @@ impl Incident {
     }
 
     /// Whether this incident describes `run`, or includes it in `earlier`.
-    fn tells_of(&self, run: &Self) -> bool {
+    fn covers(&self, run: &Self) -> bool {
         use IncidentKind::{Broken, Died, Lost};
         let is_alike = if run.kind == Died {
             [Died, Lost, Broken].contains(&self.kind)
@@ -217,13 +217,13 @@ impl Incidents {
             let gaps = self.gaps.iter_mut().filter(|(_, why)| *why == NOTHING_RECORDED);
             gaps.for_each(|(_, why)| *why = UNRECORDED);
         }
-        let oldest = self.now.saturating_sub(Duration::from_millis(HOLD_AGE));
+        let oldest = self.now.saturating_sub(Duration::from_millis(HOLD_RETENTION_MS));
         let mut unreported = Vec::new();
         for job in jobs.iter().flat_map(|jobs| &jobs.found) {
             self.gaps.extend(job.unrecorded_until.map(|until| (until, UNRECORDED)));
             let runs = job.runs.iter().enumerate();
             let bad = runs.filter_map(|(at, run)| Incident::of_run(job, run, &job.runs[at + 1..]));
-            let is_new = |run: &Incident| !self.list.iter().any(|known| known.tells_of(run));
+            let is_new = |run: &Incident| !self.list.iter().any(|known| known.covers(run));
             unreported.extend(bad.filter(|run| oldest <= run.after && is_new(run)));
         }
         self.now = unreported.iter().map(|run| run.at).fold(self.now, Duration::max);
@@ -303,7 +303,8 @@ impl Client {
     /// Like [`Client::incidents`], but without the jobs, for callers that have already listed them.
     #[doc(hidden)]
     pub async fn reported_incidents(&self) -> Result<Incidents> {
-        let shards = try_join_all(self.handles().iter().map(|handle| of_a_shard(handle))).await?;
+        let shards =
+            try_join_all(self.handles().iter().map(|handle| shard_incidents(handle))).await?;
         let (now, since, budget) = (Duration::ZERO, Duration::ZERO, HistoryBudget::default());
         let mut all = Incidents {
             now,
@@ -363,7 +364,7 @@ impl Client {
     }
 }
 
-async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
+async fn shard_incidents(handle: &Handle) -> Result<Incidents> {
     const ALWAYS: u64 = u64::MAX;
     ensure_history(handle, "read the incidents")?;
     // A client logs a key's incidents before removing it from the watch list, so read the log last.
@@ -374,23 +375,23 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
     )?;
     let listed = pages.iter().flat_map(|page| &page.body).flat_map(|page| &page.keys);
     let keys = listed.filter_map(|(key, _)| Key::new(key).ok()).collect();
-    let (found, is_partial) = look_at(handle, keys).await?;
+    let (found, is_partial) = check_watched_keys(handle, keys).await?;
     let stored = incident_log::read(handle).await?;
     let (mut log, now) = (stored.body.unwrap_or_default(), stored.now);
     for change in &found {
         log.apply(change, now);
     }
-    let is_damaged = stored.is_damaged || pages.iter().any(|page| page.is_damaged);
+    let is_corrupt = stored.is_corrupt || pages.iter().any(|page| page.is_corrupt);
     let crowded = pages.iter().flat_map(|page| &page.body).map(|page| page.crowded_until).max();
     let ledger = ledger.body.unwrap_or_default();
     let gaps = [
-        (Some(now.saturating_sub(HOLD_AGE)), "incidents are kept for 30 days"),
+        (Some(now.saturating_sub(HOLD_RETENTION_MS)), "incidents are kept for 30 days"),
         (ledger.since, RECORDING_STARTED),
         (ledger.since.is_none().then_some(ALWAYS), NOTHING_RECORDED),
         (Some(log.cut), "older incidents did not fit, or could not be written"),
         (Some(ledger.full_until), "the history was full, so crashed holders may be missing"),
         (crowded, "there were too many holds to track, so crashed holders may be missing"),
-        (is_damaged.then_some(ALWAYS), "an incident record is corrupt"),
+        (is_corrupt.then_some(ALWAYS), "an incident record is corrupt"),
         (
             is_partial.then_some(ALWAYS),
             "a key's history is corrupt, or you lack permission to read it",
@@ -410,15 +411,16 @@ async fn of_a_shard(handle: &Handle) -> Result<Incidents> {
 }
 
 /// Returns the incidents in these keys' histories, and whether any history was unreadable.
-async fn look_at(handle: &Handle, mut keys: Vec<Key>) -> Result<(Vec<LogChange>, bool)> {
+async fn check_watched_keys(handle: &Handle, mut keys: Vec<Key>) -> Result<(Vec<LogChange>, bool)> {
     let (mut found, mut is_partial) = (Vec::new(), false);
     for is_last in [false, true] {
-        let looking = stream::iter(std::mem::take(&mut keys)).map(|key| of_a_key(handle, key));
-        let (mut looks, mut pause) = (looking.buffer_unordered(AT_ONCE), Duration::ZERO);
-        while let Some((key, look)) = looks.next().await {
-            match look {
-                Ok((_, Some(doubt))) if !is_last => {
-                    pause = pause.max(doubt);
+        let reading = stream::iter(std::mem::take(&mut keys)).map(|key| key_incidents(handle, key));
+        let (mut results, mut pause) =
+            (reading.buffer_unordered(MAX_CONCURRENT_READS), Duration::ZERO);
+        while let Some((key, result)) = results.next().await {
+            match result {
+                Ok((_, Some(delay))) if !is_last => {
+                    pause = pause.max(delay);
                     keys.push(key);
                 }
                 Ok((changes, _)) => found.extend(changes),
@@ -432,15 +434,18 @@ async fn look_at(handle: &Handle, mut keys: Vec<Key>) -> Result<(Vec<LogChange>,
 }
 
 /// Returns a key's incidents, and how long to wait if a hold's end may still be being written.
-async fn of_a_key(handle: &Handle, key: Key) -> (Key, Result<(Vec<LogChange>, Option<Duration>)>) {
-    let looking = async {
+async fn key_incidents(
+    handle: &Handle,
+    key: Key,
+) -> (Key, Result<(Vec<LogChange>, Option<Duration>)>) {
+    let reading = async {
         let (history, _) = stored::read(handle, &key).await?;
-        if !history.holds.iter().any(StoredHold::goes_on) {
-            return Ok((incident_log::all_of(&key, &history), None));
+        if !history.holds.iter().any(StoredHold::is_active) {
+            return Ok((incident_log::changes_for(&key, &history), None));
         }
-        let look = HistoryLook::take(handle, &key).await?;
-        Ok((look.incidents(&key), look.pause()))
+        let snapshot = HistorySnapshot::take(handle, &key).await?;
+        Ok((snapshot.incidents(&key), snapshot.recheck_delay()))
     };
-    let look = looking.await;
-    (key, look)
+    let result = reading.await;
+    (key, result)
 }

@@ -25,17 +25,17 @@ use serde_json::{Value, json};
 use self::diff::{Action, Diff, Request, Step};
 use self::inventory::{Inventory, Role};
 pub use self::options::TransferOptions;
-use self::options::{listed, refusal};
+use self::options::{format_names, rejection};
 use self::probe::Overlap;
 use self::undo::Undo;
 use crate::client::Client;
 use crate::clock;
-use crate::records::{self, AT_ONCE, DEPARTURE};
+use crate::records::{self, DEPARTURE, MAX_CONCURRENT_READS};
 
 const DEPARTURE_KIND: &str = "departure/1";
 
 /// A record this close to expiry may have expired in only one of the stores.
-const ENDING: Duration = Duration::from_secs(2);
+const EXPIRY_MARGIN: Duration = Duration::from_secs(2);
 
 /// The result of a transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -125,7 +125,7 @@ impl Client {
             records::reading(&new.handles()[entry.shard], &entry.key).await?;
         }
         let objection = checks::objection(&request, &diff);
-        let objection = objection.map(|detail| refusal(new, ErrorKind::Invalid, detail));
+        let objection = objection.map(|detail| rejection(new, ErrorKind::Invalid, detail));
         Ok(TransferPlan { request, diff, objection })
     }
 
@@ -165,7 +165,7 @@ impl Client {
                 step.action = Action::Keep;
             }
         }
-        let changed = listed(changed.iter().map(String::as_str)).filter(|_| !options.merge);
+        let changed = format_names(changed.iter().map(String::as_str)).filter(|_| !options.merge);
         let objection = changed.map(|keys| {
             invalid(format!(
                 "clients have written {keys} since the move. Pass --merge to keep these records \
@@ -255,7 +255,7 @@ impl TransferPlan {
             let is_due = |it: &&Step| it.writes() && (it.action == Action::Delete) == deletes;
             let writes: Vec<_> =
                 self.diff.steps.iter().filter(is_due).map(|it| write(new, it)).collect();
-            stream::iter(writes).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
+            stream::iter(writes).buffer_unordered(MAX_CONCURRENT_READS).try_collect::<()>().await?;
         }
         if let Some(old) = old {
             self.verify(old).await?;
@@ -279,14 +279,15 @@ impl TransferPlan {
         let later = Diff::new(&self.request, source, Inventory::read(&self.request.new).await?);
         let open =
             later.steps.iter().filter(|it| matches!(it.action, Action::Copy | Action::Overwrite));
-        let open =
-            open.map(|it| &it.entry).filter(|it| it.role != Role::Summary && it.left() > ENDING);
-        let Some(changed) = listed(open.map(|it| it.key.as_str())) else { return Ok(()) };
+        let open = open
+            .map(|it| &it.entry)
+            .filter(|it| it.role != Role::Summary && it.left() > EXPIRY_MARGIN);
+        let Some(changed) = format_names(open.map(|it| it.key.as_str())) else { return Ok(()) };
         let detail = format!(
             "the records of {changed} changed during the copy. Stop all clients, and repeat the \
              move with --overwrite"
         );
-        Err(refusal(old, ErrorKind::InProgress, detail))
+        Err(rejection(old, ErrorKind::InProgress, detail))
     }
 }
 
@@ -303,7 +304,7 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
     let record = match step.value() {
         [] => Record::empty(),
         value => Record::new(value, step.entry.left().max(Record::MIN_KEEP))
-            .map_err(|error| refusal(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
+            .map_err(|error| rejection(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
     };
     let mut version = step.before.as_ref().and_then(|it| it.version);
     // The record may have expired, and a deleted record keeps a version for a while.
@@ -318,7 +319,7 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
         }
     }
     let detail = "the record changed during the copy. Stop all clients, and run the command again";
-    Err(refusal(new, ErrorKind::InProgress, detail).about(key))
+    Err(rejection(new, ErrorKind::InProgress, detail).about(key))
 }
 
 /// Records each shard's fencing token when the fleet leaves. Later work there belongs to other

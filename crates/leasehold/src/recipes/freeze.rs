@@ -16,7 +16,7 @@ use crate::client::Client;
 use crate::clock;
 use crate::lock::Lock;
 use crate::recorder::action_log::{ActionKind, StoredAction};
-use crate::session::frozen::REPEATS;
+use crate::session::frozen::MAX_MISMATCH_RETRIES;
 
 const ATTEMPT: &str = "freeze";
 
@@ -24,14 +24,14 @@ const ATTEMPT: &str = "freeze";
 const MAX_REASON: usize = 1000;
 
 /// How long to wait for one waiter to requeue, and for all of them.
-const REJOINING: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
-/// A waiter may requeue twice, so the order must be stable for `CALM_LOOKS` polls.
-const LOOK: Duration = Duration::from_millis(20);
-const CALM_LOOKS: u32 = 10;
+const REQUEUE_TIMEOUTS: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
+/// A waiter may requeue twice, so the order must be stable for `MIN_STABLE_POLLS` polls.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const MIN_STABLE_POLLS: u32 = 10;
 
 /// A holder may hand the key to its next task for [`LINGER_PATIENCE`] after it last saw no waiter.
 /// The extra time covers clock drift.
-const HAND_OVERS: Duration = LINGER_PATIENCE.saturating_add(Duration::from_millis(50));
+const HANDOFF_WINDOW: Duration = LINGER_PATIENCE.saturating_add(Duration::from_millis(50));
 
 /// The result of a successful [`Client::freeze`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,9 +77,9 @@ impl Client {
             return Err(lock.error(ErrorKind::Unsupported, ATTEMPT, detail));
         }
         if !(guarantees.min_ttl..=Timing::MAX_FREEZE).contains(&length) {
-            let [least, most] = [guarantees.min_ttl, Timing::MAX_FREEZE].map(exact);
+            let [min, max] = [guarantees.min_ttl, Timing::MAX_FREEZE].map(exact);
             let detail =
-                format!("a freeze must last between {least} and {most}, not {}", exact(length));
+                format!("a freeze must last between {min} and {max}, not {}", exact(length));
             return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
         }
         let owner = Note::new(&[Party::FREEZE_OWNER, by].concat())
@@ -89,7 +89,9 @@ impl Client {
         let (claim, ahead) = loop {
             match join(&lock, &terms).await {
                 // A semaphore's first user arrived after `join` read the limit.
-                Err(error) if error.kind() == ErrorKind::Disagrees && repeats < REPEATS => {
+                Err(error)
+                    if error.kind() == ErrorKind::Disagrees && repeats < MAX_MISMATCH_RETRIES =>
+                {
                     repeats += 1;
                 }
                 joined => break joined?,
@@ -105,7 +107,7 @@ impl Client {
         }
         futures::join!(restore_order(&lock, &claim, ahead), recording).0?;
         if !frozen.holders.is_empty() {
-            clock::sleep_until(joined + HAND_OVERS).await;
+            clock::sleep_until(joined + HANDOFF_WINDOW).await;
         }
         Ok(frozen)
     }
@@ -127,7 +129,7 @@ impl Client {
         by: &str,
     ) -> Result<bool> {
         let lock = self.mutex(key)?;
-        let Line { holders, waiters, .. } = line_of(&lock).await?;
+        let Line { holders, waiters, .. } = read_queue(&lock).await?;
         let mut has_ended = false;
         for freeze in holders.iter().chain(&waiters).filter(|party| party.is_freeze()) {
             has_ended |= revoke(&lock, freeze).await?;
@@ -143,18 +145,21 @@ impl Client {
 /// Queues the freeze's claim, and returns it with the waiters that it overtook.
 async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
     // All claims on a key must agree on its limit. Foreign requests have none.
-    let (handle, line) = (lock.handle(), line_of(lock).await?);
+    let (handle, line) = (lock.handle(), read_queue(lock).await?);
     let first = line.holders.iter().chain(&line.waiters).find(|party| party.claim.is_some());
     let limit = first.map_or(1, |party| party.limit);
     let claim = handle.claim(&lock.sharing(Share { units: limit, limit }).wanted())?;
-    let session = handle.shared.answered(ATTEMPT, handle.store().open(terms)).await?;
-    match go_ahead(lock, &session, &claim).await {
+    let session = handle.shared.with_ttl_timeout(ATTEMPT, handle.store().open(terms)).await?;
+    match overtake_waiters(lock, &session, &claim).await {
         Ok(ahead) => Ok((claim, ahead)),
         Err(error) => {
             // Closing the session neutralizes a delayed request. If this also fails, `unfreeze` can
             // find the claim.
-            let _ = handle.shared.answered(ATTEMPT, handle.store().leave(&session, &claim)).await;
-            let _ = handle.shared.answered(ATTEMPT, handle.store().close(&session)).await;
+            let _ = handle
+                .shared
+                .with_ttl_timeout(ATTEMPT, handle.store().leave(&session, &claim))
+                .await;
+            let _ = handle.shared.with_ttl_timeout(ATTEMPT, handle.store().close(&session)).await;
             Err(error.about(lock.key()))
         }
     }
@@ -164,12 +169,12 @@ async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
 ///
 /// Revoking from the back avoids granting the key to another waiter. A waiter that is granted it in
 /// the meantime is an ordinary holder.
-async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Vec<Party>> {
+async fn overtake_waiters(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Vec<Party>> {
     let entering = lock.handle().store().enter(session, freeze, Enter::Wait);
-    if let Place::Refused(_) = lock.handle().shared.answered(ATTEMPT, entering).await? {
-        return Err(not_kept(lock));
+    if let Place::Refused(_) = lock.handle().shared.with_ttl_timeout(ATTEMPT, entering).await? {
+        return Err(not_queued_error(lock));
     }
-    let (ahead, _) = around(lock, freeze, line_of(lock).await?)?.unwrap_or_default();
+    let (ahead, _) = split_waiters(lock, freeze, read_queue(lock).await?)?.unwrap_or_default();
     let mut ended = Vec::new();
     for waiter in ahead.into_iter().rev().filter(|waiter| !waiter.is_freeze()) {
         if revoke_waiter(lock, &waiter).await? {
@@ -183,10 +188,10 @@ async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Ve
 /// Revokes the freezes directly ahead of this one. Revoking any other would admit the foreign
 /// waiter behind it.
 async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<Frozen> {
-    let (key, line) = (lock.key().as_str(), line_of(lock).await?);
+    let (key, line) = (lock.key().as_str(), read_queue(lock).await?);
     let mut holders = line.holders.clone();
     holders.retain(|holder| holder.claim != Some(freeze.id));
-    let waiters = around(lock, freeze, line)?.map(|(ahead, _)| ahead);
+    let waiters = split_waiters(lock, freeze, line)?.map(|(ahead, _)| ahead);
     let mut ahead = waiters.map(|waiters| [holders.clone(), waiters].concat()).unwrap_or_default();
     holders.retain(|holder| !holder.is_freeze());
     let mut warnings = Vec::new();
@@ -234,7 +239,11 @@ fn describe(freeze: &Party) -> String {
 }
 
 /// The waiters ahead of and behind a freeze, or `None` if a newer freeze replaced it.
-fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<Option<(Vec<Party>, Vec<Party>)>> {
+fn split_waiters(
+    lock: &Lock,
+    freeze: &Claim,
+    line: Line,
+) -> Result<Option<(Vec<Party>, Vec<Party>)>> {
     let is_own = |party: &Party| party.claim == Some(freeze.id);
     if line.holders.iter().any(is_own) {
         return Ok(Some((Vec::new(), line.waiters)));
@@ -242,18 +251,21 @@ fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<Option<(Vec<Party>,
     match line.waiters.iter().position(is_own) {
         Some(own) => Ok(Some((line.waiters[..own].to_vec(), line.waiters[own + 1..].to_vec()))),
         None if line.holders.iter().chain(&line.waiters).any(Party::is_freeze) => Ok(None),
-        None => Err(not_kept(lock)),
+        None => Err(not_queued_error(lock)),
     }
 }
 
 /// Restores `order` by sending misplaced waiters to the back of the queue, one at a time. They have
 /// new claims, so they are matched by owner and note.
 async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Result<()> {
-    let (until, mut changed, mut calm) = (clock::now() + REJOINING.1, clock::now(), 0);
+    let (until, mut changed, mut stable_polls) =
+        (clock::now() + REQUEUE_TIMEOUTS.1, clock::now(), 0);
     let is_same = |one: &Party, other: &Party| one.owner == other.owner && one.note == other.note;
-    while order.len() > 1 && calm < CALM_LOOKS && clock::now() < until {
-        tokio::time::sleep(LOOK).await;
-        let Some((_, behind)) = around(lock, freeze, line_of(lock).await?)? else { break };
+    while order.len() > 1 && stable_polls < MIN_STABLE_POLLS && clock::now() < until {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let Some((_, behind)) = split_waiters(lock, freeze, read_queue(lock).await?)? else {
+            break;
+        };
         let (mut sorted, mut others) = (0, Vec::new());
         for waiter in &behind {
             if order.get(sorted).is_some_and(|next| is_same(next, waiter)) {
@@ -262,37 +274,40 @@ async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Re
                 others.push(waiter);
             }
         }
-        calm = if sorted == order.len() { calm + 1 } else { 0 };
+        stable_polls = if sorted == order.len() { stable_polls + 1 } else { 0 };
         let Some(next) = order.get(sorted) else { continue };
         if let Some(misplaced) = others.into_iter().find(|waiter| is_same(next, waiter)) {
             revoke_waiter(lock, misplaced).await?;
             changed = clock::now();
-        } else if clock::now().since(changed) > REJOINING.0 {
+        } else if clock::now().since(changed) > REQUEUE_TIMEOUTS.0 {
             order.remove(sorted);
         }
     }
     Ok(())
 }
 
-fn not_kept(lock: &Lock) -> leasehold_store::error::Error {
+fn not_queued_error(lock: &Lock) -> leasehold_store::error::Error {
     let detail = "the key's queue is full, or the freeze was lifted immediately. Freeze it again";
     lock.error(ErrorKind::Unavailable, ATTEMPT, detail)
 }
 
-async fn line_of(lock: &Lock) -> Result<Line> {
+async fn read_queue(lock: &Lock) -> Result<Line> {
     let (handle, key) = (lock.handle(), lock.key());
-    let line = handle.shared.answered("inspect", handle.store().inspect(key)).await?;
+    let line = handle.shared.with_ttl_timeout("inspect", handle.store().inspect(key)).await?;
     line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left).about(key)))
 }
 
 /// Foreign requests cannot be revoked.
 async fn revoke(lock: &Lock, party: &Party) -> Result<bool> {
     let Some(claim) = &party.claim else { return Ok(false) };
-    lock.handle().shared.answered(ATTEMPT, lock.handle().store().revoke(lock.key(), claim)).await
+    lock.handle()
+        .shared
+        .with_ttl_timeout(ATTEMPT, lock.handle().store().revoke(lock.key(), claim))
+        .await
 }
 
 async fn revoke_waiter(lock: &Lock, party: &Party) -> Result<bool> {
     let Some(claim) = &party.claim else { return Ok(false) };
     let ending = lock.handle().store().revoke_waiter(lock.key(), claim);
-    lock.handle().shared.answered(ATTEMPT, ending).await
+    lock.handle().shared.with_ttl_timeout(ATTEMPT, ending).await
 }

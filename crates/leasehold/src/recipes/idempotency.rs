@@ -15,7 +15,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::client::Client;
 use crate::guard::{Guard, Released};
-use crate::lock::within::{self, Polled};
+use crate::lock::outer_holds::{self, Polled};
 use crate::lock::{Attempt, Lock};
 use crate::metrics::{self, IdOutcome, WaitMetrics};
 use crate::{clock, records};
@@ -25,16 +25,16 @@ const ATTEMPT: &str = "process";
 
 /// The lock's note is `payload FINGERPRINT`, optionally preceded by `keep_ms NUMBER ` for a
 /// detached hold. The token cannot carry these, because older gateways must parse it.
-const NOTE: &str = "payload ";
-const NOTE_OF_KEEP: &str = "keep_ms ";
+const PAYLOAD_PREFIX: &str = "payload ";
+const KEEP_PREFIX: &str = "keep_ms ";
 
 /// Starts a typed result's first line, and is followed by the format version.
-const TYPED_RESULT: &str = "leasehold-result/";
+const TYPED_RESULT_PREFIX: &str = "leasehold-result/";
 
-const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+const POLL_BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
 /// If a claim takes longer than this to fail, skip the fallback read to avoid a second timeout.
-const PROMPT: Duration = Duration::from_millis(500);
+const FALLBACK_READ_CUTOFF: Duration = Duration::from_millis(500);
 
 #[derive(Serialize, Deserialize)]
 struct Done {
@@ -47,11 +47,14 @@ struct Done {
 }
 
 fn read_note(note: &Note) -> (Option<Duration>, &str) {
-    let (keep, rest) = match note.as_str().strip_prefix(NOTE_OF_KEEP) {
+    let (keep, rest) = match note.as_str().strip_prefix(KEEP_PREFIX) {
         Some(rest) => rest.split_once(' ').unwrap_or((rest, "")),
         None => ("", note.as_str()),
     };
-    (keep.parse().ok().map(Duration::from_millis), rest.strip_prefix(NOTE).unwrap_or_default())
+    (
+        keep.parse().ok().map(Duration::from_millis),
+        rest.strip_prefix(PAYLOAD_PREFIX).unwrap_or_default(),
+    )
 }
 
 #[derive(Clone)]
@@ -113,7 +116,7 @@ impl Client {
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<IdempotencyKey> {
-        let lock = self.mutex(key)?.recorded_by(None).without_passing().unless_recorded();
+        let lock = self.mutex(key)?.recorded_by(None).without_handoff().unless_recorded();
         records::ensure_records(self.store(), ATTEMPT, lock.key())?;
         records::ensure_not_internal(self.store(), ATTEMPT, lock.key())?;
         self.check_record(ATTEMPT, lock.key())?;
@@ -174,7 +177,7 @@ impl IdempotencyKey {
     }
 
     fn with_fingerprint(self, fingerprint: String) -> Self {
-        let noted = self.lock.clone().note(&format!("{NOTE}{fingerprint}"));
+        let noted = self.lock.clone().note(&format!("{PAYLOAD_PREFIX}{fingerprint}"));
         Self { lock: noted.unwrap_or(self.lock), fingerprint, ..self }
     }
 
@@ -195,7 +198,7 @@ impl IdempotencyKey {
     /// `None` if the result has a newer format.
     #[must_use]
     pub fn plain_result(stored: &str) -> Option<&str> {
-        let typed = stored.strip_prefix(TYPED_RESULT).and_then(|rest| {
+        let typed = stored.strip_prefix(TYPED_RESULT_PREFIX).and_then(|rest| {
             let (line, json) = rest.split_once('\n')?;
             Some((line.split_once(' ')?.0.parse::<u64>().ok()?, json))
         });
@@ -250,9 +253,8 @@ impl IdempotencyKey {
         let result = tokio::select! {
             biased;
             () = guard.lost() => Err(guard.loss_error().into()),
-            result = within::HELD.scope(within::running(guard, Polled::ByFuture), work(guard)) => {
-                result
-            }
+            result = outer_holds::HELD
+                .scope(outer_holds::running(guard, Polled::ByFuture), work(guard)) => result,
         };
         match &result {
             Ok(result) => first.finish(Some(result)).await?,
@@ -313,14 +315,14 @@ impl IdempotencyKey {
         }
         let hold = match claim.await? {
             Attempt::Held(hold) => hold,
-            Attempt::Refused(ahead) => return self.refused(&ahead).await,
+            Attempt::Refused(ahead) => return self.handle_rejection(&ahead).await,
         };
         match self.done().await.transpose() {
             None => Ok(self.first(hold)),
             Some(Err(error)) if error.is_transient() => Err(error),
-            Some(answer) => {
+            Some(outcome) => {
                 release(hold).await;
-                answer
+                outcome
             }
         }
     }
@@ -339,13 +341,13 @@ impl IdempotencyKey {
         if !self.lock.handle().store().guarantees().seals {
             return Box::pin(self.attempt_by(claim, release)).await;
         }
-        let prompt_until = clock::now() + PROMPT;
+        let fallback_until = clock::now() + FALLBACK_READ_CUTOFF;
         match claim.await {
             Ok(Attempt::Held(hold)) => Ok(self.first(hold)),
-            Ok(Attempt::Refused(ahead)) => self.refused(&ahead).await,
+            Ok(Attempt::Refused(ahead)) => self.handle_rejection(&ahead).await,
             Err(error) if error.kind() == ErrorKind::Unavailable => {
                 // A server without its standby may reject the session but still serve reads.
-                if error.effect() != crate::Effect::None || clock::now() > prompt_until {
+                if error.effect() != crate::Effect::None || clock::now() > fallback_until {
                     return Err(error);
                 }
                 self.done().await?.ok_or(error)
@@ -360,7 +362,7 @@ impl IdempotencyKey {
         Delivery::First(hold)
     }
 
-    async fn refused<T>(&self, ahead: &Ahead) -> Result<Delivery<T>> {
+    async fn handle_rejection<T>(&self, ahead: &Ahead) -> Result<Delivery<T>> {
         let done = match &ahead.record {
             Some(written) => {
                 self.replay(records::body(self.lock.handle(), self.lock.key(), KIND, written)?)?
@@ -377,9 +379,9 @@ impl IdempotencyKey {
         attempt: impl Fn() -> F,
     ) -> Result<T> {
         let shared = &self.lock.handle().shared;
-        let note = move |answer: &Result<T>| {
+        let note = move |outcome: &Result<T>| {
             if wait != Some(Duration::ZERO) {
-                shared.note_wait(answer);
+                shared.log_wait_result(outcome);
             }
         };
         let attempt = move || futures::FutureExt::inspect(attempt(), note);
@@ -395,8 +397,8 @@ impl IdempotencyKey {
     ) -> Result<T> {
         let (groups, key) = (&self.lock.handle().settings().groups, self.lock.key());
         let pause = &parking_lot::Mutex::new(None::<WaitMetrics>);
-        let begin_pause = move |answer: &Result<T>| {
-            *pause.lock() = answer.is_err().then(|| WaitMetrics::pause(groups, key));
+        let begin_pause = move |outcome: &Result<T>| {
+            *pause.lock() = outcome.is_err().then(|| WaitMetrics::pause(groups, key));
         };
         let attempt = move || {
             *pause.lock() = None;
@@ -410,7 +412,7 @@ impl IdempotencyKey {
     /// Stops a caller from waiting for its own hold. Non-waiting calls are exempt.
     async fn unless_nested<T>(&self, wait: Option<Duration>, outcome: Result<T>) -> Result<T> {
         let is_busy = outcome.as_ref().is_err_and(|error| error.kind() == ErrorKind::InProgress);
-        if is_busy && wait != Some(Duration::ZERO) && within::is_nested(&self.lock).await? {
+        if is_busy && wait != Some(Duration::ZERO) && outer_holds::is_nested(&self.lock).await? {
             return Err(self.nested());
         }
         outcome
@@ -433,13 +435,13 @@ impl IdempotencyKey {
         wait: Option<Duration>,
         attempt: impl Fn() -> F,
     ) -> Result<T> {
-        let (began, mut backoff) = (clock::now(), random::backoff(PAUSES));
+        let (began, mut backoff) = (clock::now(), random::backoff(POLL_BACKOFF));
         loop {
             let outcome = attempt().await;
             let left = wait.unwrap_or(Duration::MAX).saturating_sub(clock::now().since(began));
-            let passes =
+            let is_retryable =
                 |error: &Error| error.is_transient() || error.kind() == ErrorKind::InProgress;
-            if left.is_zero() || !outcome.as_ref().is_err_and(passes) {
+            if left.is_zero() || !outcome.as_ref().is_err_and(is_retryable) {
                 return outcome;
             }
             tokio::time::sleep(backoff.next_wait().min(left)).await;

@@ -20,16 +20,16 @@ use crate::client::Client;
 use crate::clock;
 use crate::guard::Guard;
 use crate::lock::Lock;
-use crate::records::AT_ONCE;
+use crate::records::MAX_CONCURRENT_READS;
 
 const ATTEMPT: &str = "distribute the partitions of";
 
 /// Slow stores use ten times this interval.
-const PAUSE: Duration = Duration::from_millis(500);
-/// Together with `SEARCH`, after which a step starts no more reads, this keeps a step
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Together with `SEARCH_TIMEOUT`, after which a step starts no more reads, this keeps a step
 /// within a gateway's timeout.
-const ANSWER: Duration = Duration::from_secs(3);
-const SEARCH: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A group of workers that share a set of partitions. Partition `NAME` of group `GROUP` is the
 /// mutex `GROUP/NAME`. See [the guide](crate::guide::pool).
@@ -106,7 +106,7 @@ struct State {
 }
 
 /// The worker's side of a [`Partition`].
-struct Work {
+struct PartitionTokens {
     revoked: DropGuard,
     ended: CancellationToken,
 }
@@ -114,7 +114,7 @@ struct Work {
 /// The partitions assigned to a worker. Dropping this leaves the group and revokes them all.
 #[derive(Debug)]
 pub struct Partitions {
-    gains: mpsc::UnboundedReceiver<Result<Partition>>,
+    assignments: mpsc::UnboundedReceiver<Result<Partition>>,
     _task: AbortOnDropHandle<()>,
 }
 
@@ -159,7 +159,7 @@ impl Partitions {
         let ended = || {
             Error::new(ErrorKind::Invalid, "wait for a partition", "the worker has left the group")
         };
-        self.gains.recv().await.ok_or_else(ended)?
+        self.assignments.recv().await.ok_or_else(ended)?
     }
 }
 
@@ -176,7 +176,7 @@ impl Client {
         group: impl TryInto<Key, Error: fmt::Display>,
         names: impl IntoIterator<Item: fmt::Display>,
     ) -> Result<PartitionGroup> {
-        let membership = self.rwlock(group)?.reader().clone().without_passing();
+        let membership = self.rwlock(group)?.reader().clone().without_handoff();
         let invalid = |detail: String| Err(membership.error(ErrorKind::Invalid, ATTEMPT, detail));
         let (mut partitions, mut seen) = (Vec::new(), BTreeSet::new());
         for name in names.into_iter().take(PartitionGroup::MAX_PARTITIONS + 1) {
@@ -185,7 +185,7 @@ impl Client {
                 return invalid(format!("the name {name:?} is empty or duplicated"));
             }
             let lock = self.mutex(format!("{}/{name}", membership.key()).as_str())?;
-            partitions.push((name, lock.without_passing()));
+            partitions.push((name, lock.without_handoff()));
         }
         if !(1..=PartitionGroup::MAX_PARTITIONS).contains(&partitions.len()) {
             return invalid(format!(
@@ -224,21 +224,21 @@ impl PartitionGroup {
     /// [`Partitions::next`].
     pub fn join(&self) -> Result<Partitions> {
         self.membership.handle().ensure_task()?;
-        let (group, (sender, gains)) = (self.clone(), mpsc::unbounded_channel());
+        let (group, (sender, assignments)) = (self.clone(), mpsc::unbounded_channel());
         let task = tokio::spawn(async move {
             let Err(error) = group.keep_share(&sender).await;
             let _ = sender.send(Err(error));
         });
-        Ok(Partitions { gains, _task: AbortOnDropHandle::new(task) })
+        Ok(Partitions { assignments, _task: AbortOnDropHandle::new(task) })
     }
 
     async fn keep_share(
         &self,
-        gains: &mpsc::UnboundedSender<Result<Partition>>,
+        assignments: &mpsc::UnboundedSender<Result<Partition>>,
     ) -> Result<Infallible> {
         let member = random::token()?;
-        let (mut joined, mut running) = (None::<Guard>, BTreeMap::<String, Work>::new());
-        let (mut report, mut is_in_trouble) = (WorkerReport::default(), false);
+        let (mut joined, mut running) = (None::<Guard>, BTreeMap::<String, PartitionTokens>::new());
+        let (mut report, mut is_failing) = (WorkerReport::default(), false);
         loop {
             self.membership.handle().ensure_task()?;
             running.retain(|_, work| !work.ended.is_cancelled());
@@ -260,9 +260,9 @@ impl PartitionGroup {
                     let Some(guard) = self.try_lock(lock).await? else { continue };
                     let (revoked, ended) = (guard.cancellation(), CancellationToken::new());
                     let ends = [revoked.clone(), ended.clone()].map(CancellationToken::drop_guard);
-                    let work = Work { revoked: revoked.clone().drop_guard(), ended };
+                    let work = PartitionTokens { revoked: revoked.clone().drop_guard(), ended };
                     running.insert(name.clone(), work);
-                    let _ = gains.send(Ok(Partition { guard, name, revoked, _ended: ends }));
+                    let _ = assignments.send(Ok(Partition { guard, name, revoked, _ended: ends }));
                     plan.wanted -= 1;
                 }
                 if let Some(note) = plan.join {
@@ -275,18 +275,18 @@ impl PartitionGroup {
                 Err(error) if !error.is_transient() && error.kind() != ErrorKind::Lost => {
                     return Err(error.clone());
                 }
-                Err(error) if !is_in_trouble => tracing::warn!("{}", self.unreachable(error)),
+                Err(error) if !is_failing => tracing::warn!("{}", self.unreachable(error)),
                 _ => {}
             }
-            is_in_trouble = pause.is_err();
-            tokio::time::sleep(pause.unwrap_or(PAUSE)).await;
+            is_failing = pause.is_err();
+            tokio::time::sleep(pause.unwrap_or(POLL_INTERVAL)).await;
         }
     }
 
     /// An unresponsive shard must not keep the worker from the other shards for a whole TTL.
     async fn try_lock(&self, lock: &Lock) -> Result<Option<Guard>> {
         let (keys, trying) = (std::slice::from_ref(lock.key()), Box::pin(lock.try_lock()));
-        self.client.with_response_timeout(keys, Some(ANSWER * 2), trying).await
+        self.client.with_response_timeout(keys, Some(RESPONSE_TIMEOUT * 2), trying).await
     }
 
     /// Like [`PartitionGroup::step`], for a stateless worker that holds a read lock on the group's
@@ -302,7 +302,13 @@ impl PartitionGroup {
         let Rebalance { release, acquire, wanted, .. } =
             self.decide(member, &report, &mut worker).await?;
         let release = if worker.share.is_some() { release } else { report.owned };
-        Ok(Rebalance { release, acquire, wanted, again: self.pause(), ..Rebalance::default() })
+        Ok(Rebalance {
+            release,
+            acquire,
+            wanted,
+            again: self.poll_interval(),
+            ..Rebalance::default()
+        })
     }
 
     /// Computes one step of [`PartitionGroup::join`] for a worker that manages its own locks.
@@ -327,7 +333,7 @@ impl PartitionGroup {
         worker: &mut Worker,
     ) -> Result<Rebalance> {
         let began = clock::now();
-        let line = match look(&self.membership, usize::MAX).await {
+        let line = match read_queue(&self.membership, usize::MAX).await {
             Err(error) if !error.is_transient() => return Err(error),
             line => line,
         };
@@ -338,9 +344,9 @@ impl PartitionGroup {
             is_joined: report.is_joined,
             owned: report.owned.iter().filter_map(|it| indexes.get(it).copied()).collect(),
             stopping: report.stopping.iter().filter_map(|it| indexes.get(it).copied()).collect(),
-            pause: self.pause(),
+            pause: self.poll_interval(),
         };
-        let (mut seen, mut trouble) = (BTreeMap::new(), line.as_ref().err().cloned());
+        let (mut seen, mut first_error) = (BTreeMap::new(), line.as_ref().err().cloned());
         let (searches, owned) =
             (worker.observe(&now), now.owned.iter().copied().collect::<BTreeSet<_>>());
         let hands_over = worker.share.is_some_and(|it| owned.len() - worker.adopted.len() > it);
@@ -350,8 +356,8 @@ impl PartitionGroup {
             match found {
                 Err(error) if !error.is_transient() => return Err(error),
                 found if !owned.contains(&at) => {
-                    seen.insert(at, found.as_ref().map_or(Seen::Unknown, see));
-                    trouble = trouble.or(found.err());
+                    seen.insert(at, found.as_ref().map_or(Seen::Unknown, classify));
+                    first_error = first_error.or(found.err());
                 }
                 Ok(line) if line.waiters.iter().any(Party::is_freeze) => {
                     frozen.insert(at);
@@ -368,7 +374,7 @@ impl PartitionGroup {
         }
         let plan = worker.plan(&now, &seen, clock::now().since(began));
         let names = |all: &[usize]| all.iter().map(|at| self.partitions[*at].0.clone()).collect();
-        let describe = |warning| self.describe(warning, &now, trouble.as_ref());
+        let describe = |warning| self.describe(warning, &now, first_error.as_ref());
         Ok(Rebalance {
             release: names(&plan.release),
             acquire: names(&plan.acquire),
@@ -380,8 +386,12 @@ impl PartitionGroup {
         })
     }
 
-    fn pause(&self) -> Duration {
-        if self.client.store().guarantees().answers_slowly { PAUSE * 10 } else { PAUSE }
+    fn poll_interval(&self) -> Duration {
+        if self.client.store().guarantees().answers_slowly {
+            POLL_INTERVAL * 10
+        } else {
+            POLL_INTERVAL
+        }
     }
 
     /// Reads the wanted partitions, each shard independently. Time may run out, so each `round`
@@ -391,16 +401,18 @@ impl PartitionGroup {
         is_wanted: impl Fn(usize) -> bool,
         round: usize,
     ) -> Vec<(usize, Result<Line>)> {
-        let until = clock::now() + SEARCH;
+        let until = clock::now() + SEARCH_TIMEOUT;
         let mut shards = BTreeMap::<usize, Vec<usize>>::new();
         for (at, lock) in self.locks().enumerate().filter(|(at, _)| is_wanted(*at)) {
             shards.entry(self.client.store().shard_of(lock.key())).or_default().push(at);
         }
         let read = |mut all: Vec<usize>| async move {
-            let (first, mut found) = (round.wrapping_mul(AT_ONCE) % all.len(), Vec::new());
+            let (first, mut found) =
+                (round.wrapping_mul(MAX_CONCURRENT_READS) % all.len(), Vec::new());
             all.rotate_left(first);
-            for some in all.chunks(AT_ONCE) {
-                let seen = join_all(some.iter().map(|at| look(&self.partitions[*at].1, 1))).await;
+            for some in all.chunks(MAX_CONCURRENT_READS) {
+                let seen =
+                    join_all(some.iter().map(|at| read_queue(&self.partitions[*at].1, 1))).await;
                 let is_down = seen.iter().all(Result::is_err);
                 found.extend(some.iter().copied().zip(seen));
                 if is_down || clock::now() > until {
@@ -416,11 +428,11 @@ impl PartitionGroup {
         &self,
         warning: Warning,
         now: &Situation<'_>,
-        trouble: Option<&Error>,
+        first_error: Option<&Error>,
     ) -> Option<String> {
         let (group, key) = (self.membership.key(), |at: usize| self.partitions[at].1.key());
         Some(match warning {
-            Warning::Unreachable => self.unreachable(trouble?),
+            Warning::Unreachable => self.unreachable(first_error?),
             Warning::Closed => {
                 let party = now.group.as_ref()?.obstacle?;
                 let how = if party.is_freeze() { "frozen" } else { "locked" };
@@ -456,7 +468,7 @@ impl PartitionGroup {
     }
 }
 
-fn see(partition: &Line) -> Seen {
+fn classify(partition: &Line) -> Seen {
     match partition.holders.first() {
         None => Seen::Free,
         Some(holder) if holder.is_freeze() => Seen::Frozen,
@@ -465,9 +477,13 @@ fn see(partition: &Line) -> Seen {
 }
 
 /// A quarantine may hide workers and owners, so it is treated as an error.
-async fn look(lock: &Lock, most: usize) -> Result<Line> {
+async fn read_queue(lock: &Lock, max_entries: usize) -> Result<Line> {
     let (handle, key) = (lock.handle(), lock.key());
-    let head = handle.shared.answered_within(ANSWER, "inspect", handle.store().head(key, most));
+    let head = handle.shared.with_timeout(
+        RESPONSE_TIMEOUT,
+        "inspect",
+        handle.store().head(key, max_entries),
+    );
     let line = head.await.map_err(|error| error.about(key))?.line;
     line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left)))
 }

@@ -15,10 +15,10 @@ use crate::lock::{Attempt, Lock};
 const ATTEMPT: &str = "lock a member of a pool";
 
 /// If a member does not respond within this time, members on other shards are tried.
-const HEDGE: Duration = Duration::from_millis(250);
+const HEDGE_DELAY: Duration = Duration::from_millis(250);
 /// After this long without a response, all members are tried, because cluster nodes also fail
 /// individually.
-const SILENCE: Duration = Duration::from_secs(2);
+const TRY_ALL_AFTER: Duration = Duration::from_secs(2);
 
 /// A set of interchangeable locks, such as staging servers or worker IDs. [`Guard::key`] identifies
 /// the one you acquired. See [the guide](crate::guide::pool).
@@ -119,44 +119,47 @@ impl Pool {
         let (all, handle) = (&self.members, self.members[0].handle());
         let is_sharded = all.iter().any(|member| !share_a_session(member, &all[0]));
         let (mut untried, mut open) = ((0..all.len()).collect::<Vec<_>>(), BTreeSet::new());
-        let (mut tries, mut silence) = (FuturesUnordered::new(), Duration::ZERO);
-        let (mut refusal, mut trouble) = (None, None);
+        let (mut tries, mut stalled_for) = (FuturesUnordered::new(), Duration::ZERO);
+        let (mut rejection, mut first_error) = (None, None);
         loop {
             let is_behind =
                 |at: usize| open.iter().any(|it: &usize| share_a_session(&all[at], &all[*it]));
-            let next = untried.iter().position(|at| silence >= SILENCE || !is_behind(*at));
+            let next =
+                untried.iter().position(|at| stalled_for >= TRY_ALL_AFTER || !is_behind(*at));
             if let Some(at) = next.map(|next| untried.remove(next)) {
                 open.insert(at);
                 tries.push(attempt(&all[at]).map(move |outcome| (at, outcome)));
             } else if open.is_empty() {
                 break;
-            } else if waits && (is_sharded || silence >= SILENCE) {
-                refusal = None;
+            } else if waits && (is_sharded || stalled_for >= TRY_ALL_AFTER) {
+                rejection = None;
                 break;
             }
-            let Some((at, outcome)) = handle.within(HEDGE, tries.next()).await?.flatten() else {
-                silence += HEDGE;
+            let Some((at, outcome)) = handle.within(HEDGE_DELAY, tries.next()).await?.flatten()
+            else {
+                stalled_for += HEDGE_DELAY;
                 continue;
             };
             open.remove(&at);
-            if is_sharded && outcome.is_err() && !silence.is_zero() {
+            if is_sharded && outcome.is_err() && !stalled_for.is_zero() {
                 // Each remaining member on an unresponsive shard would cost another timeout.
                 let is_elsewhere = |it: &usize| !share_a_session(&all[at], &all[*it]);
                 untried.retain(is_elsewhere);
                 open.retain(is_elsewhere);
             }
             if open.is_empty() {
-                silence = Duration::ZERO;
+                stalled_for = Duration::ZERO;
             }
             match outcome {
-                Ok(Attempt::Refused(ahead)) if at == 0 => refusal = Some(Attempt::Refused(ahead)),
+                Ok(Attempt::Refused(ahead)) if at == 0 => rejection = Some(Attempt::Refused(ahead)),
                 Ok(Attempt::Refused(_)) => {}
-                Err(error) if error.is_transient() => trouble = trouble.or(Some(error)),
+                Err(error) if error.is_transient() => first_error = first_error.or(Some(error)),
                 decided => return decided,
             }
         }
-        let silent = || handle.error(ErrorKind::Unavailable, ATTEMPT, "a member did not respond");
-        trouble.map_or_else(|| refusal.ok_or_else(silent), Err)
+        let no_response =
+            || handle.error(ErrorKind::Unavailable, ATTEMPT, "a member did not respond");
+        first_error.map_or_else(|| rejection.ok_or_else(no_response), Err)
     }
 
     /// Acquires any member, waiting as long as necessary.
@@ -198,8 +201,8 @@ impl Pool {
         let leaving = self.members.iter().map(|member| {
             let (handle, keys) = (member.handle(), std::slice::from_ref(member.key()));
             let is_own = own.is_some_and(|own| Arc::ptr_eq(own, &handle.shared));
-            let limit = if is_own { Duration::MAX } else { HEDGE * 4 };
-            handle.within(limit, handle.given_up_are_released(keys))
+            let limit = if is_own { Duration::MAX } else { HEDGE_DELAY * 4 };
+            handle.within(limit, handle.wait_for_releases(keys))
         });
         join_all(leaving).await;
         guard
@@ -222,7 +225,7 @@ impl Pool {
             return self.leave_others(outcome).await;
         }
         let wanted = self.members.iter().map(|member| (&**member.handle(), member.key()));
-        Err(handle.ran_out(wanted, wait, ATTEMPT, "no member was granted"))
+        Err(handle.wait_timeout_error(wanted, wait, ATTEMPT, "no member was granted"))
     }
 }
 

@@ -17,9 +17,9 @@ use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 
-use super::store_wide::{self, Found, RACE_PAUSES};
-use super::stored::{RUN_AGE, shortened};
-use crate::key_list::or_nothing;
+use super::store_wide::{self, CONFLICT_BACKOFF, ReadResult};
+use super::stored::{RUN_RETENTION_MS, truncated};
+use crate::key_list::default_if_unusable;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
@@ -28,7 +28,7 @@ const KIND: &str = "actions/1";
 const PAGES: usize = 8;
 const MAX_PER_KEY: usize = 20;
 /// Applies to an operator's name and reason.
-const MAX_TEXT: usize = 200;
+const MAX_TEXT_BYTES: usize = 200;
 /// The action has already taken effect, so its caller only waits this long for the log.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -131,7 +131,7 @@ pub(crate) struct StoredAction {
 impl StoredAction {
     /// An action without a time, which [`append`] then takes from the store's clock.
     pub(crate) fn new(kind: ActionKind, key: &Key, by: &str, reason: &str) -> Self {
-        let [by, reason] = [by, reason].map(|text| shortened(text, MAX_TEXT));
+        let [by, reason] = [by, reason].map(|text| truncated(text, MAX_TEXT_BYTES));
         Self {
             kind: kind.as_str().to_owned(),
             key: key.to_string(),
@@ -179,7 +179,8 @@ struct Page {
 
 impl Page {
     fn add(&mut self, new: StoredAction) {
-        self.actions.retain(|old| new.at.saturating_sub(old.until.unwrap_or(old.at)) <= RUN_AGE);
+        self.actions
+            .retain(|old| new.at.saturating_sub(old.until.unwrap_or(old.at)) <= RUN_RETENTION_MS);
         let mut count = 0;
         for old in self.actions.iter_mut().filter(|old| old.key == new.key) {
             if new.kind().zip(old.kind()).is_some_and(|(new, old)| new.ends(old)) {
@@ -195,7 +196,9 @@ impl Page {
 
     fn into_record(mut self) -> Option<Record> {
         loop {
-            if let Some(record) = records::record(KIND, &self, Duration::from_millis(RUN_AGE)) {
+            if let Some(record) =
+                records::record(KIND, &self, Duration::from_millis(RUN_RETENTION_MS))
+            {
                 return Some(record);
             }
             self.drop_one(|_| true)?;
@@ -238,10 +241,10 @@ pub(crate) async fn append(handle: &Handle, action: StoredAction) {
 }
 
 async fn write(handle: &Handle, mut action: StoredAction) -> Result<()> {
-    let (name, mut backoff) = (name(page_of(&action.key)), random::backoff(RACE_PAUSES));
+    let (name, mut backoff) = (name(page_of(&action.key)), random::backoff(CONFLICT_BACKOFF));
     let mut is_repeated = false;
     loop {
-        let Found { body, version, now, .. } =
+        let ReadResult { body, version, now, .. } =
             store_wide::read::<Page>(handle, &name, KIND).await?;
         if action.at == 0 {
             (action.at, action.until) = (now, action.until.map(|left| left.saturating_add(now)));
@@ -282,6 +285,6 @@ pub(crate) async fn of_shard(handle: &Handle) -> Result<Vec<OperatorAction>> {
 
 async fn read_page(handle: &Handle, page: usize) -> Result<Vec<OperatorAction>> {
     let found = store_wide::read::<Page>(handle, &name(page), KIND).await;
-    let page = or_nothing(found.map(|found| found.body))?.unwrap_or_default();
+    let page = default_if_unusable(found.map(|found| found.body))?.unwrap_or_default();
     Ok(page.actions.into_iter().filter_map(StoredAction::into_public).collect())
 }

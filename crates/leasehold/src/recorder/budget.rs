@@ -14,7 +14,7 @@ use leasehold_store::error::Result;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use super::store_wide::{self, Found};
+use super::store_wide::{self, ReadResult};
 use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
@@ -22,16 +22,16 @@ use crate::session::Handle;
 pub(crate) const NAME: &str = "leasehold:budget";
 const KIND: &str = "budget/1";
 
-const DEFAULT: u64 = 32 << 20;
-const SAMPLES: u64 = 128;
-const OVERHEAD: usize = 256;
+const DEFAULT_LIMIT_BYTES: u64 = 32 << 20;
+const SAMPLES_PER_BUDGET: u64 = 128;
+const RECORD_OVERHEAD_BYTES: usize = 256;
 
 const HOUR: u64 = 60 * 60 * 1000;
 /// A shortage is recorded this far ahead, so that a full store gets few writes.
-const SHORTAGE: u64 = HOUR / 6;
+const SHORTAGE_MARGIN_MS: u64 = HOUR / 6;
 /// How long a client caches the ledger, or the fact that the store is full.
-const FRESH: Duration = Duration::from_secs(5);
-const TRIES: usize = 8;
+const CACHE_TTL: Duration = Duration::from_secs(5);
+const MAX_ATTEMPTS: usize = 8;
 
 /// How much of the budget is left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,12 +65,12 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn limit(&self) -> u64 {
-        self.limit.unwrap_or(DEFAULT)
+        self.limit.unwrap_or(DEFAULT_LIMIT_BYTES)
     }
 
     pub(crate) fn used(&self, now: u64) -> u64 {
-        let living = self.samples.iter().filter(|sample| sample.2 >= now / HOUR);
-        living.fold(0, |sum, sample| sum.saturating_add(sample.1))
+        let live = self.samples.iter().filter(|sample| sample.2 >= now / HOUR);
+        live.fold(0, |sum, sample| sum.saturating_add(sample.1))
     }
 
     /// The room for `name`, ignoring its own sample. Otherwise sampled records would be limited
@@ -87,8 +87,8 @@ impl Ledger {
 
     /// Accounts for a record's size and retention, ignoring small changes.
     pub(super) fn charge(&mut self, name: &Key, bytes: usize, keep: Duration, now: u64) {
-        let (id, share) = (id_of(name), (self.limit() / SAMPLES).max(1));
-        let size = (bytes + name.as_str().len() + OVERHEAD) as u64;
+        let (id, share) = (id_of(name), (self.limit() / SAMPLES_PER_BUDGET).max(1));
+        let size = (bytes + name.as_str().len() + RECORD_OVERHEAD_BYTES) as u64;
         let is_sampled = id.saturating_mul(share) < size << 32 && millis(keep) > HOUR;
         let new = Sample(id, size.max(share), now.saturating_add(millis(keep)) / HOUR);
         let is_near =
@@ -108,7 +108,7 @@ impl Ledger {
             Room::Full => &mut self.full_until,
         };
         if *until < now {
-            *until = now.saturating_add(SHORTAGE);
+            *until = now.saturating_add(SHORTAGE_MARGIN_MS);
         }
     }
 }
@@ -118,7 +118,7 @@ fn id_of(name: &Key) -> u64 {
     hash(name.as_str()) >> 32
 }
 
-pub(crate) async fn read(handle: &Handle) -> Result<Found<Ledger>> {
+pub(crate) async fn read(handle: &Handle) -> Result<ReadResult<Ledger>> {
     store_wide::read(handle, NAME, KIND).await
 }
 
@@ -140,17 +140,17 @@ pub(crate) async fn refund(handle: &Handle, names: &[Key]) -> Result<()> {
 #[derive(Debug, Default)]
 pub(super) struct Budget {
     state: Mutex<BudgetState>,
-    turn: tokio::sync::Mutex<()>,
+    io_lock: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct BudgetState {
     /// `None` if this user cannot read the ledger.
-    found: Option<Found<Ledger>>,
+    found: Option<ReadResult<Ledger>>,
     /// Whether the version in `found` is known to be stale.
     is_outdated: bool,
     fresh_until: Moment,
-    refused_until: Moment,
+    store_full_until: Moment,
 }
 
 impl Budget {
@@ -162,7 +162,7 @@ impl Budget {
         if is_fresh() {
             return;
         }
-        let _turn = self.turn.lock().await;
+        let _io_guard = self.io_lock.lock().await;
         if !is_fresh()
             && let Err(error) = self.read(handle).await
         {
@@ -170,10 +170,10 @@ impl Budget {
         }
     }
 
-    async fn read(&self, handle: &Handle) -> Result<Found<Ledger>> {
+    async fn read(&self, handle: &Handle) -> Result<ReadResult<Ledger>> {
         let found = read(handle).await;
         let mut state = self.state.lock();
-        state.fresh_until = clock::now() + FRESH;
+        state.fresh_until = clock::now() + CACHE_TTL;
         if let Ok(found) = &found {
             (state.found, state.is_outdated) = (Some(found.clone()), false);
         }
@@ -183,7 +183,7 @@ impl Budget {
     /// The room for `name` according to the cache, or `None` if nothing is cached.
     pub(super) fn room(&self, name: &Key, now: u64) -> Option<Room> {
         let state = self.state.lock();
-        if clock::now() < state.refused_until {
+        if clock::now() < state.store_full_until {
             return Some(Room::Full);
         }
         Some(
@@ -191,8 +191,8 @@ impl Budget {
         )
     }
 
-    pub(super) fn note_refusal(&self) {
-        self.state.lock().refused_until = clock::now() + FRESH;
+    pub(super) fn note_store_full(&self) {
+        self.state.lock().store_full_until = clock::now() + CACHE_TTL;
     }
 
     /// Updates the ledger for a history write. Most changes leave the cached copy unchanged, and
@@ -202,7 +202,7 @@ impl Budget {
             ledger.since.get_or_insert(now);
             change(ledger);
         };
-        let is_needed = |found: &Found<Ledger>| changed(found, change).is_some();
+        let is_needed = |found: &ReadResult<Ledger>| changed(found, change).is_some();
         if self.state.lock().found.as_ref().is_some_and(is_needed)
             && let Err(error) = self.write(handle, change).await
         {
@@ -211,8 +211,8 @@ impl Budget {
     }
 
     async fn write(&self, handle: &Handle, change: impl Fn(&mut Ledger)) -> Result<bool> {
-        let _turn = self.turn.lock().await;
-        for _ in 0..TRIES {
+        let _io_guard = self.io_lock.lock().await;
+        for _ in 0..MAX_ATTEMPTS {
             let known = {
                 let state = self.state.lock();
                 state.found.clone().filter(|_| !state.is_outdated)
@@ -225,7 +225,7 @@ impl Budget {
             let Some(record) = records::record(KIND, &ledger, Record::MAX_KEEP) else { break };
             self.state.lock().is_outdated = true;
             if store_wide::write(handle, NAME, found.version, &record).await? {
-                self.state.lock().found = Some(Found { body: Some(ledger), ..found });
+                self.state.lock().found = Some(ReadResult { body: Some(ledger), ..found });
                 return Ok(true);
             }
         }
@@ -234,7 +234,7 @@ impl Budget {
 }
 
 /// Returns `None` if `change` had no effect.
-fn changed(found: &Found<Ledger>, change: impl Fn(&mut Ledger)) -> Option<Ledger> {
+fn changed(found: &ReadResult<Ledger>, change: impl Fn(&mut Ledger)) -> Option<Ledger> {
     let old = found.body.clone().unwrap_or_default();
     let mut new = old.clone();
     change(&mut new);
@@ -254,13 +254,16 @@ mod tests {
                 let name = Key::new(&format!("leasehold:history:order/{number}")).unwrap();
                 ledger.charge(&name, bytes, keep, now);
                 ledger.charge(&name, bytes, keep, now + HOUR);
-                total += (bytes + name.as_str().len() + OVERHEAD) as u64;
-                if ledger.used(now) >= DEFAULT {
+                total += (bytes + name.as_str().len() + RECORD_OVERHEAD_BYTES) as u64;
+                if ledger.used(now) >= DEFAULT_LIMIT_BYTES {
                     break;
                 }
             }
-            assert!(total.abs_diff(DEFAULT) < DEFAULT / 4, "{bytes}: {total}");
-            assert_eq!(ledger.samples.len() as u64, SAMPLES);
+            assert!(
+                total.abs_diff(DEFAULT_LIMIT_BYTES) < DEFAULT_LIMIT_BYTES / 4,
+                "{bytes}: {total}"
+            );
+            assert_eq!(ledger.samples.len() as u64, SAMPLES_PER_BUDGET);
             assert_eq!(ledger.used(now + millis(keep) + 2 * HOUR), 0);
         }
     }

@@ -13,19 +13,21 @@ use leasehold_store::error::Result;
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 
-use super::store_wide::{self, Found, RACE_PAUSES, RACES};
-use super::stored::{HOLD_AGE, HoldState, StoredHistory, StoredHold, StoredRun, id_of, shortened};
+use super::store_wide::{self, CONFLICT_BACKOFF, MAX_CONFLICT_ATTEMPTS, ReadResult};
+use super::stored::{
+    HOLD_RETENTION_MS, HoldState, StoredHistory, StoredHold, StoredRun, id_of, truncated,
+};
 use crate::records;
 use crate::session::Handle;
 
 const NAME: &str = "leasehold:incidents";
 const KIND: &str = "incidents/1";
 
-const LONGEST_TEXT: usize = 160;
-const LONGEST_CIRCLE: usize = 8;
-const MOST: usize = 400;
+const MAX_TEXT_BYTES: usize = 160;
+const MAX_CYCLE_LEN: usize = 8;
+const MAX_INCIDENTS: usize = 400;
 /// If a release is written this late, its holder may already have been reported dead.
-const LATE: u64 = 10_000;
+const LATE_RELEASE_MS: u64 = 10_000;
 
 /// The kind of an incident.
 // If two reports about a hold differ, the later variant wins.
@@ -99,7 +101,7 @@ impl StoredIncident {
             key: key.to_string(),
             at,
             seen: None,
-            owner: shortened(owner, LONGEST_TEXT),
+            owner: truncated(owner, MAX_TEXT_BYTES),
             code: None,
             signal: None,
             by: String::new(),
@@ -115,19 +117,19 @@ impl StoredIncident {
         Self { seen: Some(hold.until), ..death }
     }
 
-    fn of_a_hold(key: &Key, hold: &StoredHold) -> Option<Self> {
+    fn from_hold(key: &Key, hold: &StoredHold) -> Option<Self> {
         let kind = match hold.state {
             HoldState::Died => IncidentKind::Died,
             HoldState::Lost => IncidentKind::Lost,
             HoldState::Broken => IncidentKind::Broken,
             HoldState::Held | HoldState::Ended | HoldState::Released => return None,
         };
-        let [by, reason] = [&hold.by, &hold.reason].map(|text| shortened(text, LONGEST_TEXT));
+        let [by, reason] = [&hold.by, &hold.reason].map(|text| truncated(text, MAX_TEXT_BYTES));
         let incident = Self::new(id_of_hold(hold), kind, key, hold.until, &hold.owner);
         Some(Self { seen: hold.seen, by, reason, ..incident })
     }
 
-    fn of_a_run(key: &Key, run: &StoredRun) -> Option<Self> {
+    fn from_run(key: &Key, run: &StoredRun) -> Option<Self> {
         let kind = match run.ok {
             Some(true) => return None,
             Some(false) => IncidentKind::Failed,
@@ -142,8 +144,11 @@ impl StoredIncident {
     pub(super) fn deadlock(key: &Key, owner: &str, circle: &[(&Key, &Party)]) -> Self {
         let claims = circle.iter().filter_map(|(_, holder)| holder.claim.as_ref());
         let id = claims.map(id_of).fold(1, u64::wrapping_add);
-        let shown = circle.iter().take(LONGEST_CIRCLE).map(|(key, holder)| {
-            (shortened(key.as_str(), LONGEST_TEXT), shortened(holder.owner.as_str(), LONGEST_TEXT))
+        let shown = circle.iter().take(MAX_CYCLE_LEN).map(|(key, holder)| {
+            (
+                truncated(key.as_str(), MAX_TEXT_BYTES),
+                truncated(holder.owner.as_str(), MAX_TEXT_BYTES),
+            )
         });
         Self { circle: shown.collect(), ..Self::new(id, IncidentKind::Deadlock, key, 0, owner) }
     }
@@ -182,11 +187,11 @@ impl From<StoredIncident> for LogChange {
     }
 }
 
-pub(crate) fn all_of(key: &Key, history: &StoredHistory) -> Vec<LogChange> {
-    between(key, &StoredHistory::default(), history, 0)
+pub(crate) fn changes_for(key: &Key, history: &StoredHistory) -> Vec<LogChange> {
+    changes_between(key, &StoredHistory::default(), history, 0)
 }
 
-pub(super) fn between(
+pub(super) fn changes_between(
     key: &Key,
     old: &StoredHistory,
     new: &StoredHistory,
@@ -195,13 +200,13 @@ pub(super) fn between(
     let of_holds = new.holds.iter().filter_map(|hold| {
         let before = hold.find(true, old.holds.iter()).map(|at| old.holds[at].state);
         let was_doubted = match before {
-            Some(HoldState::Held) => now.saturating_sub(hold.until) > LATE,
+            Some(HoldState::Held) => now.saturating_sub(hold.until) > LATE_RELEASE_MS,
             state => matches!(state, Some(HoldState::Died | HoldState::Lost)),
         };
         match hold.state {
             state if before == Some(state) => None,
             HoldState::Released => was_doubted.then(|| LogChange::Retract(id_of_hold(hold))),
-            _ => StoredIncident::of_a_hold(key, hold).map(LogChange::from),
+            _ => StoredIncident::from_hold(key, hold).map(LogChange::from),
         }
     });
     let is_known = |run: &StoredRun| {
@@ -210,7 +215,7 @@ pub(super) fn between(
             .any(|it| (it.fence, it.began, it.ended) == (run.fence, run.began, run.ended))
     };
     let of_runs = new.runs.iter().filter(|run| !is_known(run));
-    let of_runs = of_runs.filter_map(|run| StoredIncident::of_a_run(key, run));
+    let of_runs = of_runs.filter_map(|run| StoredIncident::from_run(key, run));
     of_holds.chain(of_runs.map(LogChange::from)).collect()
 }
 
@@ -222,8 +227,8 @@ pub(super) fn dropped_deaths(
     now: u64,
 ) -> Vec<LogChange> {
     let death = |(at, hold): (usize, &StoredHold)| {
-        let is_dropped = hold.goes_on() && hold.find(true, kept.holds.iter()).is_none();
-        let lapsed = hold.lapsed_by().filter(|lapsed| is_dropped && *lapsed < now)?;
+        let is_dropped = hold.is_active() && hold.find(true, kept.holds.iter()).is_none();
+        let lapsed = hold.expired_by().filter(|lapsed| is_dropped && *lapsed < now)?;
         let next = whole.successor(at)?.began?;
         Some(StoredIncident::death(key, hold, lapsed.min(next)).into())
     };
@@ -267,16 +272,19 @@ impl IncidentLog {
                 && known.is_like(&new)
                 && (known.first()..=known.at).contains(&new.at)
         };
-        if now.saturating_sub(new.at) <= HOLD_AGE && !self.incidents.iter().any(has_counted) {
+        if now.saturating_sub(new.at) <= HOLD_RETENTION_MS
+            && !self.incidents.iter().any(has_counted)
+        {
             self.incidents.insert(self.incidents.partition_point(|known| known.at <= new.at), new);
         }
     }
 
     fn record(&mut self, now: u64) -> Option<Record> {
-        self.incidents.retain(|known| now.saturating_sub(known.at) <= HOLD_AGE);
+        self.incidents.retain(|known| now.saturating_sub(known.at) <= HOLD_RETENTION_MS);
         loop {
-            let fits = self.incidents.len() <= MOST;
-            let record = fits.then(|| records::record(KIND, self, Duration::from_millis(HOLD_AGE)));
+            let fits = self.incidents.len() <= MAX_INCIDENTS;
+            let record =
+                fits.then(|| records::record(KIND, self, Duration::from_millis(HOLD_RETENTION_MS)));
             match record.flatten() {
                 None if !self.incidents.is_empty() => self.make_room(),
                 record => return record,
@@ -302,7 +310,7 @@ impl IncidentLog {
     }
 }
 
-pub(crate) async fn read(handle: &Handle) -> Result<Found<IncidentLog>> {
+pub(crate) async fn read(handle: &Handle) -> Result<ReadResult<IncidentLog>> {
     store_wide::read(handle, NAME, KIND).await
 }
 
@@ -311,12 +319,12 @@ pub(crate) async fn write(handle: &Handle, changes: &[LogChange]) -> Result<bool
     if changes.is_empty() {
         return Ok(true);
     }
-    let mut backoff = random::backoff(RACE_PAUSES);
-    for _ in 0..RACES {
-        let Found { body, is_damaged, version, now } = read(handle).await?;
+    let mut backoff = random::backoff(CONFLICT_BACKOFF);
+    for _ in 0..MAX_CONFLICT_ATTEMPTS {
+        let ReadResult { body, is_corrupt, version, now } = read(handle).await?;
         let old = body.unwrap_or_default();
         let mut log = old.clone();
-        for change in changes.iter().chain(is_damaged.then_some(&LogChange::Gap)) {
+        for change in changes.iter().chain(is_corrupt.then_some(&LogChange::Gap)) {
             log.apply(change, now);
         }
         let Some(record) = log.record(now).filter(|_| log != old) else { return Ok(true) };

@@ -4,12 +4,12 @@
 pub(crate) mod action_log;
 pub(crate) mod budget;
 pub(crate) mod incident_log;
-mod news;
 mod pace;
 mod reporter;
 pub(crate) mod statistics;
 mod store_wide;
 pub(crate) mod stored;
+mod updates;
 pub(crate) mod watch_list;
 mod writer;
 
@@ -22,25 +22,25 @@ use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Note, Party, Terms};
 use leasehold_store::store::Store;
 
 use self::incident_log::StoredIncident;
-use self::news::{HoldReport, News, PACE, local};
-use self::stored::{HoldState, REFRESH, StoredHold, StoredRun, id_of};
-use self::writer::{Backlog, MOST_KEYS, Writer, WriterState};
+use self::stored::{HoldState, REFRESH_INTERVALS, StoredHold, StoredRun, id_of};
+use self::updates::{HoldReport, PendingUpdates, WRITE_INTERVAL, local};
+use self::writer::{Backlog, MAX_PENDING_KEYS, Writer, WriterState};
 use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
 
 /// Lets a short hold's start and end share one write.
-const BEGUN: Duration = Duration::from_millis(50);
+const START_WRITE_DELAY: Duration = Duration::from_millis(50);
 /// Shorter holds have too few renewals for TTL advice.
-const LONG: Duration = Duration::from_secs(10);
+const MIN_HOLD_FOR_STATISTICS: Duration = Duration::from_secs(10);
 /// A client prefetches the history of its first few keys while claiming them, so a process that
 /// takes one lock and exits only needs a write, concurrent with its release.
-const READ_AHEAD: usize = 8;
-const PATIENCE: Duration = Duration::from_secs(2);
+const MAX_READ_AHEAD_KEYS: usize = 8;
+const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Shorter, because runs are recorded by default.
-const RUN_PATIENCE: Duration = Duration::from_secs(1);
+const RUN_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// If a hold ends soon after it starts, its end is written within this time of its start.
-pub(crate) const LAG: Duration = Duration::from_millis(1250);
+pub(crate) const MAX_END_WRITE_LAG: Duration = Duration::from_millis(1250);
 
 /// A recorder shared by one or more clients. On drop, its tasks flush and exit.
 pub(crate) struct Recorder(Arc<Writer>, Scope);
@@ -68,7 +68,7 @@ impl Recorder {
         self.1 == Scope::Everything
     }
 
-    pub(crate) fn expect(&self, key: &Key) {
+    pub(crate) fn on_claim_start(&self, key: &Key) {
         if !self.needs_a_session() {
             self.read_ahead(key);
         }
@@ -81,20 +81,21 @@ impl Recorder {
 
     fn read_ahead(&self, key: &Key) {
         let mut state = self.0.state.lock();
-        let is_early = state.read_ahead < READ_AHEAD;
+        let is_early = state.read_ahead < MAX_READ_AHEAD_KEYS;
         state.read_ahead += usize::from(is_early);
         drop(state);
         if is_early {
-            self.0.note(key, false, |backlog| backlog.reads_ahead = true);
+            self.0.update_backlog(key, false, |backlog| backlog.reads_ahead = true);
         }
     }
 
-    pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, asked: Moment) -> RecordedHold {
+    pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, requested_at: Moment) -> RecordedHold {
         let (handle, entry) = (Arc::clone(hold.handle()), Arc::clone(hold.entry()));
         if self.needs_a_session() {
             self.read_ahead(&entry.claim.key);
         }
-        let hold = beginning(&entry.claim, Some(hold.fence()), &handle.settings().terms, asked);
+        let hold =
+            started_hold(&entry.claim, Some(hold.fence()), &handle.settings().terms, requested_at);
         self.report(&entry.claim.key, hold.clone(), Some(&entry));
         RecordedHold { recorder: Arc::clone(self), handle, entry, hold: hold.into() }
     }
@@ -104,23 +105,25 @@ impl Recorder {
         claim: &Claim,
         fence: Option<Fence>,
         terms: &Terms,
-        asked: Moment,
+        requested_at: Moment,
     ) {
-        self.report(&claim.key, beginning(claim, fence, terms, asked), None);
+        self.report(&claim.key, started_hold(claim, fence, terms, requested_at), None);
     }
 
     /// Records a detached hold's renewal. A minute's renewals share one write.
     pub(crate) fn renewed(&self, claim: &Claim, ttl: Duration) {
         let state = self.0.state.lock();
         // Leave half of the backlog for new holds.
-        let has_room = state.keys.len() < MOST_KEYS / 2 || state.keys.contains_key(&claim.key);
+        let has_room =
+            state.keys.len() < MAX_PENDING_KEYS / 2 || state.keys.contains_key(&claim.key);
         drop(state);
         let (id, now) = (id_of(&claim.id), clock::now());
         let hold =
             StoredHold { id, until: local(now), ttl: Some(millis(ttl)), ..StoredHold::default() };
-        let report = HoldReport { hold, entry: None, due: now + REFRESH.0, is_written: false };
+        let report =
+            HoldReport { hold, entry: None, due: now + REFRESH_INTERVALS.0, is_written: false };
         if has_room {
-            self.0.note(&claim.key, false, |backlog| backlog.news.add_hold(report));
+            self.0.update_backlog(&claim.key, false, |backlog| backlog.updates.add_hold(report));
         }
     }
 
@@ -138,14 +141,14 @@ impl Recorder {
 
     pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
         let (state, by, reason) = (HoldState::Broken, by.to_owned(), reason.to_owned());
-        let hold = of_party(holder, local(clock::now()));
+        let hold = hold_from_party(holder, local(clock::now()));
         self.report(key, StoredHold { state, by, reason, ..hold }, None);
     }
 
-    pub(crate) fn ran(&self, key: &Key, run: StoredRun) {
+    pub(crate) fn record_run(&self, key: &Key, run: StoredRun) {
         // Delay slightly, so that the release that follows shares the write.
-        let due = clock::now() + BEGUN;
-        self.0.note(key, true, |backlog| backlog.news.add_run(run, due));
+        let due = clock::now() + START_WRITE_DELAY;
+        self.0.update_backlog(key, true, |backlog| backlog.updates.add_run(run, due));
         self.0.state.lock().last_run = clock::now();
     }
 
@@ -153,74 +156,75 @@ impl Recorder {
     /// retried in the background. An unsuccessful run also waits for its incident.
     pub(crate) async fn write_run(&self, key: &Key, is_incident: bool) {
         let writes =
-            self.0.state.lock().keys.get_mut(key).and_then(|it| it.write_now(RUN_PATIENCE));
+            self.0.state.lock().keys.get_mut(key).and_then(|it| it.write_now(RUN_WRITE_TIMEOUT));
         let Some(writes) = writes else { return };
-        let (end, reporter) = (clock::now() + RUN_PATIENCE, &self.0.shard_of(key).reporter);
+        let (end, reporter) = (clock::now() + RUN_WRITE_TIMEOUT, &self.0.shard_of(key).reporter);
         if is_incident {
-            reporter.hurry(end);
+            reporter.expedite(end);
         }
         let is_done = |state: &WriterState| {
             state.keys.get(key).is_none_or(|it| it.writes >= writes)
                 && (!is_incident || reporter.is_done())
         };
-        self.until(end, is_done).await;
+        self.wait_until(end, is_done).await;
     }
 
     fn report(&self, key: &Key, hold: StoredHold, entry: Option<&Arc<Entry>>) {
-        let (now, is_end) = (clock::now(), !hold.goes_on());
-        self.0.note(key, is_end, |backlog| {
+        let (now, is_end) = (clock::now(), !hold.is_active());
+        self.0.update_backlog(key, is_end, |backlog| {
             let due = match (is_end, now < backlog.paid) {
                 (true, _) => now,
-                (false, false) => now + BEGUN,
+                (false, false) => now + START_WRITE_DELAY,
                 // On a busy key, most holds are over before the next write.
-                (false, true) => now + PACE,
+                (false, true) => now + WRITE_INTERVAL,
             };
             let entry = entry.cloned();
-            backlog.news.add_hold(HoldReport { hold, entry, due, is_written: false });
+            backlog.updates.add_hold(HoldReport { hold, entry, due, is_written: false });
         });
     }
 
     pub(crate) fn forget(&self, key: &Key) {
         if let Some(backlog) = self.0.state.lock().keys.get_mut(key) {
-            backlog.news = News::default();
+            backlog.updates = PendingUpdates::default();
         }
     }
 
     pub(crate) fn has_guards(&self) -> bool {
-        self.0.state.lock().keys.values().any(|backlog| backlog.news.has_a_guard())
+        self.0.state.lock().keys.values().any(|backlog| backlog.updates.has_a_guard())
     }
 
     /// Waits until the holds on `key` that have ended so far are written.
     pub(crate) async fn written(&self, key: &Key) {
         let writes = self.0.state.lock().keys.get(key).map(|backlog| {
-            backlog.writes + u64::from(backlog.is_writing) + u64::from(backlog.news.has_an_end())
+            backlog.writes + u64::from(backlog.is_writing) + u64::from(backlog.updates.has_an_end())
         });
         let Some(writes) = writes else { return };
         let is_done =
             |state: &WriterState| state.keys.get(key).is_none_or(|it| it.writes >= writes);
-        self.until(clock::now() + PATIENCE, is_done).await;
+        self.wait_until(clock::now() + WRITE_TIMEOUT, is_done).await;
     }
 
     pub(crate) async fn flush(&self) {
-        hurry(&mut self.0.state.lock());
+        expedite(&mut self.0.state.lock());
         let reporters = || self.0.shards.iter().map(|shard| &shard.reporter);
         for reporter in reporters() {
-            reporter.hurry(clock::now() + PATIENCE);
+            reporter.expedite(clock::now() + WRITE_TIMEOUT);
         }
         let is_done = |state: &WriterState| {
-            let is_given_up = |it: &Backlog| self.1 == Scope::Runs && it.hangs(RUN_PATIENCE);
+            let is_given_up =
+                |it: &Backlog| self.1 == Scope::Runs && it.is_stalled(RUN_WRITE_TIMEOUT);
             state.keys.values().all(|backlog| !backlog.is_urgent() || is_given_up(backlog))
                 && reporters().all(|reporter| reporter.is_done())
         };
         // Unless the user enabled history, wait only once for a hung write.
         let end = match self.1 {
-            Scope::Runs => self.0.state.lock().last_run + RUN_PATIENCE,
-            Scope::Everything => clock::now() + PATIENCE,
+            Scope::Runs => self.0.state.lock().last_run + RUN_WRITE_TIMEOUT,
+            Scope::Everything => clock::now() + WRITE_TIMEOUT,
         };
-        self.until(end, is_done).await;
+        self.wait_until(end, is_done).await;
     }
 
-    async fn until(&self, end: Moment, is_done: impl Fn(&WriterState) -> bool) {
+    async fn wait_until(&self, end: Moment, is_done: impl Fn(&WriterState) -> bool) {
         loop {
             let mut progress = pin!(self.0.progress.notified());
             progress.as_mut().enable();
@@ -238,7 +242,7 @@ impl Drop for Recorder {
     fn drop(&mut self) {
         let mut state = self.0.state.lock();
         state.has_ended = true;
-        hurry(&mut state);
+        expedite(&mut state);
         drop(state);
         for shard in &self.0.shards {
             shard.reporter.end();
@@ -246,16 +250,21 @@ impl Drop for Recorder {
     }
 }
 
-fn hurry(state: &mut WriterState) {
+fn expedite(state: &mut WriterState) {
     let now = clock::now();
     for backlog in state.keys.values_mut() {
-        let writes = u64::from(backlog.is_writing) + u64::from(backlog.news.hurry(now));
+        let writes = u64::from(backlog.is_writing) + u64::from(backlog.updates.expedite(now));
         backlog.urgent_writes = backlog.writes + writes;
         backlog.wake.notify_one();
     }
 }
 
-fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) -> StoredHold {
+fn started_hold(
+    claim: &Claim,
+    fence: Option<Fence>,
+    terms: &Terms,
+    requested_at: Moment,
+) -> StoredHold {
     let now = clock::now();
     StoredHold {
         id: id_of(&claim.id),
@@ -265,13 +274,13 @@ fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) 
         note: claim.note.as_str().to_owned(),
         share: Some((claim.units(), claim.limit())).filter(|(_, limit)| *limit > 1),
         began: Some(local(now)),
-        waited: Some(millis(now.since(asked))),
+        waited: Some(millis(now.since(requested_at))),
         until: local(now),
         ..StoredHold::default()
     }
 }
 
-pub(crate) fn of_party(holder: &Party, now: u64) -> StoredHold {
+pub(crate) fn hold_from_party(holder: &Party, now: u64) -> StoredHold {
     StoredHold {
         id: holder.claim.as_ref().map(id_of).unwrap_or_default(),
         fence: holder.fence.map(Fence::get),
@@ -303,17 +312,19 @@ impl RecordedHold {
     /// Records the end of the hold. The write runs concurrently with the release.
     pub(crate) fn end(&self) {
         let (mut hold, now) = (self.hold.lock(), clock::now());
-        if !hold.goes_on() {
+        if !hold.is_active() {
             return;
         }
-        hold.state = if self.entry.is_good(now) { HoldState::Released } else { HoldState::Lost };
+        hold.state = if self.entry.is_valid(now) { HoldState::Released } else { HoldState::Lost };
         (hold.until, hold.ttl) = (local(now.min(self.entry.deadline())), None);
         let length =
             Duration::from_millis(local(now).saturating_sub(hold.began.unwrap_or_default()));
-        if length >= LONG {
-            let seen = statistics::of_a_hold(&self.handle, length);
+        if length >= MIN_HOLD_FOR_STATISTICS {
+            let seen = statistics::for_hold(&self.handle, length);
             let key = &self.entry.claim.key;
-            self.recorder.0.note(key, true, |backlog| backlog.news.add_experience(&seen));
+            self.recorder
+                .0
+                .update_backlog(key, true, |backlog| backlog.updates.add_experience(&seen));
         }
         self.report(&hold);
     }
@@ -328,9 +339,9 @@ impl RecordedHold {
 
     pub(crate) fn detach(&self) {
         let mut hold = self.hold.lock();
-        self.recorder
-            .0
-            .note(&self.entry.claim.key, false, |backlog| backlog.news.detach(&hold, clock::now()));
+        self.recorder.0.update_backlog(&self.entry.claim.key, false, |backlog| {
+            backlog.updates.detach(&hold, clock::now())
+        });
         // Makes the drop a no-op.
         hold.state = HoldState::Ended;
     }

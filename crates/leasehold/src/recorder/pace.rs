@@ -15,7 +15,7 @@ pub(super) const BURST: u64 = 120;
 pub(super) struct Pace(u64);
 
 impl Pace {
-    pub(super) fn pause(self, now: u64) -> Duration {
+    pub(super) fn write_delay(self, now: u64) -> Duration {
         Duration::from_millis(self.debt(now).saturating_sub(BURST * INTERVAL))
     }
 
@@ -26,7 +26,7 @@ impl Pace {
     }
 
     /// The debt is capped because some writes do not wait.
-    pub(super) fn pay(&mut self, now: u64) {
+    pub(super) fn count_write(&mut self, now: u64) {
         self.0 = now.saturating_add((self.debt(now) + INTERVAL).min((BURST + 5) * INTERVAL));
     }
 }

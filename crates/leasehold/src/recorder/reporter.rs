@@ -10,15 +10,15 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::incident_log::{self, LogChange};
-use super::news::{FAILURES, PACE, pause_after};
+use super::updates::{MAX_WRITE_FAILURES, WRITE_INTERVAL, retry_delay};
 use super::watch_list;
 use crate::clock;
 use crate::session::Handle;
 
 /// A key is watched once its hold has lasted this long, so most holds cost nothing.
-const WATCHED_AFTER: Duration = Duration::from_secs(1);
+const WATCH_DELAY: Duration = Duration::from_secs(1);
 /// Matches the incident log's capacity.
-const MOST_CHANGES: usize = 400;
+const MAX_PENDING_CHANGES: usize = 400;
 
 #[derive(Debug)]
 pub(super) struct Reporter {
@@ -46,13 +46,13 @@ struct Outbox {
 }
 
 impl Outbox {
-    fn owes(&self) -> bool {
+    fn must_flush(&self) -> bool {
         !self.changes.is_empty() || self.keys.values().any(|(_, is_detached)| *is_detached)
     }
 
     fn add(&mut self, changes: Vec<LogChange>) {
         self.changes.extend(changes);
-        let excess = self.changes.len().saturating_sub(MOST_CHANGES);
+        let excess = self.changes.len().saturating_sub(MAX_PENDING_CHANGES);
         self.changes.drain(..excess);
         self.has_a_gap |= excess > 0;
     }
@@ -82,7 +82,7 @@ impl Reporter {
     }
 
     pub(super) fn watch(self: &Arc<Self>, key: &Key, is_detached: bool) {
-        let due = clock::now() + WATCHED_AFTER;
+        let due = clock::now() + WATCH_DELAY;
         self.change(|outbox| {
             outbox.keys.entry(key.clone()).or_insert((due, false)).1 |= is_detached;
         });
@@ -92,7 +92,7 @@ impl Reporter {
         self.outbox.lock().keys.remove(key);
     }
 
-    pub(super) fn hurry(&self, until: Moment) {
+    pub(super) fn expedite(&self, until: Moment) {
         self.outbox.lock().urgent_until = until;
         self.wake.notify_one();
     }
@@ -104,7 +104,7 @@ impl Reporter {
 
     pub(super) fn is_done(&self) -> bool {
         let outbox = self.outbox.lock();
-        !outbox.has_a_task || !(outbox.is_writing || outbox.owes())
+        !outbox.has_a_task || !(outbox.is_writing || outbox.must_flush())
     }
 
     fn change(self: &Arc<Self>, change: impl FnOnce(&mut Outbox)) {
@@ -120,17 +120,17 @@ impl Reporter {
         }
     }
 
-    /// `rests` is when the delay after the last write is over.
-    fn next_step(&self, rests: Moment) -> ReporterStep {
+    /// `idle_until` is when the delay after the last write is over.
+    fn next_step(&self, idle_until: Moment) -> ReporterStep {
         let (mut outbox, now) = (self.outbox.lock(), clock::now());
-        let is_urgent = (outbox.has_ended || now < outbox.urgent_until) && outbox.owes();
+        let is_urgent = (outbox.has_ended || now < outbox.urgent_until) && outbox.must_flush();
         let of_changes = (!outbox.changes.is_empty()).then_some(now);
         let due = of_changes.or_else(|| outbox.keys.values().map(|(due, _)| *due).min());
-        if !is_urgent && (outbox.has_ended || (due.is_none() && rests <= now)) {
+        if !is_urgent && (outbox.has_ended || (due.is_none() && idle_until <= now)) {
             outbox.has_a_task = false;
             return ReporterStep::End;
         }
-        let next = due.map_or(rests, |due| due.max(rests));
+        let next = due.map_or(idle_until, |due| due.max(idle_until));
         if !is_urgent && now < next {
             return ReporterStep::Sleep(next);
         }
@@ -154,7 +154,7 @@ impl Reporter {
         for error in logged.as_ref().err().into_iter().chain(listed.as_ref().err()) {
             tracing::debug!(%error, "could not record incidents");
         }
-        let may_repeat = failures + 1 < if is_urgent { 2 } else { FAILURES };
+        let may_repeat = failures + 1 < if is_urgent { 2 } else { MAX_WRITE_FAILURES };
         let is_logged = matches!(logged, Ok(true));
         let logs_again =
             !is_logged && may_repeat && logged.err().is_none_or(|it| it.is_transient());
@@ -181,9 +181,9 @@ struct ReporterTask(Option<Arc<Reporter>>);
 
 impl ReporterTask {
     async fn run(mut self) {
-        let (mut rests, mut failures) = (Moment::ORIGIN, 0);
+        let (mut idle_until, mut failures) = (Moment::ORIGIN, 0);
         while let Some(reporter) = &self.0 {
-            match reporter.next_step(rests) {
+            match reporter.next_step(idle_until) {
                 ReporterStep::End => self.0 = None,
                 ReporterStep::Sleep(until) => {
                     let woken = reporter.wake.notified();
@@ -191,7 +191,7 @@ impl ReporterTask {
                 }
                 ReporterStep::Write(batch) => {
                     failures = Box::pin(reporter.write(batch, failures)).await;
-                    rests = clock::now() + pause_after(failures).max(PACE);
+                    idle_until = clock::now() + retry_delay(failures).max(WRITE_INTERVAL);
                 }
             }
         }

@@ -15,9 +15,9 @@ pub(crate) const KIND: &str = "experience/1";
 pub(crate) const LIST_KIND: &str = "experiences/1";
 
 /// The retention after the last hold.
-pub(super) const KEEP: Duration = Duration::from_hours(24 * 90);
+pub(super) const RETENTION: Duration = Duration::from_hours(24 * 90);
 
-pub(super) const BYTES: usize = 300;
+pub(super) const TYPICAL_RECORD_BYTES: usize = 300;
 
 /// An index of the keys that have statistics, which avoids listing the store's records.
 #[derive(Default, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub(crate) fn name(key: &Key) -> Option<Key> {
 }
 
 /// Statistics for one hold, including all of the session's renewals since the last call.
-pub(crate) fn of_a_hold(handle: &Handle, held: Duration) -> Experience {
+pub(crate) fn for_hold(handle: &Handle, held: Duration) -> Experience {
     let ttl = Some(handle.settings().timing.ttl());
     let mut lengths = Durations::default();
     lengths.add(held);
@@ -65,7 +65,7 @@ pub(crate) async fn add<'a>(
         let mut seen =
             kept.map(Experience::from).or_else(|| may_create.then(Experience::default))?;
         seen.merge(new);
-        records::record(KIND, &StoredExperience::from(seen), KEEP)
+        records::record(KIND, &StoredExperience::from(seen), RETENTION)
     });
     let with_key = |kept: Option<ExperiencedKeys>| {
         let mut keys = kept.unwrap_or_default().keys;
@@ -74,7 +74,7 @@ pub(crate) async fn add<'a>(
         }
         keys.push(key.as_str().to_owned());
         let without = |first: usize| ExperiencedKeys { keys: keys[first..].to_vec() };
-        (0..keys.len()).find_map(|first| records::record(LIST_KIND, &without(first), KEEP))
+        (0..keys.len()).find_map(|first| records::record(LIST_KIND, &without(first), RETENTION))
     };
     let listing = records::change(handle_of(&list), &list, LIST_KIND, with_key);
     let (added, listed) = futures::join!(adding, listing);

@@ -15,15 +15,15 @@ use crate::session::Handle;
 const ATTEMPT: &str = "read the record of";
 
 /// Many shared holds may end simultaneously, so conflicts are common.
-pub(super) const RACES: usize = 64;
-pub(super) const RACE_PAUSES: (Duration, Duration) =
+pub(super) const MAX_CONFLICT_ATTEMPTS: usize = 64;
+pub(super) const CONFLICT_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(2), Duration::from_millis(100));
 
 #[derive(Debug, Clone)]
-pub(crate) struct Found<T> {
+pub(crate) struct ReadResult<T> {
     /// `None` if the record is missing or corrupt.
     pub(crate) body: Option<T>,
-    pub(crate) is_damaged: bool,
+    pub(crate) is_corrupt: bool,
     pub(super) version: Option<Version>,
     /// The store's time, in Unix milliseconds.
     pub(crate) now: u64,
@@ -42,18 +42,23 @@ pub(super) async fn read<T: DeserializeOwned>(
     handle: &Handle,
     name: &str,
     kind: &str,
-) -> Result<Found<T>> {
+) -> Result<ReadResult<T>> {
     let key = key(handle, name)?;
     let reading = records::reading(handle, &key).await?;
     let bytes = reading.written.as_ref().map_or(&[][..], |written| &written.value[..]);
-    let (body, is_damaged) = match records::parse(bytes, kind) {
+    let (body, is_corrupt) = match records::parse(bytes, kind) {
         Ok(body) => (body, false),
         Err(_) if records::primitive(bytes).is_none() => (None, true),
         Err(_) if records::parse::<AnyBody>(bytes, kind).is_ok() => (None, true),
         Err((kind, detail)) => return Err(handle.error(kind, ATTEMPT, detail).about(&key)),
     };
     let now = millis(reading.at.unwrap_or_else(clock::wall));
-    Ok(Found { body, is_damaged, version: reading.written.map(|written| written.version), now })
+    Ok(ReadResult {
+        body,
+        is_corrupt,
+        version: reading.written.map(|written| written.version),
+        now,
+    })
 }
 
 /// Returns `false` if the record's version has changed.

@@ -16,29 +16,30 @@ use crate::session::Handle;
 pub(crate) const KIND: &str = "history/1";
 
 /// A record keeps this many holds and this many runs.
-pub(crate) const KEPT: usize = 50;
-const KEPT_BESIDE_RUNS: usize = 10;
+pub(crate) const MAX_ENTRIES: usize = 50;
+const MIN_HOLDS_WITH_RUNS: usize = 10;
 
 const DAY: u64 = 24 * 60 * 60 * 1000;
-pub(crate) const HOLD_AGE: u64 = 30 * DAY;
+pub(crate) const HOLD_RETENTION_MS: u64 = 30 * DAY;
 /// Many keys, such as order IDs, are held only once.
-const SINGLE_AGE: u64 = 8 * DAY;
+const SINGLE_HOLD_RETENTION_MS: u64 = 8 * DAY;
 /// A job may run only once a year.
-pub(super) const RUN_AGE: u64 = 400 * DAY;
+pub(super) const RUN_RETENTION_MS: u64 = 400 * DAY;
 /// How long a hold's end is kept while waiting for another process to write its start.
-const END_AGE: u64 = 60_000;
+const UNMATCHED_END_RETENTION_MS: u64 = 60_000;
 
 /// The range of intervals at which an active hold is rewritten. This determines how precisely a
 /// holder's death is dated.
-pub(super) const REFRESH: (Duration, Duration) = (Duration::from_mins(1), Duration::from_mins(5));
-const REFRESH_DELAY: u64 = 10_000;
+pub(super) const REFRESH_INTERVALS: (Duration, Duration) =
+    (Duration::from_mins(1), Duration::from_mins(5));
+const MAX_REFRESH_DELAY_MS: u64 = 10_000;
 
 pub(super) fn refresh_after(age: u64) -> Duration {
-    Duration::from_millis(age / 4).clamp(REFRESH.0, REFRESH.1)
+    Duration::from_millis(age / 4).clamp(REFRESH_INTERVALS.0, REFRESH_INTERVALS.1)
 }
 
 /// Leaves room for the store's prefix.
-pub(crate) const LONGEST_NAME: usize = 200;
+pub(crate) const MAX_KEY_BYTES_IN_NAME: usize = 200;
 
 pub(crate) fn name(key: &Key) -> Option<Key> {
     name_under(records::HISTORY_OF, key)
@@ -46,11 +47,11 @@ pub(crate) fn name(key: &Key) -> Option<Key> {
 
 pub(crate) fn name_under(prefix: &str, key: &Key) -> Option<Key> {
     let whole = key.as_str();
-    let name = if whole.len() <= LONGEST_NAME {
+    let name = if whole.len() <= MAX_KEY_BYTES_IN_NAME {
         format!("{prefix}{whole}")
     } else {
         // Longer than any name without a hash, so it cannot collide with a short key.
-        format!("{prefix}{}#{:016x}", cut(whole, LONGEST_NAME), hash(whole))
+        format!("{prefix}{}#{:016x}", prefix_within(whole, MAX_KEY_BYTES_IN_NAME), hash(whole))
     };
     Key::new(&name).ok()
 }
@@ -65,17 +66,17 @@ pub(crate) async fn read(handle: &Handle, key: &Key) -> Result<(StoredHistory, u
     Ok((history, now))
 }
 
-fn cut(text: &str, most: usize) -> &str {
-    let end = (0..=most).rfind(|end| text.is_char_boundary(*end));
+fn prefix_within(text: &str, max_bytes: usize) -> &str {
+    let end = (0..=max_bytes).rfind(|end| text.is_char_boundary(*end));
     &text[..end.unwrap_or_default()]
 }
 
 /// Appends `…` if anything was removed, without exceeding the limit.
-pub(crate) fn shortened(text: &str, most: usize) -> String {
-    if text.len() <= most {
+pub(crate) fn truncated(text: &str, max_bytes: usize) -> String {
+    if text.len() <= max_bytes {
         text.to_owned()
     } else {
-        format!("{}…", cut(text, most - '…'.len_utf8()))
+        format!("{}…", prefix_within(text, max_bytes - '…'.len_utf8()))
     }
 }
 
@@ -156,15 +157,15 @@ pub(crate) struct StoredHold {
 }
 
 impl StoredHold {
-    pub(crate) fn goes_on(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.state == HoldState::Held
     }
 
     /// When an unfinished hold must have expired unless it is rewritten. A renewal may come one TTL
     /// after the last write, and then wait for the next write.
-    pub(crate) fn lapsed_by(&self) -> Option<u64> {
+    pub(crate) fn expired_by(&self) -> Option<u64> {
         let age = self.until.saturating_sub(self.began.unwrap_or(self.until));
-        let unwritten = millis(refresh_after(age)) + REFRESH_DELAY;
+        let unwritten = millis(refresh_after(age)) + MAX_REFRESH_DELAY_MS;
         Some(self.until.saturating_add(unwritten).saturating_add(self.ttl?.saturating_mul(2)))
     }
 
@@ -201,11 +202,11 @@ impl StoredHold {
         // A report without a start or a release comes from a client that found the hold already
         // gone.
         let is_noticed = new.began.is_none() && new.state < HoldState::Released;
-        self.until = match (self.goes_on(), new.state == HoldState::Held) {
+        self.until = match (self.is_active(), new.state == HoldState::Held) {
             (true, true) => self.until.max(new.until),
             (true, false) if is_noticed => {
                 self.seen = Some(self.until).filter(|_| self.began.is_some());
-                self.lapsed_by().map_or(new.until, |lapsed| lapsed.min(new.until))
+                self.expired_by().map_or(new.until, |lapsed| lapsed.min(new.until))
             }
             (true, false) => new.until,
             (false, true) => self.until,
@@ -218,7 +219,7 @@ impl StoredHold {
             (self.state, self.by, self.reason) = (new.state, new.by, new.reason);
             self.seen = if is_noticed { self.seen } else { new.seen };
         }
-        self.ttl = new.ttl.or(self.ttl).filter(|_| self.goes_on());
+        self.ttl = new.ttl.or(self.ttl).filter(|_| self.is_active());
     }
 }
 
@@ -270,7 +271,7 @@ pub(super) fn add_run(runs: &mut Vec<StoredRun>, mut new: StoredRun) {
         new.tries = new.tries.max(before.tries.saturating_add(1));
     }
     runs.insert(runs.partition_point(|run| run.began <= new.began), new);
-    runs.drain(..runs.len().saturating_sub(KEPT));
+    runs.drain(..runs.len().saturating_sub(MAX_ENTRIES));
 }
 
 /// A key's history. All lists are oldest first.
@@ -303,7 +304,7 @@ pub(crate) struct StoredHistory {
 
 impl StoredHistory {
     pub(crate) fn add_run(&mut self, run: StoredRun) {
-        if self.runs.len() + 1 >= KEPT {
+        if self.runs.len() + 1 >= MAX_ENTRIES {
             self.remember_oldest_gap();
         }
         add_run(&mut self.runs, run);
@@ -352,7 +353,7 @@ impl StoredHistory {
     /// Whether the holder would appear dead without this report.
     pub(super) fn is_ended_by(&self, new: &StoredHold, is_own: bool) -> bool {
         let known = new.find(is_own, self.holds.iter());
-        !new.goes_on() && known.is_some_and(|at| self.holds[at].goes_on())
+        !new.is_active() && known.is_some_and(|at| self.holds[at].is_active())
     }
 
     /// The first later hold that proves that the hold at index `at` has ended.
@@ -363,7 +364,7 @@ impl StoredHistory {
     /// The latest possible end of the hold at index `at`, given that it is gone at `now`.
     pub(crate) fn ended_by(&self, at: usize, now: u64) -> u64 {
         let next = self.successor(at).and_then(|next| next.began);
-        next.into_iter().chain(self.holds[at].lapsed_by()).fold(now, u64::min)
+        next.into_iter().chain(self.holds[at].expired_by()).fold(now, u64::min)
     }
 
     /// The time since which the record's limits have not dropped any hold.
@@ -374,21 +375,26 @@ impl StoredHistory {
             None if self.was_hot => now,
             None if self.left_out > 0 => first,
             // An earlier record with a single hold may have expired.
-            None => first.saturating_sub(SINGLE_AGE),
+            None => first.saturating_sub(SINGLE_HOLD_RETENTION_MS),
         };
-        cut.max(now.saturating_sub(HOLD_AGE)).min(now)
+        cut.max(now.saturating_sub(HOLD_RETENTION_MS)).min(now)
     }
 
     pub(crate) const fn may_lack_runs(&self) -> bool {
-        self.lacks_runs || self.runs.len() >= KEPT
+        self.lacks_runs || self.runs.len() >= MAX_ENTRIES
     }
 
     /// The time since which no run is missing, or `None` if there are no runs.
     pub(crate) fn runs_since(&self, now: u64) -> Option<u64> {
         let first = self.runs.first()?.began;
         // A reader adds the job's last run, which may displace the first one.
-        let second = self.runs.get(1).filter(|_| self.runs.len() >= KEPT).map(|run| run.began);
-        Some(second.unwrap_or(if self.lacks_runs { first } else { now.saturating_sub(RUN_AGE) }))
+        let second =
+            self.runs.get(1).filter(|_| self.runs.len() >= MAX_ENTRIES).map(|run| run.began);
+        Some(second.unwrap_or(if self.lacks_runs {
+            first
+        } else {
+            now.saturating_sub(RUN_RETENTION_MS)
+        }))
     }
 
     /// Whether the key was held just once, without incident, as is typical for an order ID.
@@ -399,13 +405,13 @@ impl StoredHistory {
             && self.left_out == 0
     }
 
-    pub(super) fn pause(&self, now: u64) -> Duration {
-        self.paid.pause(now)
+    pub(super) fn write_delay(&self, now: u64) -> Duration {
+        self.paid.write_delay(now)
     }
 
-    pub(super) fn pay(&mut self, now: u64) {
-        self.paid.pay(now);
-        let pause = millis(self.pause(now));
+    pub(super) fn count_write(&mut self, now: u64) {
+        self.paid.count_write(now);
+        let pause = millis(self.write_delay(now));
         if pause > 0 {
             // A process that exits during the delay writes nothing.
             (self.was_hot, self.cut) = (true, self.cut.max(Some(now.saturating_add(pause))));
@@ -413,56 +419,58 @@ impl StoredHistory {
     }
 
     pub(super) fn expire(&mut self, now: u64) {
-        let is_young = |time: u64, age: u64| now.saturating_sub(time) <= age;
-        self.runs.retain(|run| is_young(run.ended.unwrap_or(run.began), RUN_AGE));
-        self.ends.retain(|end| is_young(end.until, END_AGE));
-        self.ends.drain(..self.ends.len().saturating_sub(KEPT));
-        while let Some(at) = self.holds.iter().position(|hold| !is_young(hold.until, HOLD_AGE)) {
-            self.drop_the_hold(at, now);
+        let is_recent = |time: u64, age: u64| now.saturating_sub(time) <= age;
+        self.runs.retain(|run| is_recent(run.ended.unwrap_or(run.began), RUN_RETENTION_MS));
+        self.ends.retain(|end| is_recent(end.until, UNMATCHED_END_RETENTION_MS));
+        self.ends.drain(..self.ends.len().saturating_sub(MAX_ENTRIES));
+        while let Some(at) =
+            self.holds.iter().position(|hold| !is_recent(hold.until, HOLD_RETENTION_MS))
+        {
+            self.drop_hold_at(at, now);
         }
-        while self.holds.len() > KEPT {
-            self.drop_a_hold(now);
+        while self.holds.len() > MAX_ENTRIES {
+            self.drop_oldest_hold(now);
         }
     }
 
     /// Prefers a hold that is finished and expects no further report.
-    fn drop_a_hold(&mut self, now: u64) {
+    fn drop_oldest_hold(&mut self, now: u64) {
         let is_over = |at: &usize| {
-            let has_lapsed = self.holds[*at].lapsed_by().is_none_or(|lapsed| lapsed < now);
-            !self.holds[*at].goes_on() || (has_lapsed && self.successor(*at).is_some())
+            let has_lapsed = self.holds[*at].expired_by().is_none_or(|lapsed| lapsed < now);
+            !self.holds[*at].is_active() || (has_lapsed && self.successor(*at).is_some())
         };
         let at = (0..self.holds.len().div_ceil(2)).find(is_over).unwrap_or_default();
-        self.drop_the_hold(at, now);
+        self.drop_hold_at(at, now);
     }
 
-    fn drop_the_hold(&mut self, at: usize, now: u64) {
+    fn drop_hold_at(&mut self, at: usize, now: u64) {
         let hold = &self.holds[at];
         self.cut =
-            self.cut.max(Some(if hold.goes_on() { self.ended_by(at, now) } else { hold.until }));
+            self.cut.max(Some(if hold.is_active() { self.ended_by(at, now) } else { hold.until }));
         self.holds.remove(at);
         self.left_out = self.left_out.saturating_add(1);
     }
 
     /// Serializes as much as fits. Long strings are truncated first, so that one long note does not
     /// displace any holds.
-    pub(super) fn record(&mut self, most: usize, now: u64) -> Option<Record> {
-        let mut longest = 1024;
+    pub(super) fn record(&mut self, max_bytes: usize, now: u64) -> Option<Record> {
+        let mut max_text_bytes = 1024;
         loop {
             let record = records::record(KIND, self, self.keep());
             let is_small = record.is_some();
-            if let Some(record) = record.filter(|record| record.value().len() <= most) {
+            if let Some(record) = record.filter(|record| record.value().len() <= max_bytes) {
                 return Some(record);
             }
             // A record that may not grow drops its oldest entries instead.
             let rolls = is_small && self.holds.len().max(self.runs.len()) > 1;
-            if longest > 64 {
-                longest /= 2;
+            if max_text_bytes > 64 {
+                max_text_bytes /= 2;
             } else if !self.ends.is_empty() {
                 self.ends.remove(0);
-            } else if !self.runs.is_empty() && self.holds.len() > KEPT_BESIDE_RUNS {
-                self.drop_a_hold(now);
-            } else if longest > 16 && !rolls {
-                longest /= 2;
+            } else if !self.runs.is_empty() && self.holds.len() > MIN_HOLDS_WITH_RUNS {
+                self.drop_oldest_hold(now);
+            } else if max_text_bytes > 16 && !rolls {
+                max_text_bytes /= 2;
             } else if self.runs.len() > self.holds.len().max(1) {
                 self.remember_oldest_gap();
                 self.runs.remove(0);
@@ -470,13 +478,13 @@ impl StoredHistory {
             } else if self.holds.len() <= 1 {
                 return None;
             } else {
-                self.drop_a_hold(now);
+                self.drop_oldest_hold(now);
             }
-            self.cut_texts(longest);
+            self.truncate_strings(max_text_bytes);
         }
     }
 
-    fn cut_texts(&mut self, longest: usize) {
+    fn truncate_strings(&mut self, max_text_bytes: usize) {
         let of_holds = self
             .holds
             .iter_mut()
@@ -485,19 +493,19 @@ impl StoredHistory {
             .runs
             .iter_mut()
             .flat_map(|run| [&mut run.owner, &mut run.version, &mut run.reason]);
-        for text in of_holds.chain(of_runs).filter(|text| text.len() > longest) {
-            *text = shortened(text, longest);
+        for text in of_holds.chain(of_runs).filter(|text| text.len() > max_text_bytes) {
+            *text = truncated(text, max_text_bytes);
         }
     }
 
     fn keep(&self) -> Duration {
         Duration::from_millis(match &self.holds[..] {
-            _ if self.runs.len() > 1 => RUN_AGE,
+            _ if self.runs.len() > 1 => RUN_RETENTION_MS,
             // The job's own record has its last run, which the next runner adds again.
-            _ if !self.runs.is_empty() => HOLD_AGE,
-            [] => END_AGE,
-            [only] if self.left_out == 0 && !only.goes_on() => SINGLE_AGE,
-            _ => HOLD_AGE,
+            _ if !self.runs.is_empty() => HOLD_RETENTION_MS,
+            [] => UNMATCHED_END_RETENTION_MS,
+            [only] if self.left_out == 0 && !only.is_active() => SINGLE_HOLD_RETENTION_MS,
+            _ => HOLD_RETENTION_MS,
         })
     }
 }

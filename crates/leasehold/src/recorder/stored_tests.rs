@@ -57,7 +57,7 @@ fn a_long_reader_stays_beside_many_short_ones() {
     history.add(hold(200, HoldState::Released), true, false);
     history.expire(NOW);
     assert_eq!(history.holds[0].id, 151, "a writer proves the end of the reader");
-    history.expire(NOW + HOLD_AGE);
+    history.expire(NOW + HOLD_RETENTION_MS);
     assert_eq!((history.holds.len(), history.left_out), (0, 201));
 }
 
@@ -72,14 +72,14 @@ fn hostile_texts_take_no_hold_and_no_run_away() {
         history.expire(NOW);
         let mut job = history.clone();
         assert!(history.record(Record::MAX_BYTES, NOW).is_some());
-        assert_eq!((history.holds.len(), &*history.holds[0].owner), (KEPT, "web-1:4242"));
+        assert_eq!((history.holds.len(), &*history.holds[0].owner), (MAX_ENTRIES, "web-1:4242"));
         assert!(history.holds[0].note.ends_with('…'));
         for began in NOW..NOW + 60 {
             let run = StoredRun { owner: text.clone(), began, ..StoredRun::default() };
             add_run(&mut job.runs, run);
         }
         assert!(job.record(Record::MAX_BYTES, NOW).is_some());
-        assert_eq!(job.runs.len(), KEPT, "{letter:?}");
+        assert_eq!(job.runs.len(), MAX_ENTRIES, "{letter:?}");
     }
 }
 
@@ -87,13 +87,13 @@ fn hostile_texts_take_no_hold_and_no_run_away() {
 fn all_writers_together_write_once_a_second() {
     let (mut history, mut writes) = (StoredHistory::default(), 0);
     for now in (NOW..NOW + 600_000).step_by(10) {
-        if history.pause(now).is_zero() {
-            history.pay(now);
+        if history.write_delay(now).is_zero() {
+            history.count_write(now);
             writes += 1;
         }
     }
     assert_eq!((writes, history.was_hot), (BURST + 600, true));
-    assert!(history.pause(NOW - DAY).is_zero(), "the clock was set back");
+    assert!(history.write_delay(NOW - DAY).is_zero(), "the clock was set back");
 }
 
 #[test]

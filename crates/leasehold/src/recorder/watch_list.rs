@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 use super::incident_log::{self, LogChange, StoredIncident};
 use super::pace::Pace;
-use super::store_wide::{self, Found, RACE_PAUSES, RACES};
-use super::stored::{self, HOLD_AGE, id_of};
+use super::store_wide::{self, CONFLICT_BACKOFF, MAX_CONFLICT_ATTEMPTS, ReadResult};
+use super::stored::{self, HOLD_RETENTION_MS, id_of};
 use crate::records;
 use crate::session::Handle;
 
@@ -26,8 +26,8 @@ const KIND: &str = "watched/1";
 
 /// The list is split across this many records, by key hash.
 const PAGES: u64 = 4;
-const FEW: usize = 8;
-const MOST_CHECKS: usize = 64;
+const MAX_UNCHECKED_KEYS: usize = 8;
+const MAX_CHECKS_PER_WRITE: usize = 64;
 const HOUR: u64 = 60 * 60 * 1000;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -65,34 +65,43 @@ fn name(page: u64) -> String {
     format!("leasehold:incidents:watched:{page}")
 }
 
-pub(crate) async fn read(handle: &Handle) -> Result<Vec<Found<WatchPage>>> {
+pub(crate) async fn read(handle: &Handle) -> Result<Vec<ReadResult<WatchPage>>> {
     let page = |page| async move { store_wide::read(handle, &name(page), KIND).await };
     try_join_all((0..PAGES).map(page)).await
 }
 
-/// Adds keys to the list. An exiting process sets `insists` to rewrite keys that are already
+/// Adds keys to the list. An exiting process sets `force_rewrite` to rewrite keys that are already
 /// listed, so that a concurrent check cannot remove them.
-pub(super) async fn add(handle: &Handle, keys: &[Key], insists: bool) -> Result<()> {
+pub(super) async fn add(handle: &Handle, keys: &[Key], force_rewrite: bool) -> Result<()> {
     let page = |page| async move {
         let keys: BTreeSet<&str> =
             keys.iter().map(Key::as_str).filter(|key| hash(key) % PAGES == page).collect();
-        if keys.is_empty() { Ok(()) } else { add_to(handle, &name(page), &keys, insists).await }
+        if keys.is_empty() {
+            Ok(())
+        } else {
+            add_to(handle, &name(page), &keys, force_rewrite).await
+        }
     };
     join_all((0..PAGES).map(page)).await.into_iter().collect()
 }
 
-async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: bool) -> Result<()> {
-    let (mut backoff, mut checked) = (random::backoff(RACE_PAUSES), None);
-    for _ in 0..RACES {
-        let Found { body, is_damaged, version, now } =
+async fn add_to(
+    handle: &Handle,
+    name: &str,
+    keys: &BTreeSet<&str>,
+    force_rewrite: bool,
+) -> Result<()> {
+    let (mut backoff, mut checked) = (random::backoff(CONFLICT_BACKOFF), None);
+    for _ in 0..MAX_CONFLICT_ATTEMPTS {
+        let ReadResult { body, is_corrupt, version, now } =
             store_wide::read::<WatchPage>(handle, name, KIND).await?;
         let mut page = body.unwrap_or_default();
         let listed = page.keys.iter().filter(|(key, _)| keys.contains(key.as_str())).count();
-        if (listed >= keys.len() && !insists) || !page.paid.pause(now).is_zero() {
+        if (listed >= keys.len() && !force_rewrite) || !page.paid.write_delay(now).is_zero() {
             return Ok(());
         }
-        if checked.is_none() && page.keys.len() > FEW {
-            let count = (2 * keys.len() + 2).min(MOST_CHECKS).min(page.keys.len());
+        if checked.is_none() && page.keys.len() > MAX_UNCHECKED_KEYS {
+            let count = (2 * keys.len() + 2).min(MAX_CHECKS_PER_WRITE).min(page.keys.len());
             checked = Some(check(handle, &page.keys[..count]).await?);
         }
         for (entry, stays) in checked.iter().flatten() {
@@ -102,11 +111,12 @@ async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: boo
                 page.keys.extend(stays.then_some(entry));
             }
         }
-        page.paid.pay(now);
-        if !page.list(keys, now) || is_damaged || !page.paid.pause(now).is_zero() {
+        page.paid.count_write(now);
+        if !page.list(keys, now) || is_corrupt || !page.paid.write_delay(now).is_zero() {
             page.crowded_until = now.saturating_add(HOUR);
         }
-        let Some(record) = records::record(KIND, &page, Duration::from_millis(HOLD_AGE)) else {
+        let Some(record) = records::record(KIND, &page, Duration::from_millis(HOLD_RETENTION_MS))
+        else {
             break;
         };
         if store_wide::write(handle, name, version, &record).await? {
@@ -119,11 +129,11 @@ async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: boo
 
 /// Logs these keys' incidents, and returns whether each entry must stay listed.
 async fn check(handle: &Handle, entries: &[(String, u64)]) -> Result<Vec<((String, u64), bool)>> {
-    let looks = join_all(entries.iter().map(|(key, _)| look_at(handle, key))).await;
+    let results = join_all(entries.iter().map(|(key, _)| check_key(handle, key))).await;
     let (mut changes, mut checked) = (Vec::new(), Vec::new());
-    for (entry, look) in entries.iter().zip(looks) {
+    for (entry, result) in entries.iter().zip(results) {
         // This user may lack permission for the key.
-        let (found, stays) = look.unwrap_or((Vec::new(), true));
+        let (found, stays) = result.unwrap_or((Vec::new(), true));
         changes.extend(found);
         checked.push((entry.clone(), stays));
     }
@@ -131,16 +141,16 @@ async fn check(handle: &Handle, entries: &[(String, u64)]) -> Result<Vec<((Strin
 }
 
 /// Returns a key's incidents, and whether one of its holders may still be alive.
-async fn look_at(handle: &Handle, key: &str) -> Result<(Vec<LogChange>, bool)> {
+async fn check_key(handle: &Handle, key: &str) -> Result<(Vec<LogChange>, bool)> {
     let Ok(key) = Key::new(key) else { return Ok((Vec::new(), false)) };
     let (history, now) = stored::read(handle, &key).await?;
-    let (mut found, mut stays, mut line) = (incident_log::all_of(&key, &history), false, None);
-    for (at, hold) in history.holds.iter().enumerate().filter(|(_, hold)| hold.goes_on()) {
+    let (mut found, mut stays, mut line) = (incident_log::changes_for(&key, &history), false, None);
+    for (at, hold) in history.holds.iter().enumerate().filter(|(_, hold)| hold.is_active()) {
         // Until this time, the hold's end may still be written.
-        let lapsed = hold.lapsed_by().unwrap_or(hold.until.saturating_add(HOUR));
+        let lapsed = hold.expired_by().unwrap_or(hold.until.saturating_add(HOUR));
         if lapsed < now && line.is_none() {
             let inspecting = handle.store().inspect(&key);
-            line = Some(handle.shared.answered("inspect", inspecting).await?);
+            line = Some(handle.shared.with_ttl_timeout("inspect", inspecting).await?);
         }
         let mut claims = line.iter().flat_map(|line| &line.holders).filter_map(|it| it.claim);
         if now <= lapsed || claims.any(|claim| id_of(&claim) == hold.id) {

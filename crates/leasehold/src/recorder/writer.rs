@@ -15,29 +15,29 @@ use tokio::sync::{Notify, Semaphore};
 
 use super::budget::{Budget, Ledger, Room};
 use super::incident_log;
-use super::news::{FAILURES, News, PACE, local, pause_after};
 use super::reporter::Reporter;
 use super::statistics;
-use super::store_wide::{RACE_PAUSES, RACES};
+use super::store_wide::{CONFLICT_BACKOFF, MAX_CONFLICT_ATTEMPTS};
 use super::stored::{self, StoredHistory, StoredHold};
+use super::updates::{MAX_WRITE_FAILURES, PendingUpdates, WRITE_INTERVAL, local, retry_delay};
 use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
 /// Updates for additional keys are dropped.
-pub(super) const MOST_KEYS: usize = 20_000;
+pub(super) const MAX_PENDING_KEYS: usize = 20_000;
 /// Only applies if the client cannot read the budget ledger.
-const NEW_KEYS: u32 = 20_000;
+const MAX_NEW_KEYS_PER_DAY: u32 = 20_000;
 const DAY: Duration = Duration::from_hours(24);
 /// Leaves the store's capacity for locks.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT_WRITES: usize = 16;
 /// When the budget is full, a record may still grow by this many bytes to complete a hold. The
 /// Redis script `write.lua` allows the same amount.
-const FOR_AN_END: usize = 64;
+const HOLD_END_BYTES: usize = 64;
 
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
-    pub(super) news: News,
+    pub(super) updates: PendingUpdates,
     /// When this client's write throttle for the key has fully recovered.
     pub(super) paid: Moment,
     pub(super) writes: u64,
@@ -57,18 +57,18 @@ impl Backlog {
         self.writes < self.urgent_writes
     }
 
-    pub(super) fn hangs(&self, patience: Duration) -> bool {
-        self.is_writing && self.write_began + patience <= clock::now()
+    pub(super) fn is_stalled(&self, timeout: Duration) -> bool {
+        self.is_writing && self.write_began + timeout <= clock::now()
     }
 
     /// Skips the delay before the next write, and returns the value of `writes` to wait for.
-    /// Returns `None` if the last write failed or has taken longer than `patience`.
-    pub(super) fn write_now(&mut self, patience: Duration) -> Option<u64> {
+    /// Returns `None` if the last write failed or has taken longer than `timeout`.
+    pub(super) fn write_now(&mut self, timeout: Duration) -> Option<u64> {
         let now = clock::now();
-        if self.failures > 0 || self.hangs(patience) {
+        if self.failures > 0 || self.is_stalled(timeout) {
             return None;
         }
-        let writes = u64::from(self.is_writing) + u64::from(self.news.hurry(now));
+        let writes = u64::from(self.is_writing) + u64::from(self.updates.expedite(now));
         self.paid = self.paid.min(now);
         self.wake.notify_one();
         Some(self.writes + writes)
@@ -76,8 +76,8 @@ impl Backlog {
 
     /// When the next write may start, or `None` if nothing is pending.
     fn next_write(&self) -> Option<Moment> {
-        let due = self.news.due()?;
-        Some(if self.is_urgent() { due } else { due.max(self.paid - PACE) })
+        let due = self.updates.due()?;
+        Some(if self.is_urgent() { due } else { due.max(self.paid - WRITE_INTERVAL) })
     }
 }
 
@@ -95,7 +95,7 @@ pub(super) struct WriterState {
 #[derive(Debug)]
 pub(super) struct Writer {
     pub(super) store: Arc<dyn Store>,
-    pub(super) shards: Vec<WrittenShard>,
+    pub(super) shards: Vec<ShardWriter>,
     pub(super) state: Mutex<WriterState>,
     /// Notified when a write or task finishes.
     pub(super) progress: Arc<Notify>,
@@ -103,7 +103,7 @@ pub(super) struct Writer {
 }
 
 #[derive(Debug)]
-pub(super) struct WrittenShard {
+pub(super) struct ShardWriter {
     handle: Arc<Handle>,
     budget: Budget,
     pub(super) reporter: Arc<Reporter>,
@@ -120,13 +120,13 @@ struct Snapshot {
 
 impl Snapshot {
     /// Converts a local time to the store's.
-    const fn time(&self, of_news: u64) -> u64 {
-        self.clock.0.saturating_add(of_news).saturating_sub(local(self.clock.1))
+    const fn time(&self, local_time: u64) -> u64 {
+        self.clock.0.saturating_add(local_time).saturating_sub(local(self.clock.1))
     }
 }
 
 enum WriterStep {
-    Write(News),
+    Write(PendingUpdates),
     Sleep(Moment),
     End,
 }
@@ -152,22 +152,22 @@ impl Drop for KeyTask {
 impl Writer {
     pub(super) fn new(store: Arc<dyn Store>, handles: &[Arc<Handle>]) -> Self {
         let (state, progress) = (Mutex::default(), Arc::new(Notify::new()));
-        let shard = |handle: &Arc<Handle>| WrittenShard {
+        let shard = |handle: &Arc<Handle>| ShardWriter {
             handle: Arc::clone(handle),
             budget: Budget::default(),
             reporter: Reporter::new(Arc::clone(handle), Arc::clone(&progress)),
         };
         let shards = handles.iter().map(shard).collect();
-        Self { store, shards, state, progress, permits: Semaphore::new(AT_ONCE) }
+        Self { store, shards, state, progress, permits: Semaphore::new(MAX_CONCURRENT_WRITES) }
     }
 
-    pub(super) fn shard_of(&self, key: &Key) -> &WrittenShard {
+    pub(super) fn shard_of(&self, key: &Key) -> &ShardWriter {
         self.shards.get(self.store.shard_of(key)).unwrap_or(&self.shards[0])
     }
 
     /// Starts the key's task if necessary, without I/O. `is_end` raises the key limit, because a
     /// hold whose end is dropped looks like a dead holder.
-    pub(super) fn note(
+    pub(super) fn update_backlog(
         self: &Arc<Self>,
         key: &Key,
         is_end: bool,
@@ -181,7 +181,7 @@ impl Writer {
             }
             return;
         }
-        let has_room = state.keys.len() < MOST_KEYS * (1 + usize::from(is_end));
+        let has_room = state.keys.len() < MAX_PENDING_KEYS * (1 + usize::from(is_end));
         let runtime = tokio::runtime::Handle::try_current().ok();
         let Some(runtime) = runtime.filter(|_| has_room) else { return };
         let mut backlog = Backlog::default();
@@ -194,30 +194,31 @@ impl Writer {
     }
 
     async fn read(&self, key: &Key, name: &Key) -> Result<Snapshot> {
-        let (WrittenShard { handle, budget, .. }, asked) = (self.shard_of(key), clock::now());
+        let (ShardWriter { handle, budget, .. }, requested_at) = (self.shard_of(key), clock::now());
         let (read, ()) =
             futures::join!(records::read(handle, name, stored::KIND), budget.refresh(handle));
         let (history, reading) = read?;
         let (now, wall) = (clock::now(), clock::wall());
         // The store read its clock at some point during the request.
-        let time =
-            reading.at.map_or(wall, |at| wall.clamp(at, at.saturating_add(now.since(asked))));
+        let time = reading
+            .at
+            .map_or(wall, |at| wall.clamp(at, at.saturating_add(now.since(requested_at))));
         let bytes = reading.written.as_ref().map_or(0, |written| written.value.len());
         let version = reading.written.map(|written| written.version);
         let (history, clock) = (history.unwrap_or_default(), (millis(time), now));
         Ok(Snapshot { history, version, bytes, clock })
     }
 
-    /// Merges `news` into the record. Returns a delay if other clients are writing too often.
+    /// Merges `updates` into the record. Returns a delay if other clients are writing too often.
     async fn write(
         &self,
         key: &Key,
         name: &Key,
-        news: &News,
+        updates: &PendingUpdates,
         mut known: Option<Snapshot>,
     ) -> Result<Option<Duration>> {
-        let mut backoff = random::backoff(RACE_PAUSES);
-        for race in 0..RACES {
+        let mut backoff = random::backoff(CONFLICT_BACKOFF);
+        for race in 0..MAX_CONFLICT_ATTEMPTS {
             // The first conflict may just be a stale prefetch.
             if race > 1 {
                 tokio::time::sleep(backoff.next_wait()).await;
@@ -226,20 +227,20 @@ impl Writer {
                 Some(read) => read,
                 None => self.read(key, name).await.inspect_err(|error| {
                     if !error.is_transient() {
-                        self.report_without_a_history(key, news);
+                        self.report_without_a_history(key, updates);
                     }
                 })?,
             };
             let now = read.time(local(clock::now()));
-            let pause = read.history.pause(now);
-            if !pause.is_zero() && !news.cannot_wait(&read.history) {
+            let pause = read.history.write_delay(now);
+            if !pause.is_zero() && !updates.bypasses_throttle(&read.history) {
                 return Ok(Some(pause));
             }
-            if self.replace(key, name, news, &read, now).await? {
+            if self.replace(key, name, updates, &read, now).await? {
                 return Ok(None);
             }
         }
-        Ok(Some(PACE))
+        Ok(Some(WRITE_INTERVAL))
     }
 
     /// Makes one compare-and-set attempt. Returns `false` if it must be retried.
@@ -247,19 +248,19 @@ impl Writer {
         &self,
         key: &Key,
         name: &Key,
-        news: &News,
+        updates: &PendingUpdates,
         read: &Snapshot,
         now: u64,
     ) -> Result<bool> {
-        let WrittenShard { handle, budget, reporter } = self.shard_of(key);
+        let ShardWriter { handle, budget, reporter } = self.shard_of(key);
         let mut whole = read.history.clone();
-        news.tell(&mut whole, |time| read.time(time));
+        updates.apply_to(&mut whole, |time| read.time(time));
         let is_new = whole != read.history;
         let mut kept = whole.clone();
         kept.expire(now);
-        kept.pay(now);
+        kept.count_write(now);
         let room = budget.room(name, now).unwrap_or_else(|| {
-            let has_room = !is_new || read.bytes > 0 || news.has_runs() || self.may_create();
+            let has_room = !is_new || read.bytes > 0 || updates.has_runs() || self.may_create();
             if has_room { Room::Free } else { Room::Full }
         });
         let (record, shortage) = match room {
@@ -269,7 +270,7 @@ impl Writer {
             }
             Room::Full if read.bytes == 0 => (None, Room::Full),
             Room::Full => {
-                let record = kept.record(read.bytes + FOR_AN_END, now);
+                let record = kept.record(read.bytes + HOLD_END_BYTES, now);
                 let shortage = if record.is_some() { Room::Free } else { Room::Full };
                 (record, shortage)
             }
@@ -289,41 +290,42 @@ impl Writer {
         match &written {
             Ok(false) => return Ok(false),
             Err(error) if error.kind() == ErrorKind::Full && room != Room::Full => {
-                budget.note_refusal();
+                budget.note_store_full();
                 return Ok(false);
             }
             // Report incidents even on error, because after a lost response the retry may see no
             // change.
             Ok(true) | Err(_) => {}
         }
-        let mut changes = incident_log::between(key, &read.history, &whole, now);
+        let mut changes = incident_log::changes_between(key, &read.history, &whole, now);
         changes.extend(incident_log::dropped_deaths(key, &whole, &kept, now));
         reporter.report(changes);
-        if !kept.holds.iter().any(StoredHold::goes_on) {
+        if !kept.holds.iter().any(StoredHold::is_active) {
             reporter.unwatch(key);
-        } else if let Some(is_detached) = news.going_on().filter(|_| shortage == Room::Free) {
+        } else if let Some(is_detached) =
+            updates.active_hold_is_detached().filter(|_| shortage == Room::Free)
+        {
             reporter.watch(key, is_detached);
         }
         written
     }
 
     /// Reports incidents for a key whose history is corrupt or inaccessible.
-    fn report_without_a_history(&self, key: &Key, news: &News) {
+    fn report_without_a_history(&self, key: &Key, updates: &PendingUpdates) {
         let (now, wall) = (local(clock::now()), millis(clock::wall()));
         let mut history = StoredHistory::default();
-        news.tell(&mut history, |time| wall.saturating_add(time).saturating_sub(now));
-        self.shard_of(key).reporter.report(incident_log::all_of(key, &history));
+        updates.apply_to(&mut history, |time| wall.saturating_add(time).saturating_sub(now));
+        self.shard_of(key).reporter.report(incident_log::changes_for(key, &history));
     }
 
     /// Statistics share the history budget.
-    async fn count(&self, key: &Key, seen: &Experience) {
-        let (WrittenShard { handle, budget, .. }, now) =
-            (self.shard_of(key), millis(clock::wall()));
+    async fn update_statistics(&self, key: &Key, seen: &Experience) {
+        let (ShardWriter { handle, budget, .. }, now) = (self.shard_of(key), millis(clock::wall()));
         let Some(name) = statistics::name(key) else { return };
         let may_create = budget.room(&name, now).is_none_or(|room| room == Room::Free);
         let charge = |ledger: &mut Ledger| {
             if may_create {
-                ledger.charge(&name, statistics::BYTES, statistics::KEEP, now);
+                ledger.charge(&name, statistics::TYPICAL_RECORD_BYTES, statistics::RETENTION, now);
             }
         };
         let adding = statistics::add(|key| &*self.shard_of(key).handle, key, seen, may_create);
@@ -341,12 +343,13 @@ impl Writer {
         state.created.0 = state.created.0.saturating_add(1);
         let created = state.created.0;
         drop(state);
-        if created == NEW_KEYS + 1 {
+        if created == MAX_NEW_KEYS_PER_DAY + 1 {
             tracing::warn!(
-                "{NEW_KEYS} new keys in one day, so no history is recorded for additional new keys"
+                "{MAX_NEW_KEYS_PER_DAY} new keys in one day, so no history is recorded for \
+                 additional new keys"
             );
         }
-        created <= NEW_KEYS
+        created <= MAX_NEW_KEYS_PER_DAY
     }
 }
 
@@ -359,7 +362,7 @@ impl KeyTask {
             known = self.writer.read(&self.key, &name).await.ok();
         }
         // The claim that triggered the prefetch may still be waiting.
-        let stays = clock::now() + if reads_ahead { PACE } else { Duration::ZERO };
+        let stays = clock::now() + if reads_ahead { WRITE_INTERVAL } else { Duration::ZERO };
         loop {
             match self.next_step(stays) {
                 WriterStep::End => return,
@@ -367,11 +370,11 @@ impl KeyTask {
                     let _ =
                         tokio::time::timeout(until.since(clock::now()), self.wake.notified()).await;
                 }
-                WriterStep::Write(news) => {
+                WriterStep::Write(updates) => {
                     // Boxed, because most tasks are sleeping.
-                    Box::pin(self.write(&name, news, known.take())).await;
-                    let goes_on = self.with_backlog(|backlog| backlog.news.has_a_guard());
-                    if reads_ahead && goes_on == Some(true) {
+                    Box::pin(self.write(&name, updates, known.take())).await;
+                    let has_guard = self.with_backlog(|backlog| backlog.updates.has_a_guard());
+                    if reads_ahead && has_guard == Some(true) {
                         known = self.writer.read(&self.key, &name).await.ok();
                     }
                 }
@@ -388,16 +391,16 @@ impl KeyTask {
         let has_ended = state.has_ended;
         let Some(backlog) = state.keys.get_mut(&self.key) else { return WriterStep::End };
         // An idle task stays until its write throttle has recovered.
-        let rests = Some(backlog.paid.max(stays)).filter(|until| now < *until);
+        let idle_until = Some(backlog.paid.max(stays)).filter(|until| now < *until);
         match backlog.next_write() {
             Some(next) if next <= now => {
                 (backlog.is_writing, backlog.wakes_at) = (true, Moment::ORIGIN);
-                (backlog.paid, backlog.write_began) = (backlog.paid.max(now) + PACE, now);
-                WriterStep::Write(backlog.news.take(now))
+                (backlog.paid, backlog.write_began) = (backlog.paid.max(now) + WRITE_INTERVAL, now);
+                WriterStep::Write(backlog.updates.take(now))
             }
             next => {
                 backlog.urgent_writes = 0;
-                let Some(until) = next.or(rests).filter(|_| !has_ended) else {
+                let Some(until) = next.or(idle_until).filter(|_| !has_ended) else {
                     state.keys.remove(&self.key);
                     return WriterStep::End;
                 };
@@ -408,15 +411,15 @@ impl KeyTask {
     }
 
     /// Puts the updates back in the backlog if a later write could succeed.
-    async fn write(&self, name: &Key, mut news: News, known: Option<Snapshot>) {
-        let (writer, key, experience) = (&*self.writer, &self.key, news.experience.take());
+    async fn write(&self, name: &Key, mut updates: PendingUpdates, known: Option<Snapshot>) {
+        let (writer, key, experience) = (&*self.writer, &self.key, updates.experience.take());
         let permit = writer.permits.acquire().await;
         let counting = async {
             if let Some(seen) = experience {
-                writer.count(key, &seen).await;
+                writer.update_statistics(key, &seen).await;
             }
         };
-        let (written, ()) = futures::join!(writer.write(key, name, &news, known), counting);
+        let (written, ()) = futures::join!(writer.write(key, name, &updates, known), counting);
         drop(permit);
         if let Err(error) = &written {
             tracing::debug!(%error, "could not write the history");
@@ -424,22 +427,22 @@ impl KeyTask {
         self.with_backlog(|backlog| {
             let now = clock::now();
             backlog.failures = if written.is_err() { backlog.failures + 1 } else { 0 };
-            let most = if backlog.is_urgent() { 2 } else { FAILURES };
+            let max_failures = if backlog.is_urgent() { 2 } else { MAX_WRITE_FAILURES };
             let pause = match written {
                 Ok(pause) => pause.filter(|_| !backlog.is_urgent()),
-                Err(error) if error.is_transient() && backlog.failures < most => {
+                Err(error) if error.is_transient() && backlog.failures < max_failures => {
                     if error.effect() == Effect::Unknown {
                         // Writing a hold twice is harmless, but this count would be added twice.
-                        news.left_out = 0;
+                        updates.left_out = 0;
                     }
-                    Some(pause_after(backlog.failures))
+                    Some(retry_delay(backlog.failures))
                 }
                 Err(_) => None,
             };
             if let Some(pause) = pause {
-                backlog.paid = now + pause + PACE;
+                backlog.paid = now + pause + WRITE_INTERVAL;
                 backlog.urgent_writes += u64::from(backlog.is_urgent());
-                backlog.news.put_back(news);
+                backlog.updates.restore(updates);
             }
             (backlog.is_writing, backlog.writes) = (false, backlog.writes + 1);
         });

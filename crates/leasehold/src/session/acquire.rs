@@ -12,27 +12,27 @@ use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
-use super::concurrency::in_one_step;
+use super::claim_loop::classify_error;
+use super::concurrency::as_one_budget_unit;
 use super::pending::{Pending, report};
-use super::pursuit::setback;
-use super::queues::{Seat, Served, WaitingTask};
-use super::request::{Observer, Request, Wait, Wanted};
-use super::{Acquired, Background, Handle, Hold, PROMPT};
+use super::queues::{QueueOutcome, QueuePosition, WaitingTask};
+use super::request::{KeyRequest, Observer, Request, Wait};
+use super::{Acquired, Background, HEALTHY_LATENCY, Handle, Hold};
 use crate::clock;
 
 /// How long to wait for a first response before reporting a store error to the waiter. A server
 /// that drops packets would never produce one.
-const SILENCE: Duration = Duration::from_secs(5);
+const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(5);
 
 /// Waits longer than this are reported to operators. Shorter waits avoid that cost.
-const LONG_WAIT: Duration = Duration::from_secs(2);
+const LONG_WAIT_THRESHOLD: Duration = Duration::from_secs(2);
 
 /// Cancel safe: if the future is dropped, its claims are released in the background.
 pub(crate) fn acquire(
     handle: &Arc<Handle>,
     request: &Request<'_>,
 ) -> impl Future<Output = Result<Acquired>> {
-    in_one_step(async move {
+    as_one_budget_unit(async move {
         if handle.queues.lingers()
             && let Some(idle) = take_idle(handle, request)?
             // Boxed to keep the future small for clients without linger.
@@ -44,7 +44,7 @@ pub(crate) fn acquire(
             [wanted] if request.enter != Enter::Try => wanted,
             tried => {
                 if let [wanted] = tried
-                    && let Some(ahead) = handle.queues.refuses(wanted.key, wanted.share)
+                    && let Some(ahead) = handle.queues.local_blocker(wanted.key, wanted.share)
                 {
                     return Ok(Acquired::Refused(ahead));
                 }
@@ -59,7 +59,7 @@ pub(crate) fn acquire(
         tokio::select! {
             biased;
             acquired = &mut acquiring => return acquired,
-            () = tokio::time::sleep(LONG_WAIT) => {}
+            () = tokio::time::sleep(LONG_WAIT_THRESHOLD) => {}
         }
         Box::pin(wait_long(handle, request, wanted.key, began, acquiring)).await
     })
@@ -72,17 +72,22 @@ async fn wait_long(
     began: Moment,
     mut acquiring: impl Future<Output = Result<Acquired>> + Unpin,
 ) -> Result<Acquired> {
-    let _reported = handle.queues.waits_long(key, began);
+    let _reported = handle.queues.register_long_wait(key, began);
     tokio::select! {
         biased;
         acquired = &mut acquiring => return acquired,
-        () = tokio::time::sleep(SILENCE.saturating_sub(LONG_WAIT)) => {}
+        () = tokio::time::sleep(UNRESPONSIVE_AFTER.saturating_sub(LONG_WAIT_THRESHOLD)) => {}
     }
-    if !request.told.load(Ordering::Relaxed) {
+    if !request.has_reported.load(Ordering::Relaxed) {
         match handle.queues.ahead(key) {
             Some(ahead) => report(handle, request, None, Wait::Behind(&ahead)),
             None => {
-                report(handle, request, None, Wait::Trouble(&request.about(silence(handle))));
+                report(
+                    handle,
+                    request,
+                    None,
+                    Wait::Trouble(&request.about(unresponsive_error(handle))),
+                );
             }
         }
     }
@@ -99,27 +104,27 @@ fn take_idle(handle: &Arc<Handle>, request: &Request<'_>) -> Result<Option<Hold>
                       in the child";
         return Err(handle.error(ErrorKind::Unsupported, "use the client", detail));
     }
-    let may_take = request.takes_over && request.wanted.len() == 1;
+    let may_take = request.accepts_handoff && request.wanted.len() == 1;
     let idle = request.wanted.iter().find_map(|wanted| handle.queues.take_idle(wanted, may_take));
-    Ok(idle.map(|(seat, claim)| Hold::of(handle, seat, claim)))
+    Ok(idle.map(|(position, claim)| Hold::of(handle, position, claim)))
 }
 
-fn silence(handle: &Handle) -> Error {
-    let detail = format!("the store has not responded for {SILENCE:?}, still waiting");
+fn unresponsive_error(handle: &Handle) -> Error {
+    let detail = format!("the store has not responded for {UNRESPONSIVE_AFTER:?}, still waiting");
     handle.error(ErrorKind::Unavailable, "lock", detail)
 }
 
 /// Runs a request that must precede a wait for `key`, reporting and retrying transient errors.
-pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
+pub(crate) async fn retry_transient<T, F: Future<Output = Result<T>>>(
     handle: &Handle,
     key: &Key,
     observer: Option<&Observer>,
     read: impl Fn() -> F,
 ) -> Result<T> {
-    let tell = |trouble: &Error| {
-        handle.shared.waiting.is(trouble);
+    let report_error = |error: &Error| {
+        handle.shared.waiting.record_failure(error);
         if let Some(Observer(observer)) = observer {
-            observer(Wait::Trouble(trouble));
+            observer(Wait::Trouble(error));
         }
     };
     let mut backoff = random::retries();
@@ -127,15 +132,16 @@ pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
         // Fails if the client is closed, or if there is no runtime for the timers below.
         handle.ensure_task()?;
         let mut reading = std::pin::pin!(read());
-        let answer = if let Ok(answer) = tokio::time::timeout(SILENCE, &mut reading).await {
-            answer
-        } else {
-            tell(&silence(handle).about(key));
-            reading.await
-        };
-        match answer {
-            Err(error) if error.is_transient() => tell(&error),
-            answer => return answer,
+        let response =
+            if let Ok(response) = tokio::time::timeout(UNRESPONSIVE_AFTER, &mut reading).await {
+                response
+            } else {
+                report_error(&unresponsive_error(handle).about(key));
+                reading.await
+            };
+        match response {
+            Err(error) if error.is_transient() => report_error(&error),
+            response => return response,
         }
         tokio::time::sleep(backoff.next_wait()).await;
     }
@@ -150,12 +156,12 @@ struct Queued<'a> {
 
 impl Drop for Queued<'_> {
     fn drop(&mut self) {
-        match self.task.unread() {
-            Some(Served::Claimed(seat, entry)) => {
-                drop(Pending::passed(self.handle, Some(seat), entry));
+        match self.task.close_and_take() {
+            Some(QueueOutcome::InheritedClaim(position, entry)) => {
+                drop(Pending::from_handoff(self.handle, Some(position), entry));
             }
-            Some(Served::Held(passed)) => drop(Hold::passed(self.handle, passed)),
-            Some(Served::Ask(_) | Served::Refused(_)) | None => {}
+            Some(QueueOutcome::Held(passed)) => drop(Hold::from_handoff(self.handle, passed)),
+            Some(QueueOutcome::SubmitClaim(_) | QueueOutcome::Failed(_)) | None => {}
         }
     }
 }
@@ -164,15 +170,15 @@ impl Drop for Queued<'_> {
 async fn wait_in_queue(
     handle: &Arc<Handle>,
     request: &Request<'_>,
-    wanted: &Wanted<'_>,
+    wanted: &KeyRequest<'_>,
 ) -> Result<Acquired> {
-    let Wanted { key, share, note, .. } = *wanted;
-    let (seat, claimed) = 'served: {
-        if let Some(seat) = handle.queues.start(key, share) {
-            break 'served (Some(seat), None);
+    let KeyRequest { key, share, note, .. } = *wanted;
+    let (position, claimed) = 'outcome: {
+        if let Some(position) = handle.queues.start(key, share) {
+            break 'outcome (Some(position), None);
         }
         let hold = {
-            let task = handle.queues.join(key, share, note, request.takes_over);
+            let task = handle.queues.join(key, share, note, request.accepts_handoff);
             let mut queued = Queued { handle, task };
             // If the client was closed concurrently, the queue may have been cleared before we
             // joined.
@@ -180,43 +186,46 @@ async fn wait_in_queue(
             if let Some(ahead) = handle.queues.ahead(key) {
                 report(handle, request, None, Wait::Behind(&ahead));
             }
-            match queued.task.served().await {
-                Some(Served::Ask(seat)) => break 'served (Some(seat), None),
-                Some(Served::Claimed(seat, entry)) => {
-                    entry.belongs_here();
-                    break 'served (Some(seat), Some(Pending::passed(handle, None, entry)));
+            match queued.task.outcome().await {
+                Some(QueueOutcome::SubmitClaim(position)) => break 'outcome (Some(position), None),
+                Some(QueueOutcome::InheritedClaim(position, entry)) => {
+                    entry.assign_to_current_task();
+                    break 'outcome (
+                        Some(position),
+                        Some(Pending::from_handoff(handle, None, entry)),
+                    );
                 }
-                Some(Served::Held(passed)) => Hold::passed(handle, passed),
-                Some(Served::Refused(error)) => return Err(error),
+                Some(QueueOutcome::Held(passed)) => Hold::from_handoff(handle, passed),
+                Some(QueueOutcome::Failed(error)) => return Err(error),
                 None => return Err(handle.shared.closed()),
             }
         };
-        match hold.renumber().await {
+        match hold.assign_fence().await {
             Ok(hold) => return Ok(Acquired::Held(vec![hold])),
-            Err(seat) => (seat, None),
+            Err(position) => (position, None),
         }
     };
-    Box::pin(claim(handle, request, seat, claimed)).await
+    Box::pin(claim(handle, request, position, claimed)).await
 }
 
-/// Submits new claims until one is decided or a retry cannot help. `seat` is `None` for a try-lock,
-/// and `claimed` is a claim inherited from a cancelled task.
+/// Submits new claims until one is decided or a retry cannot help. `position` is `None` for a
+/// try-lock, and `claimed` is a claim inherited from a cancelled task.
 async fn claim(
     handle: &Arc<Handle>,
     request: &Request<'_>,
-    mut seat: Option<Seat>,
+    mut position: Option<QueuePosition>,
     mut claimed: Option<Pending>,
 ) -> Result<Acquired> {
-    let given_up = &handle.shared.given_up;
+    let abandoned = &handle.shared.abandoned;
     // A try-lock skips the local queue, so it can overtake a release that is waiting to be batched.
     let overtakes = |key: &Key| request.enter == Enter::Try && handle.queues.is_releasing(key);
-    let has_given_up = request.wanted.iter().any(|it| given_up.has(it.key) || overtakes(it.key));
+    let has_abandoned = request.wanted.iter().any(|it| abandoned.has(it.key) || overtakes(it.key));
     // If this task is cancelled, its queued claim can only be handed over together with its queue
     // position. Never await while the two are separated.
-    if has_given_up && claimed.is_none() {
+    if has_abandoned && claimed.is_none() {
         handle.begin_releases().await;
     }
-    let (mut rounds, mut backoff) = (Rounds::new(request.enter, has_given_up), random::retries());
+    let (mut rounds, mut backoff) = (Rounds::new(request.enter, has_abandoned), random::retries());
     let mut repeats = 0;
     loop {
         let pending = match claimed.take() {
@@ -224,24 +233,24 @@ async fn claim(
             None => handle.open().await.and_then(|open| Pending::new(handle, request, &open)),
         };
         let outcome = match pending {
-            Ok(pending) => pending.settle(request, &mut seat, &mut backoff).await,
+            Ok(pending) => pending.settle(request, &mut position, &mut backoff).await,
             Err(error) => Err(error),
         };
-        let is_refused = match &outcome {
+        let is_rejected = match &outcome {
             Ok(acquired) => matches!(acquired, Acquired::Refused(_)),
             // Our own abandoned claims may have a different limit.
             Err(error) => error.kind() == ErrorKind::Disagrees,
         };
-        if is_refused && rounds.may_be_own() {
-            if let Some(seat) = &seat {
-                seat.asks_again(None);
+        if is_rejected && rounds.may_be_own() {
+            if let Some(position) = &position {
+                position.set_retrying(None);
             }
             let keys: Vec<&Key> = request.wanted.iter().map(|wanted| wanted.key).collect();
-            let until = clock::now() + PROMPT;
+            let until = clock::now() + HEALTHY_LATENCY;
             while keys.iter().copied().any(overtakes) && clock::now() < until {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
-            let released = given_up.are_released(&keys);
+            let released = abandoned.wait_until_released(&keys);
             let released = handle.within(handle.settings().timing.patience(), released).await;
             rounds.released(matches!(released, Ok(Some(true))));
             if rounds.may_be_own() {
@@ -252,7 +261,8 @@ async fn claim(
         let error = match outcome {
             Ok(acquired) => return Ok(acquired),
             Err(error) if error.kind() == ErrorKind::Disagrees => {
-                let waiting = outwait_freeze(handle, request, seat.as_ref(), error, &mut repeats);
+                let waiting =
+                    wait_out_freeze(handle, request, position.as_ref(), error, &mut repeats);
                 match Box::pin(waiting).await {
                     Ok(Some(freeze)) => return Ok(Acquired::Refused(freeze)),
                     Ok(None) => continue,
@@ -261,14 +271,14 @@ async fn claim(
             }
             Err(error) => request.about(error),
         };
-        match (rounds.after_failure(setback(&error)), &seat) {
-            (Round::Quietly, Some(seat)) => seat.asks_again(None),
+        match (rounds.after_failure(classify_error(&error)), &position) {
+            (Round::Quietly, Some(position)) => position.set_retrying(None),
             (Round::Quietly, None) => {}
             (Round::AfterTrouble, _) => {
-                report(handle, request, seat.as_ref(), Wait::Trouble(&error));
+                report(handle, request, position.as_ref(), Wait::Trouble(&error));
             }
-            (Round::FailAll, Some(seat)) => {
-                seat.refuse(&error);
+            (Round::FailAll, Some(position)) => {
+                position.fail_waiters(&error);
                 return Err(error);
             }
             (Round::FailAll | Round::FailAlone, _) => return Err(error),
@@ -278,19 +288,19 @@ async fn claim(
 }
 
 /// Handles a limit mismatch, which may be caused by a freeze. Returns the freeze for a try-lock,
-/// `None` if the task should retry, or `refusal` as the error if no freeze can be the cause.
-async fn outwait_freeze(
+/// `None` if the task should retry, or `rejection` as the error if no freeze can be the cause.
+async fn wait_out_freeze(
     handle: &Handle,
     request: &Request<'_>,
-    seat: Option<&Seat>,
-    refusal: Error,
+    position: Option<&QueuePosition>,
+    rejection: Error,
     repeats: &mut u32,
 ) -> Result<Option<Ahead>> {
-    let at = request.wanted.iter().position(|it| Some(it.key) == refusal.key()).unwrap_or(0);
+    let at = request.wanted.iter().position(|it| Some(it.key) == rejection.key()).unwrap_or(0);
     request.refused.store(u32::try_from(at).unwrap_or(0), Ordering::Relaxed);
-    match frozen::cause_of(handle, &request.wanted[at], refusal, repeats).await? {
+    match frozen::cause_of(handle, &request.wanted[at], rejection, repeats).await? {
         Some(freeze) if request.enter == Enter::Wait => {
-            report(handle, request, seat, Wait::Behind(&freeze));
+            report(handle, request, position, Wait::Behind(&freeze));
             frozen::ended(handle, request.wanted[at].key).await;
             Ok(None)
         }

@@ -70,18 +70,18 @@ impl Background {
         let _ = wait.recv_timeout(limit);
     }
 
-    pub(crate) fn host(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
-        Arc::new(Hosted { store, background: self.clone() })
+    pub(crate) fn wrap(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
+        Arc::new(BackgroundStore { store, background: self.clone() })
     }
 }
 
-struct Hosted {
+struct BackgroundStore {
     store: Arc<dyn Store>,
     background: Background,
 }
 
-impl Hosted {
-    async fn there<T>(&self, mut request: BoxFuture<'_, T>) -> T {
+impl BackgroundStore {
+    async fn on_runtime<T>(&self, mut request: BoxFuture<'_, T>) -> T {
         poll_fn(|context| {
             let _entered = self.background.runtime.enter();
             request.as_mut().poll(context)
@@ -92,13 +92,13 @@ impl Hosted {
 
 #[async_trait]
 #[deny(clippy::missing_trait_methods)]
-impl Store for Hosted {
+impl Store for BackgroundStore {
     fn guarantees(&self) -> Guarantees {
         self.store.guarantees()
     }
 
     fn shards(&self) -> Vec<Arc<dyn Store>> {
-        self.store.shards().into_iter().map(|shard| self.background.host(shard)).collect()
+        self.store.shards().into_iter().map(|shard| self.background.wrap(shard)).collect()
     }
 
     fn shard_of(&self, key: &Key) -> usize {
@@ -106,59 +106,59 @@ impl Store for Hosted {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.there(self.store.open(terms)).await
+        self.on_runtime(self.store.open(terms)).await
     }
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
-        self.there(self.store.open_for(terms, claim)).await
+        self.on_runtime(self.store.open_for(terms, claim)).await
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        self.there(self.store.renew(session, roll)).await
+        self.on_runtime(self.store.renew(session, roll)).await
     }
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.there(self.store.renew_hold(session, claim)).await
+        self.on_runtime(self.store.renew_hold(session, claim)).await
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
-        self.there(self.store.close(session)).await
+        self.on_runtime(self.store.close(session)).await
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        self.there(self.store.enter(session, claim, enter)).await
+        self.on_runtime(self.store.enter(session, claim, enter)).await
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
-        self.there(self.store.enter_all(session, claims)).await
+        self.on_runtime(self.store.enter_all(session, claims)).await
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        self.there(self.store.changed(session, claim)).await
+        self.on_runtime(self.store.changed(session, claim)).await
     }
 
     async fn disturbed(&self, session: &SessionId) {
-        self.there(self.store.disturbed(session)).await;
+        self.on_runtime(self.store.disturbed(session)).await;
     }
 
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
-        self.there(self.store.lifeline()).await
+        self.on_runtime(self.store.lifeline()).await
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.there(self.store.leave(session, claim)).await
+        self.on_runtime(self.store.leave(session, claim)).await
     }
 
     async fn forget_claim(&self, session: &SessionId, claim: &Claim) -> Result<()> {
-        self.there(self.store.forget_claim(session, claim)).await
+        self.on_runtime(self.store.forget_claim(session, claim)).await
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.there(self.store.shorten(session, claim)).await
+        self.on_runtime(self.store.shorten(session, claim)).await
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.there(self.store.amend(session, claim)).await
+        self.on_runtime(self.store.amend(session, claim)).await
     }
 
     async fn reserve(
@@ -167,76 +167,76 @@ impl Store for Hosted {
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
-        self.there(self.store.reserve(session, claim, count)).await
+        self.on_runtime(self.store.reserve(session, claim, count)).await
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        self.there(self.store.read(key)).await
+        self.on_runtime(self.store.read(key)).await
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
-        self.there(self.store.write(key, provided, record)).await
+        self.on_runtime(self.store.write(key, provided, record)).await
     }
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
-        self.there(self.store.take(key, order)).await
+        self.on_runtime(self.store.take(key, order)).await
     }
 
     async fn seal(&self, session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
-        self.there(self.store.seal(session, claim, record)).await
+        self.on_runtime(self.store.seal(session, claim, record)).await
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        self.there(self.store.records(prefix)).await
+        self.on_runtime(self.store.records(prefix)).await
     }
 
     async fn raise_fences(&self, prefix: &str, above: Fence) -> Result<()> {
-        self.there(self.store.raise_fences(prefix, above)).await
+        self.on_runtime(self.store.raise_fences(prefix, above)).await
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.there(self.store.revoke(key, claim)).await
+        self.on_runtime(self.store.revoke(key, claim)).await
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.there(self.store.revoke_waiter(key, claim)).await
+        self.on_runtime(self.store.revoke_waiter(key, claim)).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        self.there(self.store.inspect(key)).await
+        self.on_runtime(self.store.inspect(key)).await
     }
 
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        self.there(self.store.head(key, most)).await
+        self.on_runtime(self.store.head(key, most)).await
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        self.there(self.store.is_awaited(key)).await
+        self.on_runtime(self.store.is_awaited(key)).await
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.there(self.store.keys(prefix)).await
+        self.on_runtime(self.store.keys(prefix)).await
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.there(self.store.awaited(prefix)).await
+        self.on_runtime(self.store.awaited(prefix)).await
     }
 }
 
 #[async_trait]
-impl Examine for Hosted {
+impl Examine for BackgroundStore {
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
-        self.there(self.store.examine(ttl)).await
+        self.on_runtime(self.store.examine(ttl)).await
     }
 }
 
-impl fmt::Display for Hosted {
+impl fmt::Display for BackgroundStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(&self.store, f)
     }
 }
 
-impl fmt::Debug for Hosted {
+impl fmt::Debug for BackgroundStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(&self.store, f)
     }

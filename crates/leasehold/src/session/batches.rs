@@ -18,36 +18,36 @@ pub(super) struct BatchResult {
     pub(super) sent: Moment,
     pub(super) batch: Vec<Arc<Entry>>,
     pub(super) renewed: Result<Renewed>,
-    pub(super) goes_on: bool,
+    pub(super) is_in_flight: bool,
 }
 
 /// A batch that is still in flight after its renewal has finished.
 pub(super) type SlowRenewal = BoxFuture<'static, BatchResult>;
 
-/// Renews all batches. `at_once` doubles whenever the store stays silent for a while, because
+/// Renews all batches. `concurrency` doubles whenever the store stays silent for a while, because
 /// waiting for hung requests to time out could make a large renewal take several TTLs.
 pub(super) async fn renew_all(
     shared: &Arc<Shared>,
     session: &SessionId,
     batches: Vec<Vec<Arc<Entry>>>,
-    mut at_once: usize,
+    mut concurrency: usize,
 ) -> (Vec<BatchResult>, Vec<SlowRenewal>) {
     let silence = shared.settings.timing.patience() / 16;
-    let (mut batches, mut under_way) = (batches.into_iter(), FuturesUnordered::new());
+    let (mut batches, mut in_flight) = (batches.into_iter(), FuturesUnordered::new());
     let (mut outcomes, mut slow) = (Vec::new(), Vec::new());
     loop {
-        while under_way.len() < at_once
+        while in_flight.len() < concurrency
             && let Some(batch) = batches.next()
         {
-            under_way.push(renew_soon(shared, session, batch));
+            in_flight.push(renew_soon(shared, session, batch));
         }
         tokio::select! {
             biased;
-            Some((outcome, goes_on)) = under_way.next() => {
+            Some((outcome, late)) = in_flight.next() => {
                 outcomes.push(outcome);
-                slow.extend(goes_on);
+                slow.extend(late);
             }
-            () = tokio::time::sleep(silence), if !batches.as_slice().is_empty() => at_once *= 2,
+            () = tokio::time::sleep(silence), if !batches.as_slice().is_empty() => concurrency *= 2,
             else => return (outcomes, slow),
         }
     }
@@ -71,8 +71,8 @@ async fn renew_soon(
     if let Ok(outcome) = tokio::time::timeout(timing.patience(), &mut renewing).await {
         return (outcome, None);
     }
-    let renewed = Err(shared.unanswered(timing.patience(), ATTEMPT));
-    (BatchResult { sent, batch, renewed, goes_on: true }, Some(renewing))
+    let renewed = Err(shared.timeout_error(timing.patience(), ATTEMPT));
+    (BatchResult { sent, batch, renewed, is_in_flight: true }, Some(renewing))
 }
 
 async fn renew(
@@ -81,12 +81,12 @@ async fn renew(
     batch: Vec<Arc<Entry>>,
     limit: Duration,
 ) -> BatchResult {
-    let roll: Vec<Claim> = batch.iter().map(|entry| entry.claim.clone()).collect();
+    let claims: Vec<Claim> = batch.iter().map(|entry| entry.claim.clone()).collect();
     let traced: Vec<Span> = batch.iter().filter_map(|entry| entry.trace_renewal()).collect();
     let sent = clock::now();
-    let renewed = shared.answered_within(limit, ATTEMPT, shared.store.renew(session, &roll)).await;
+    let renewed = shared.with_timeout(limit, ATTEMPT, shared.store.renew(session, &claims)).await;
     for span in traced {
         span.record("answered", renewed.is_ok());
     }
-    BatchResult { sent, batch, renewed, goes_on: false }
+    BatchResult { sent, batch, renewed, is_in_flight: false }
 }

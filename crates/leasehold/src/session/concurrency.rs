@@ -11,21 +11,21 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::task::coop::{cooperative, unconstrained};
 use tokio_util::sync::CancellationToken;
 
-use super::PROMPT;
+use super::HEALTHY_LATENCY;
 use crate::clock;
 
 /// Applies to claims and to releases. With thousands in flight, a busy store would grant the last
 /// claims after their deadlines, and then have to release them again.
-const AT_ONCE: usize = 512;
+const MAX_IN_FLIGHT: usize = 512;
 
-const LONGEST: Duration = Duration::from_secs(2);
+const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Charges a whole request as one unit of Tokio's cooperative budget, when it completes.
 ///
 /// Once a task has used its 128 units, its futures cannot even queue for a permit until the next
 /// poll. A request normally uses several units, so a task awaiting 100,000 locks would poll nearly
 /// all of them again for every few that it acquired.
-pub(super) fn in_one_step<F: Future>(request: F) -> impl Future<Output = F::Output> {
+pub(super) fn as_one_budget_unit<F: Future>(request: F) -> impl Future<Output = F::Output> {
     cooperative(unconstrained(request))
 }
 
@@ -34,12 +34,12 @@ pub(super) fn in_one_step<F: Future>(request: F) -> impl Future<Output = F::Outp
 #[derive(Debug)]
 pub(crate) struct Admission {
     free: Semaphore,
-    refused: Notify,
+    rejected: Notify,
 }
 
 impl Default for Admission {
     fn default() -> Self {
-        Self { free: Semaphore::new(AT_ONCE), refused: Notify::new() }
+        Self { free: Semaphore::new(MAX_IN_FLIGHT), rejected: Notify::new() }
     }
 }
 
@@ -48,13 +48,13 @@ impl Admission {
     pub(crate) async fn admit(&self) -> Option<SemaphorePermit<'_>> {
         tokio::select! {
             biased;
-            () = self.refused.notified() => None,
+            () = self.rejected.notified() => None,
             permit = self.free.acquire() => permit.ok(),
         }
     }
 
-    pub(crate) fn refuse_waiting(&self) {
-        self.refused.notify_waiters();
+    pub(crate) fn reject_waiting(&self) {
+        self.rejected.notify_waiters();
     }
 }
 
@@ -72,13 +72,13 @@ struct Round {
     /// a request from an earlier round got a response.
     since: Moment,
     /// The next round starts this long after `since`.
-    patience: Duration,
+    stall_timeout: Duration,
 }
 
 impl Default for Round {
     fn default() -> Self {
-        let free = Arc::new(Semaphore::new(AT_ONCE));
-        Self { free, since: clock::now(), patience: PROMPT }
+        let free = Arc::new(Semaphore::new(MAX_IN_FLIGHT));
+        Self { free, since: clock::now(), stall_timeout: HEALTHY_LATENCY }
     }
 }
 
@@ -121,17 +121,17 @@ impl ConcurrencyLimit {
         }
     }
 
-    pub(super) fn answered(&self, permit: &OwnedSemaphorePermit) {
+    pub(super) fn record_response(&self, permit: &OwnedSemaphorePermit) {
         let mut round = self.round.lock();
         if Arc::ptr_eq(permit.semaphore(), &round.free) {
-            round.patience = PROMPT;
+            round.stall_timeout = HEALTHY_LATENCY;
         } else {
             // The earlier round is not hung, and this round may be queued behind it at the server.
             round.since = clock::now();
         }
     }
 
-    /// Starts a new round of permits if no waiting request gets one within [`PROMPT`].
+    /// Starts a new round of permits if no waiting request gets one within [`HEALTHY_LATENCY`].
     ///
     /// The requests that hold the old permits may be hung, because a cluster node is unreachable or
     /// their task is not polling them. A store that is merely slow keeps responding, so it gets no
@@ -144,7 +144,7 @@ impl ConcurrencyLimit {
         loop {
             let (free, stale) = {
                 let round = self.round.lock();
-                (Arc::clone(&round.free), round.since + round.patience)
+                (Arc::clone(&round.free), round.since + round.stall_timeout)
             };
             if free.available_permits() > 0 {
                 // No request is waiting, or it would have taken the permit.
@@ -154,8 +154,8 @@ impl ConcurrencyLimit {
                 clock::sleep_until(stale).await;
             } else {
                 let mut round = self.round.lock();
-                let patience = (round.patience * 2).min(LONGEST);
-                *round = Round { patience, ..Round::default() };
+                let stall_timeout = (round.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
+                *round = Round { stall_timeout, ..Round::default() };
                 drop(round);
                 free.close();
             }
@@ -182,15 +182,15 @@ mod tests {
         limit
     }
 
-    /// Returns the peak concurrency when latency grows up to `longest` times [`PROMPT`].
+    /// Returns the peak concurrency when latency grows up to `longest` times [`HEALTHY_LATENCY`].
     async fn most_at_once(longest: u32) -> u64 {
         let (limit, now, most) = (watched(), AtomicU64::new(0), AtomicU64::new(0));
-        let count = 4 * u32::try_from(AT_ONCE).unwrap();
+        let count = 4 * u32::try_from(MAX_IN_FLIGHT).unwrap();
         join_all((1..=count).map(async |number| {
             let permit = limit.permit().await;
             most.fetch_max(now.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
             // sleep: simulates a slow store.
-            sleep(PROMPT * longest * number / count).await;
+            sleep(HEALTHY_LATENCY * longest * number / count).await;
             now.fetch_sub(1, Ordering::Relaxed);
             drop(permit);
         }))
@@ -202,7 +202,7 @@ mod tests {
     /// claims would retry forever.
     #[tokio::test(start_paused = true)]
     async fn a_slow_store_gets_no_more_requests() {
-        assert_eq!(most_at_once(8).await, AT_ONCE as u64);
+        assert_eq!(most_at_once(8).await, MAX_IN_FLIGHT as u64);
     }
 
     /// A claim may need several requests, which the server handles in arrival order, so the first
@@ -213,7 +213,7 @@ mod tests {
         const EACH: Duration = Duration::from_millis(1);
         let (limit, now, most) = (watched(), AtomicU64::new(0), AtomicU64::new(0));
         let free_at = Mutex::new(clock::now());
-        join_all((0..8 * AT_ONCE).map(async |_| {
+        join_all((0..8 * MAX_IN_FLIGHT).map(async |_| {
             let permit = limit.permit().await;
             most.fetch_max(now.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
             for _ in 0..2 {
@@ -225,18 +225,19 @@ mod tests {
                 clock::sleep_until(answered).await;
             }
             now.fetch_sub(1, Ordering::Relaxed);
-            limit.answered(&permit);
+            limit.record_response(&permit);
         }))
         .await;
         let most = most.into_inner();
-        assert!(most < 4 * AT_ONCE as u64, "{most} claims asked at the same time");
+        assert!(most < 4 * MAX_IN_FLIGHT as u64, "{most} claims asked at the same time");
     }
 
     #[tokio::test(start_paused = true)]
     async fn requests_that_hang_hold_up_no_others() {
         let limit = watched();
-        let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
-        let later = timeout(PROMPT * 3 / 2, join_all((0..AT_ONCE).map(|_| limit.permit())));
+        let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
+        let later =
+            timeout(HEALTHY_LATENCY * 3 / 2, join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())));
         later.await.expect("a whole new round begins soon");
     }
 
@@ -245,34 +246,37 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_answer_ends_the_patience_with_a_slow_store() {
         let limit = watched();
-        let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
+        let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         let answered = limit.permit().await;
-        limit.answered(&answered);
+        limit.record_response(&answered);
         drop(answered);
-        let _hanging_later = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
-        let _permit =
-            timeout(PROMPT * 3 / 2, limit.permit()).await.expect("a new round begins soon");
+        let _hanging_later = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
+        let _permit = timeout(HEALTHY_LATENCY * 3 / 2, limit.permit())
+            .await
+            .expect("a new round begins soon");
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_calm_time_is_no_reason_for_more_patience() {
         let limit = watched();
         // sleep: instant on the simulated clock.
-        sleep(LONGEST * 8).await;
-        let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
-        let _permit =
-            timeout(PROMPT * 3 / 2, limit.permit()).await.expect("a new round begins soon");
+        sleep(MAX_STALL_TIMEOUT * 8).await;
+        let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
+        let _permit = timeout(HEALTHY_LATENCY * 3 / 2, limit.permit())
+            .await
+            .expect("a new round begins soon");
     }
 
     /// If only the oldest waiting claim had a timer, not polling it would block the whole client.
     #[tokio::test(start_paused = true)]
     async fn a_waiting_claim_that_nobody_polls_holds_up_no_others() {
         let limit = watched();
-        let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
+        let _hanging = join_all((0..MAX_IN_FLIGHT).map(|_| limit.permit())).await;
         // Reset the task's cooperative budget.
         tokio::task::yield_now().await;
         let mut unpolled = Box::pin(limit.permit());
         assert!(poll!(&mut unpolled).is_pending());
-        let _permit = timeout(PROMPT * 2, limit.permit()).await.expect("a new round begins");
+        let _permit =
+            timeout(HEALTHY_LATENCY * 2, limit.permit()).await.expect("a new round begins");
     }
 }

@@ -35,7 +35,7 @@ impl Entries {
 
     pub(super) fn remove(&mut self, id: &ClaimId) -> Option<Arc<Entry>> {
         let entry = self.by_id.remove(id)?;
-        self.caps.remove(&(entry.capped_at(), *id));
+        self.caps.remove(&(entry.max_hold_lost_at(), *id));
         Some(entry)
     }
 
@@ -44,14 +44,14 @@ impl Entries {
         let id = entry.claim.id;
         // A claim that is not in the table is lost, so its deadline must not move.
         if self.by_id.contains_key(&id) {
-            self.caps.remove(&(entry.capped_at(), id));
+            self.caps.remove(&(entry.max_hold_lost_at(), id));
             entry.cap(cap);
-            self.caps.insert((entry.capped_at(), id));
+            self.caps.insert((entry.max_hold_lost_at(), id));
         }
     }
 
     pub(super) fn uncap(&mut self, entry: &Entry) {
-        if self.caps.remove(&(entry.capped_at(), entry.claim.id)) {
+        if self.caps.remove(&(entry.max_hold_lost_at(), entry.claim.id)) {
             entry.cap(Moment::from_nanos(u64::MAX));
         }
     }

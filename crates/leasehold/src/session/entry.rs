@@ -117,11 +117,11 @@ impl Entry {
     }
 
     /// Only the first call has an effect.
-    pub(super) fn asks(&self, now: Moment) {
+    pub(super) fn record_first_request(&self, now: Moment) {
         self.asked.fetch_min(now.as_nanos(), Ordering::AcqRel);
     }
 
-    pub(super) fn asked(&self) -> Moment {
+    pub(super) fn first_request_at(&self) -> Moment {
         Moment::from_nanos(self.asked.load(Ordering::Acquire))
     }
 
@@ -132,7 +132,7 @@ impl Entry {
     /// granted the claim, expired it and queued it again while the notification of the old grant is
     /// still in transit. From then on, grant notifications are only hints.
     pub(super) fn set_entered(&self, now: Moment, sent: Option<Moment>) {
-        let since = if self.is_entered() { self.lease().sent() } else { self.asked() };
+        let since = if self.is_entered() { self.lease().sent() } else { self.first_request_at() };
         let is_late = Lease::new(since, *self.timing).lost_at() <= now;
         // Extend first, so that a concurrent expiry check never sees an entered claim without a
         // lease.
@@ -220,7 +220,7 @@ impl Entry {
 
     /// When the loss is signaled unless the lease is extended.
     pub(crate) fn lost_at(&self) -> Moment {
-        self.lapses_at().min(self.capped_at())
+        self.lease_lost_at().min(self.max_hold_lost_at())
     }
 
     /// When the watchdog signals the loss in case the renewal task has stalled. Half of the grace
@@ -229,15 +229,15 @@ impl Entry {
         self.lost_at() + self.timing.grace() / 2
     }
 
-    pub(super) fn lapses_at(&self) -> Moment {
+    pub(super) fn lease_lost_at(&self) -> Moment {
         self.lease().lost_at()
     }
 
-    pub(crate) fn capped_at(&self) -> Moment {
+    pub(crate) fn max_hold_lost_at(&self) -> Moment {
         self.cap_moment() - self.timing.grace()
     }
 
-    pub(crate) fn is_good(&self, now: Moment) -> bool {
+    pub(crate) fn is_valid(&self, now: Moment) -> bool {
         !self.is_lost() && now < self.lost_at()
     }
 
@@ -270,9 +270,9 @@ impl Entry {
     }
 
     /// Whether the hold can be handed to another task, with enough time left to do some work.
-    pub(super) fn may_pass(&self, now: Moment) -> bool {
+    pub(super) fn can_hand_off(&self, now: Moment) -> bool {
         let lasts = self.lost_at() >= now + self.timing.renew_every();
-        lasts && self.is_good(now) && !self.is_pinned() && !self.is_suspect()
+        lasts && self.is_valid(now) && !self.is_pinned() && !self.is_suspect()
     }
 
     pub(crate) fn is_lost(&self) -> bool {
@@ -373,7 +373,7 @@ impl Entry {
         self.owner.lock().traced.as_ref().map(|hold| hold.release(&self.claim))
     }
 
-    pub(super) fn belongs_here(&self) {
+    pub(super) fn assign_to_current_task(&self) {
         let mut owner = self.owner.lock();
         (owner.task, owner.is_idle) = (tokio::task::try_id(), false);
     }
@@ -403,7 +403,7 @@ mod tests {
         let asked = Moment::ORIGIN + TTL;
         for (answered, is_doubtful) in [(asked, false), (asked + TTL, true)] {
             let entry = entry(asked);
-            entry.asks(asked);
+            entry.record_first_request(asked);
             for _ in 0..2 {
                 entry.set_entered(answered, Some(answered));
                 assert_eq!(entry.is_doubtful(), is_doubtful);

@@ -22,16 +22,18 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::queues::{Queues, StoreNews};
-use super::request::Wanted;
-use super::{ClaimEnd, Entry, Open, PROMPT, SessionState, Settings, Shared, TaskOrder};
-use super::{awake, losses, opening, quarantine, renewals};
+use super::queues::{Queues, StoreStatus};
+use super::request::KeyRequest;
+use super::{
+    Command, Entry, HEALTHY_LATENCY, OpenSession, ReleaseMode, SessionState, Settings, Shared,
+};
+use super::{losses, opening, quarantine, renewals, worker_wakeup};
 use crate::clock;
 
 /// How long `close` waits for the renewal task to estimate its shutdown time.
-const CLOSING: Duration = Duration::from_secs(5);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-const RETURNING: Duration = Duration::from_secs(1);
+const DROP_RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The slot count that a key's waiters last read, and when that read started.
 pub(crate) type LastSlotCount = tokio::sync::Mutex<(Option<u32>, Moment)>;
@@ -41,9 +43,9 @@ pub(crate) struct Handle {
     /// If this handle borrows a session: the handle that owns it, and this handle's own settings.
     guest: Option<Box<(Arc<Self>, Settings)>>,
     pub(super) queues: Arc<Queues>,
-    pub(super) orders: UnboundedSender<TaskOrder>,
+    pub(super) commands: UnboundedSender<Command>,
     /// Taken by the first use inside a runtime, which spawns the renewal task.
-    unspawned: Mutex<Option<UnboundedReceiver<TaskOrder>>>,
+    unspawned: Mutex<Option<UnboundedReceiver<Command>>>,
     /// Deduplicates concurrent attempts to open a session.
     opening: Flights<(), (), Error>,
     /// Tasks that add keys to the job and election lists.
@@ -53,22 +55,22 @@ pub(crate) struct Handle {
 
 impl Handle {
     pub(crate) fn new(store: Arc<dyn Store>, settings: Settings) -> Arc<Self> {
-        let (orders, receiver) = unbounded_channel();
+        let (commands, receiver) = unbounded_channel();
         let shared = Arc::new(Shared::new(store, settings));
-        Self::over(shared, orders, Some(receiver), None)
+        Self::over(shared, commands, Some(receiver), None)
     }
 
     /// Creates a handle that shares this session, with its own owner name or `max_hold`.
     pub(crate) fn guest(self: &Arc<Self>, settings: Settings) -> Arc<Self> {
         let host = Arc::clone(self.guest.as_ref().map_or(self, |guest| &guest.0));
         let guest = Some(Box::new((host, settings)));
-        Self::over(Arc::clone(&self.shared), self.orders.clone(), None, guest)
+        Self::over(Arc::clone(&self.shared), self.commands.clone(), None, guest)
     }
 
     fn over(
         shared: Arc<Shared>,
-        orders: UnboundedSender<TaskOrder>,
-        receiver: Option<UnboundedReceiver<TaskOrder>>,
+        commands: UnboundedSender<Command>,
+        receiver: Option<UnboundedReceiver<Command>>,
         guest: Option<Box<(Arc<Self>, Settings)>>,
     ) -> Arc<Self> {
         let settings = guest.as_ref().map_or(&shared.settings, |guest| &guest.1);
@@ -79,10 +81,10 @@ impl Handle {
         let quantum = if passes { settings.quantum } else { Duration::ZERO };
         let owner = settings.terms.owner.clone();
         Arc::new(Self {
-            queues: Queues::new(quantum, owner, Arc::clone(&shared), orders.downgrade()),
+            queues: Queues::new(quantum, owner, Arc::clone(&shared), commands.downgrade()),
             shared,
             guest,
-            orders,
+            commands,
             unspawned: Mutex::new(receiver),
             opening: Flights::default(),
             listing: TaskTracker::new(),
@@ -95,8 +97,8 @@ impl Handle {
         self.guest.as_ref().map_or(self, |guest| &guest.0)
     }
 
-    pub(crate) fn answers(&self) -> u64 {
-        self.shared.answers.load(Ordering::Relaxed)
+    pub(crate) fn response_count(&self) -> u64 {
+        self.shared.response_count.load(Ordering::Relaxed)
     }
 
     pub(crate) fn claims(&self) -> usize {
@@ -118,14 +120,14 @@ impl Handle {
             self.shared.ended.cancel();
             return Ok(());
         }
-        self.order(TaskOrder::Close);
+        self.send_command(Command::Close);
         self.queues.close();
         loop {
-            match tokio::time::timeout(CLOSING, self.shared.ended.cancelled()).await {
+            match tokio::time::timeout(CLOSE_TIMEOUT, self.shared.ended.cancelled()).await {
                 // Clone the error, so that every call to `close` gets it.
                 Ok(()) => return self.shared.state.lock().unconfirmed.clone().map_or(Ok(()), Err),
                 // The renewal task needs longer for many claims.
-                Err(_) if clock::now() < self.shared.state.lock().closes_by + CLOSING => {}
+                Err(_) if clock::now() < self.shared.state.lock().closes_by + CLOSE_TIMEOUT => {}
                 Err(_) => break,
             }
         }
@@ -143,15 +145,15 @@ impl Handle {
         for key in &keys {
             self.queues.recall_idle(key);
         }
-        self.given_up_are_released(&keys).await;
+        self.wait_for_releases(&keys).await;
     }
 
-    pub(crate) async fn given_up_are_released(&self, keys: &[Key]) {
-        let given_up = &self.shared.given_up;
-        let keys: Vec<_> = keys.iter().filter(|key| given_up.has(key)).collect();
+    pub(crate) async fn wait_for_releases(&self, keys: &[Key]) {
+        let abandoned = &self.shared.abandoned;
+        let keys: Vec<_> = keys.iter().filter(|key| abandoned.has(key)).collect();
         if !keys.is_empty() {
             let patience = self.settings().timing.patience();
-            let _ = self.within(patience, given_up.are_released(&keys)).await;
+            let _ = self.within(patience, abandoned.wait_until_released(&keys)).await;
         }
     }
 
@@ -174,9 +176,9 @@ impl Handle {
         Ok(tokio::time::timeout(wait, future).await.ok())
     }
 
-    pub(super) fn order(&self, order: TaskOrder) {
+    pub(super) fn send_command(&self, command: Command) {
         // If the runtime has shut down, the task is gone and the holds expire after their TTL.
-        let _ = self.orders.send(order);
+        let _ = self.commands.send(command);
     }
 
     pub(crate) fn ensure_task(&self) -> Result<()> {
@@ -189,9 +191,9 @@ impl Handle {
         };
         let runtime = self.settings().background.as_ref().map_or(&runtime, |own| &own.runtime);
         self.queues.run_on(runtime);
-        if let Some(orders) = self.host().unspawned.lock().take() {
-            let awake = awake::keep(runtime, self.settings().timing.ttl() / 10);
-            let renewals = renewals::run(Arc::clone(&self.shared), orders);
+        if let Some(commands) = self.host().unspawned.lock().take() {
+            let wakeups = worker_wakeup::start(runtime, self.settings().timing.ttl() / 10);
+            let renewals = renewals::run(Arc::clone(&self.shared), commands);
             let shared = Arc::clone(&self.shared);
             runtime.spawn(async move {
                 tokio::select! {
@@ -200,18 +202,18 @@ impl Handle {
                     () = shared.entering.watch() => {}
                     () = shared.leaving.watch() => {}
                 }
-                drop(awake);
+                drop(wakeups);
             });
         }
         Ok(())
     }
 
     fn is_closed(&self, state: &SessionState) -> bool {
-        state.closed || self.orders.is_closed()
+        state.closed || self.commands.is_closed()
     }
 
-    pub(super) fn give_up(&self, entry: &Arc<Entry>, end: ClaimEnd) {
-        self.shared.give_up(&self.orders, entry, end);
+    pub(super) fn abandon(&self, entry: &Arc<Entry>, end: ReleaseMode) {
+        self.shared.abandon(&self.commands, entry, end);
     }
 
     /// Stops renewing a claim without releasing it, so that it lasts for its TTL.
@@ -236,14 +238,14 @@ impl Handle {
             self.stop_renewing(entry);
             self.store().leave(&entry.session, &entry.claim).await
         };
-        let left = self.shared.left_with_permit("release", pin!(leaving)).await;
+        let left = self.shared.send_release("release", pin!(leaving)).await;
         left.map_err(|error| error.about(&entry.claim.key))
     }
 
     /// Returns a mutex's holder without reading the whole queue, which may have thousands of
     /// waiters. Fails if a [quarantine](Error::quarantine) may be hiding the holder.
     pub(crate) async fn holder(&self, key: &Key) -> Result<Option<Party>> {
-        let head = self.shared.answered("inspect", self.store().head(key, 1)).await;
+        let head = self.shared.with_ttl_timeout("inspect", self.store().head(key, 1)).await;
         let line = head.map_err(|error| error.about(key))?.line;
         match (line.holders.into_iter().next(), line.quarantine) {
             (None, Some(left)) => Err(self.quarantined("inspect", left).about(key)),
@@ -255,7 +257,7 @@ impl Handle {
     /// `missed`) from a failing store. Each key is paired with its session's handle.
     ///
     /// Call this before dropping the wait, which discards the queues' last known store status.
-    pub(crate) fn ran_out<'a>(
+    pub(crate) fn wait_timeout_error<'a>(
         &self,
         keys: impl IntoIterator<Item = (&'a Self, &'a Key)>,
         wait: Duration,
@@ -263,21 +265,24 @@ impl Handle {
         missed: &str,
     ) -> Error {
         let (mut answered, mut silent) = (false, false);
-        let heard = |(handle, key): (&'a Self, &Key)| Some((handle, handle.queues.heard(key)?));
-        let mut heard: Vec<_> = keys.into_iter().filter_map(heard).collect();
-        if heard.is_empty() {
+        let status =
+            |(handle, key): (&'a Self, &Key)| Some((handle, handle.queues.store_status(key)?));
+        let mut status: Vec<_> = keys.into_iter().filter_map(status).collect();
+        if status.is_empty() {
             // The wait never reached the local queues.
-            heard.extend(self.shared.waiting.last().map(|error| (self, StoreNews::Trouble(error))));
+            status.extend(
+                self.shared.waiting.last().map(|error| (self, StoreStatus::Failing(error))),
+            );
         }
-        for (handle, heard) in heard {
-            match heard {
-                StoreNews::Trouble(error) => {
+        for (handle, status) in status {
+            match status {
+                StoreStatus::Failing(error) => {
                     let detail = format!("the store was still failing after {}", exact(wait));
                     return handle.error(error.kind(), attempt, detail).because(error);
                 }
-                StoreNews::Quarantine(left) => return handle.quarantined(attempt, left),
-                StoreNews::Nothing => silent = true,
-                StoreNews::Answer => answered = true,
+                StoreStatus::Quarantine(left) => return handle.quarantined(attempt, left),
+                StoreStatus::NoResponse => silent = true,
+                StoreStatus::Responding => answered = true,
             }
         }
         if silent || !answered {
@@ -287,8 +292,8 @@ impl Handle {
                 detail.push_str(", or it is throttling requests");
             }
             // A very short timeout says nothing about the store's health.
-            let is_trouble = wait >= PROMPT;
-            let kind = if is_trouble { ErrorKind::Unavailable } else { ErrorKind::TimedOut };
+            let is_outage = wait >= HEALTHY_LATENCY;
+            let kind = if is_outage { ErrorKind::Unavailable } else { ErrorKind::TimedOut };
             return self.error(kind, attempt, detail);
         }
         self.error(ErrorKind::TimedOut, attempt, format!("{missed} within {}", exact(wait)))
@@ -302,28 +307,28 @@ impl Handle {
     pub(crate) fn lost(&self, entry: &Entry) {
         let known = self.shared.state.lock().entries.remove(&entry.claim.id);
         entry.lose();
-        losses::lose(&self.shared, known.as_slice(), losses::UNKNOWN);
+        losses::lose(&self.shared, known.as_slice(), losses::GONE_FROM_STORE);
     }
 
     pub(super) async fn renew_now(&self) {
         let (done, renewed) = oneshot::channel();
-        self.order(TaskOrder::Renew(done));
+        self.send_command(Command::Renew(done));
         let _ = renewed.await;
     }
 
-    pub(super) async fn open(&self) -> Result<Open> {
+    pub(super) async fn open(&self) -> Result<OpenSession> {
         loop {
             self.ensure_task()?;
             if let Some(open) = self.shared.state.lock().open.clone() {
                 return Ok(open);
             }
-            let open = || opening::open(Arc::clone(&self.shared), self.orders.downgrade());
+            let open = || opening::open(Arc::clone(&self.shared), self.commands.downgrade());
             self.host().opening.join(&(), open).await?;
         }
     }
 
     /// Registers a claim, which is renewed as soon as the store acknowledges it.
-    pub(super) fn register(&self, claim: Claim, open: &Open) -> Arc<Entry> {
+    pub(super) fn register(&self, claim: Claim, open: &OpenSession) -> Arc<Entry> {
         // A per-session lease covers the claim already. A per-claim lease only starts once `enter`
         // is acknowledged.
         let shares_lease = self.store().guarantees().lease == LeaseScope::Session;
@@ -361,12 +366,12 @@ impl Handle {
     /// `yield_now` would run no other task outside a Tokio worker, as in the blocking client.
     pub(super) async fn begin_releases(&self) {
         let (done, begun) = oneshot::channel();
-        self.order(TaskOrder::Report(done));
+        self.send_command(Command::Barrier(done));
         // If the session's runtime is stalled, send the request anyway.
         let _ = self.within(self.settings().timing.patience(), begun).await;
     }
 
-    pub(crate) fn count_from<'a>(
+    pub(crate) fn restart_max_hold_at<'a>(
         &self,
         now: Moment,
         entries: impl IntoIterator<Item = &'a Arc<Entry>>,
@@ -376,20 +381,20 @@ impl Handle {
         let mut loss = None;
         for entry in entries {
             state.entries.cap(entry, now + max_hold);
-            loss = loss.into_iter().chain([entry.lapses_at()]).min();
+            loss = loss.into_iter().chain([entry.lease_lost_at()]).min();
         }
         drop(state);
         // Any command makes the renewal task reschedule for the next cap.
         if let Some(loss) = loss {
-            self.order(TaskOrder::Expect(loss));
+            self.send_command(Command::CheckLossAt(loss));
         }
     }
 
-    pub(crate) fn count_later(&self, entry: &Entry) {
+    pub(crate) fn suspend_max_hold(&self, entry: &Entry) {
         self.shared.state.lock().entries.uncap(entry);
     }
 
-    pub(crate) fn claim(&self, wanted: &Wanted<'_>) -> Result<Claim> {
+    pub(crate) fn claim(&self, wanted: &KeyRequest<'_>) -> Result<Claim> {
         let (id, key, note) = (self.shared.ids.next()?, wanted.key.clone(), wanted.note.clone());
         let Share { units, limit } = wanted.share;
         let invalid =
@@ -438,12 +443,12 @@ impl Drop for Handle {
         } else if self.unspawned.lock().is_some() {
             self.shared.ended.cancel();
         } else if let Some(background) = &self.settings().background
-            && (self.queues.is_in_use() || !self.shared.given_up.is_empty())
+            && (self.queues.is_in_use() || !self.shared.abandoned.is_empty())
             && !background.is_forked()
         {
             // The caller considers its holds released, and may exit the process next.
-            self.order(TaskOrder::Close);
-            background.wait_for(self.ended(), RETURNING);
+            self.send_command(Command::Close);
+            background.wait_for(self.ended(), DROP_RELEASE_TIMEOUT);
         }
     }
 }

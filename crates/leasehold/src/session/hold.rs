@@ -8,18 +8,18 @@ use leasehold_core::{Ahead, Fence, Fences};
 use leasehold_store::error::Result;
 use parking_lot::Mutex;
 
-use super::queues::{NumberedClaim, PassedHold, Seat, Served};
+use super::queues::{HoldHandoff, NumberedClaim, QueueOutcome, QueuePosition};
 use super::request::Request;
-use super::{ClaimEnd, Entry, Handle, losses};
+use super::{Entry, Handle, ReleaseMode, losses};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics, WaitOutcome};
 
 /// Each reservation after the first doubles, which keeps both requests and unused tokens low.
-const FENCES: u32 = 16;
-const MOST_FENCES: u32 = 8192;
+const MIN_RESERVED_FENCES: u32 = 16;
+const MAX_RESERVED_FENCES: u32 = 8192;
 /// With linger, a lone task has to wait for every reservation, and no queue survives to remember
 /// how many tokens the previous hold used.
-const LINGER_FENCES: u32 = 1024;
+const MIN_LINGER_FENCES: u32 = 1024;
 
 #[derive(Debug)]
 pub(crate) enum Acquired {
@@ -31,9 +31,9 @@ pub(crate) enum Acquired {
 }
 
 impl Acquired {
-    pub(crate) fn ends(request: Request<'_>, acquired: Result<Self>) -> Result<Self> {
+    pub(crate) fn record_outcome(request: Request<'_>, acquired: Result<Self>) -> Result<Self> {
         let (outcome, hold) = match &acquired {
-            Ok(Self::Held(holds)) if holds.iter().any(Hold::was_passed_on) => {
+            Ok(Self::Held(holds)) if holds.iter().any(Hold::was_handed_off) => {
                 (WaitOutcome::PassedOn, holds.first())
             }
             Ok(Self::Held(holds)) => (WaitOutcome::Granted, holds.first()),
@@ -58,8 +58,8 @@ pub(crate) struct Hold {
     handle: Arc<Handle>,
     claim: NumberedClaim,
     /// `None` after a handoff, or if there is nothing to release.
-    seat: Option<Seat>,
-    end: Mutex<ClaimEnd>,
+    position: Option<QueuePosition>,
+    end: Mutex<ReleaseMode>,
     /// Whether the hold may be cached after this task releases it.
     lingers: bool,
     _measured: HoldMetrics,
@@ -73,21 +73,26 @@ impl fmt::Debug for Hold {
 }
 
 impl Hold {
-    pub(super) fn new(handle: &Arc<Handle>, entry: Arc<Entry>, fence: Fence, seat: Seat) -> Self {
+    pub(super) fn new(
+        handle: &Arc<Handle>,
+        entry: Arc<Entry>,
+        fence: Fence,
+        position: QueuePosition,
+    ) -> Self {
         entry.trace(fence);
-        Self::of(handle, seat, NumberedClaim { entry, fence, spare: None, reserved: 0 })
+        Self::of(handle, position, NumberedClaim { entry, fence, spare: None, reserved: 0 })
     }
 
-    pub(super) fn of(handle: &Arc<Handle>, seat: Seat, claim: NumberedClaim) -> Self {
+    pub(super) fn of(handle: &Arc<Handle>, position: QueuePosition, claim: NumberedClaim) -> Self {
         let measured = claim.entry.measure(&handle.settings().groups);
-        Self::passed(handle, PassedHold { seat, claim, measured })
+        Self::from_handoff(handle, HoldHandoff { position, claim, measured })
     }
 
-    /// Wraps a hold from another task. It still needs [its own fencing token](Hold::renumber).
-    pub(super) fn passed(handle: &Arc<Handle>, passed: PassedHold) -> Self {
-        let PassedHold { seat, claim, measured } = passed;
-        let (handle, seat, end) = (Arc::clone(handle), Some(seat), Mutex::default());
-        Self { handle, claim, seat, end, lingers: false, _measured: measured }
+    /// Wraps a hold from another task. It still needs [its own fencing token](Hold::assign_fence).
+    pub(super) fn from_handoff(handle: &Arc<Handle>, passed: HoldHandoff) -> Self {
+        let HoldHandoff { position, claim, measured } = passed;
+        let (handle, position, end) = (Arc::clone(handle), Some(position), Mutex::default());
+        Self { handle, claim, position, end, lingers: false, _measured: measured }
     }
 
     pub(crate) const fn handle(&self) -> &Arc<Handle> {
@@ -102,29 +107,33 @@ impl Hold {
         self.claim.fence
     }
 
-    pub(crate) const fn was_passed_on(&self) -> bool {
+    pub(crate) const fn was_handed_off(&self) -> bool {
         self.claim.reserved > 0
     }
 
-    pub(crate) fn is_good(&self) -> bool {
-        self.entry().is_good(clock::now())
+    pub(crate) fn is_valid(&self) -> bool {
+        self.entry().is_valid(clock::now())
     }
 
     /// Counts a hold that is released too late as lost, unless the renewal task already has. After
     /// a process pause, either may run first.
     pub(crate) fn count_if_overdue(&self) {
         let entry = self.entry();
-        if !self.is_good()
+        if !self.is_valid()
             && self.handle.shared.state.lock().entries.remove(&entry.claim.id).is_some()
         {
-            let is_used_up = entry.capped_at() <= clock::now();
-            self.count_loss(if is_used_up { losses::USED_UP } else { losses::LAPSED });
+            let is_max_hold_reached = entry.max_hold_lost_at() <= clock::now();
+            self.count_loss(if is_max_hold_reached {
+                losses::MAX_HOLD_REACHED
+            } else {
+                losses::NOT_RENEWED
+            });
         }
     }
 
     /// Counts a loss that was only discovered from the release's response.
-    pub(crate) fn count_as_unknown(&self) {
-        self.count_loss(losses::UNKNOWN);
+    pub(crate) fn count_as_gone(&self) {
+        self.count_loss(losses::GONE_FROM_STORE);
     }
 
     fn count_loss(&self, cause: &'static str) {
@@ -135,20 +144,20 @@ impl Hold {
 
     /// Disarms the release on drop, for a hold that is already released or managed elsewhere.
     pub(crate) fn forget(&mut self) {
-        self.seat = None;
+        self.position = None;
     }
 
     /// Prevents a local handoff. Use this if a request for the claim may still be in flight or
     /// others know its ID, since either could affect the next task.
-    pub(crate) fn keep(&self) {
+    pub(crate) fn pin(&self) {
         self.entry().pin();
-        if let Some(seat) = &self.seat {
-            seat.keeps();
+        if let Some(position) = &self.position {
+            position.pin();
         }
     }
 
-    /// Sets how the hold is released on drop. The default, [`ClaimEnd::Now`], allows a handoff.
-    pub(crate) fn if_dropped(&self, end: ClaimEnd) {
+    /// Sets how the hold is released on drop. The default, [`ReleaseMode::Now`], allows a handoff.
+    pub(crate) fn set_release_mode(&self, end: ReleaseMode) {
         *self.end.lock() = end;
     }
 
@@ -158,67 +167,74 @@ impl Hold {
 
     /// Hands the hold to the next local task that wants the same share, or lets it linger. Returns
     /// `false`, with no effect, if it must be released to the store.
-    pub(crate) fn pass_on(&mut self) -> bool {
+    pub(crate) fn hand_off(&mut self) -> bool {
         let entry = &self.claim.entry;
-        if !entry.may_pass(clock::now()) {
+        if !entry.can_hand_off(clock::now()) {
             return false;
         }
-        let Some(seat) = self.seat.take() else { return false };
-        let passed = seat.pass(entry, |seat| {
+        let Some(position) = self.position.take() else { return false };
+        let passed = position.hand_off(entry, |position| {
             entry.change_owner();
             let measured = entry.measure(&self.handle.settings().groups);
-            Served::Held(PassedHold { seat, claim: self.claim.clone(), measured })
+            QueueOutcome::Held(HoldHandoff { position, claim: self.claim.clone(), measured })
         });
         match passed {
             // The next task was cancelled. Dropping its hold hands it on or releases it.
-            Ok(Some(Served::Held(unread))) => drop(Self::passed(&self.handle, unread)),
+            Ok(Some(QueueOutcome::Held(unread))) => drop(Self::from_handoff(&self.handle, unread)),
             Ok(_) => {}
-            Err(seat) if self.lingers && seat.linger(self.claim.clone()) => {}
-            Err(seat) => self.seat = Some(seat),
+            Err(position) if self.lingers && position.linger(self.claim.clone()) => {}
+            Err(position) => self.position = Some(position),
         }
-        self.seat.is_none()
+        self.position.is_none()
     }
 
     /// Whether the hold is about to linger but has no fencing token reserved for the next task.
     pub(crate) fn lacks_fences_to_linger(&self) -> bool {
         self.lingers
             && self.claim.spare.is_none()
-            && self.entry().may_pass(clock::now())
-            && self.seat.as_ref().is_some_and(Seat::may_linger)
+            && self.entry().can_hand_off(clock::now())
+            && self.position.as_ref().is_some_and(QueuePosition::may_linger)
     }
 
     /// If the hold is lost or no fencing tokens could be reserved, releases it and returns the
     /// queue position, so that the task can submit its own claim.
-    pub(super) async fn renumber(mut self) -> Result<Self, Option<Seat>> {
-        self.entry().belongs_here();
+    pub(super) async fn assign_fence(mut self) -> Result<Self, Option<QueuePosition>> {
+        self.entry().assign_to_current_task();
         if self.claim.spare.is_none() {
             self.reserve().await;
         }
-        let Some(Fences { first, count }) = self.claim.spare else { return Err(self.give_up()) };
+        let Some(Fences { first, count }) = self.claim.spare else {
+            return Err(self.release_for_retry());
+        };
         let rest = NonZeroU32::new(count.get() - 1);
         self.claim.fence = first;
         self.claim.spare = rest.map(|count| Fences { first: Fence::new(first.get() + 1), count });
         self.entry().trace(first);
-        if self.is_good() { Ok(self) } else { Err(self.give_up()) }
+        if self.is_valid() { Ok(self) } else { Err(self.release_for_retry()) }
     }
 
-    /// Like [`Hold::renumber`], for an idle hold. Also releases the hold if another client may be
-    /// waiting, because that could be a freeze.
-    pub(super) async fn resume(self) -> Result<Self, Option<Seat>> {
-        let hold = self.renumber().await?;
-        let Some(seat) = &hold.seat else { return Err(None) };
-        if seat.confirm().await && hold.is_good() { Ok(hold) } else { Err(hold.give_up()) }
+    /// Like [`Hold::assign_fence`], for an idle hold. Also releases the hold if another client may
+    /// be waiting, because that could be a freeze.
+    pub(super) async fn resume(self) -> Result<Self, Option<QueuePosition>> {
+        let hold = self.assign_fence().await?;
+        let Some(position) = &hold.position else { return Err(None) };
+        if position.confirm().await && hold.is_valid() {
+            Ok(hold)
+        } else {
+            Err(hold.release_for_retry())
+        }
     }
 
     /// Returns whether the store reserved any fencing tokens for the next tasks.
     pub(crate) async fn reserve(&mut self) -> bool {
-        let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);
-        let least = if self.handle.queues.lingers() { LINGER_FENCES } else { FENCES };
+        let expected = || self.position.as_ref().map_or(0, QueuePosition::expected_tasks);
+        let least =
+            if self.handle.queues.lingers() { MIN_LINGER_FENCES } else { MIN_RESERVED_FENCES };
         let count = fences_to_reserve(self.claim.reserved, expected).max(least);
         let count = NonZeroU32::new(count).unwrap_or(NonZeroU32::MIN);
         let entry = self.entry();
         let reserving = self.handle.store().reserve(&entry.session, &entry.claim, count);
-        match self.handle.shared.answered_soon("reserve fencing tokens for", reserving).await {
+        match self.handle.shared.with_short_timeout("reserve fencing tokens for", reserving).await {
             // A server that was restored with old data may reissue tokens.
             Ok(Some(fences)) if fences.first > self.claim.fence => {
                 (self.claim.spare, self.claim.reserved) = (Some(fences), fences.count.get());
@@ -232,23 +248,23 @@ impl Hold {
     }
 
     /// Releases the hold to the store, but keeps the local queue position.
-    fn give_up(mut self) -> Option<Seat> {
-        let seat = self.seat.take();
-        self.handle.give_up(self.entry(), ClaimEnd::Now);
-        seat.inspect(|seat| seat.asks_again(None))
+    fn release_for_retry(mut self) -> Option<QueuePosition> {
+        let position = self.position.take();
+        self.handle.abandon(self.entry(), ReleaseMode::Now);
+        position.inspect(|position| position.set_retrying(None))
     }
 }
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        if self.seat.is_none() {
+        if self.position.is_none() {
             return;
         }
         match std::mem::take(self.end.get_mut()) {
-            ClaimEnd::Now if self.pass_on() => {}
+            ReleaseMode::Now if self.hand_off() => {}
             end => {
                 self.count_if_overdue();
-                self.handle.give_up(self.entry(), end);
+                self.handle.abandon(self.entry(), end);
             }
         }
     }
@@ -264,7 +280,7 @@ fn fences_to_reserve(last: u32, expected: impl FnOnce() -> u32) -> u32 {
     } else {
         last.saturating_mul(2)
     };
-    count.clamp(FENCES, MOST_FENCES)
+    count.clamp(MIN_RESERVED_FENCES, MAX_RESERVED_FENCES)
 }
 
 #[cfg(test)]
@@ -273,10 +289,10 @@ mod tests {
 
     #[test]
     fn a_hold_of_billions_of_tasks_is_followed_by_usual_requests() {
-        assert_eq!(fences_to_reserve(0, || u32::MAX), MOST_FENCES);
-        assert_eq!(fences_to_reserve(u32::MAX, || 0), MOST_FENCES);
+        assert_eq!(fences_to_reserve(0, || u32::MAX), MAX_RESERVED_FENCES);
+        assert_eq!(fences_to_reserve(u32::MAX, || 0), MAX_RESERVED_FENCES);
         assert_eq!(fences_to_reserve(0, || 100), 125);
-        assert_eq!(fences_to_reserve(0, || 0), FENCES);
+        assert_eq!(fences_to_reserve(0, || 0), MIN_RESERVED_FENCES);
         assert_eq!(fences_to_reserve(20, || 0), 40);
     }
 }

@@ -8,16 +8,16 @@ use super::{Entry, Shared};
 use crate::{clock, metrics};
 
 // The causes are label values of `leasehold_losses_total`, so their wording must not change.
-pub(super) const UNKNOWN: &str = "somebody broke the lock, or the store forgot it";
-pub(super) const LAPSED: &str = "not renewed in time";
-pub(super) const USED_UP: &str = "held for as long as a hold may last";
+pub(super) const GONE_FROM_STORE: &str = "somebody broke the lock, or the store forgot it";
+pub(super) const NOT_RENEWED: &str = "not renewed in time";
+pub(super) const MAX_HOLD_REACHED: &str = "held for as long as a hold may last";
 
-const UNKNOWN_IN_LOG: &str =
+const GONE_FROM_STORE_IN_LOG: &str =
     "an operator broke the lock, or the store lost it in a restart, a failover or an eviction";
 
-const STOPPING: Duration = Duration::from_secs(1);
+const MAX_GUARD_DROP_WAIT: Duration = Duration::from_secs(1);
 /// Closing a client waits this long for a job run, which would otherwise have to be repeated.
-pub(super) const FINISHING: Duration = Duration::from_secs(3);
+pub(super) const JOB_RESULT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Signals the losses, and then logs and counts them. Only active holds produce a warning and a
 /// metric: a waiter simply retries, and an idle hold has no user.
@@ -38,7 +38,7 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
         }
         lines.push((entry.claim.key.clone(), is_idle, entry.is_held()));
     }
-    let cause = if cause == UNKNOWN { UNKNOWN_IN_LOG } else { cause };
+    let cause = if cause == GONE_FROM_STORE { GONE_FROM_STORE_IN_LOG } else { cause };
     report(move || {
         for (key, is_idle, is_held) in lines {
             if is_idle {
@@ -71,7 +71,7 @@ pub(super) async fn let_work_stop(shared: &Shared, lost: &[Arc<Entry>]) {
         }
     };
     let _ = tokio::join!(
-        tokio::time::timeout(FINISHING, finished),
-        tokio::time::timeout(shared.settings.timing.grace().min(STOPPING), stopped),
+        tokio::time::timeout(JOB_RESULT_TIMEOUT, finished),
+        tokio::time::timeout(shared.settings.timing.grace().min(MAX_GUARD_DROP_WAIT), stopped),
     );
 }

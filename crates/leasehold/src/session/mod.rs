@@ -6,35 +6,35 @@
 //! | `Shared` | state that the handle shares with the renewal task (`renewals.rs`) |
 //! | `Entry` | a claim and its lease |
 //! | `Pending` | a request's claims until they are granted (`pending.rs`) |
-//! | `Seat` | a task's position in the client's local queue for a key (`queues.rs`) |
+//! | `QueuePosition` | a task's position in the client's local queue for a key (`queues.rs`) |
 //! | `Hold` | a granted claim, owned by one task at a time |
 //!
 //! Dropping the last handle closes the channel to the renewal task, which then releases everything
 //! and exits.
 
 mod acquire;
-mod awake;
 mod background;
 mod batches;
+mod claim_loop;
 mod concurrency;
 mod entries;
 mod entry;
 mod handle;
 mod hold;
-mod leaving;
 mod losses;
 mod notices;
 mod opening;
+mod outage_log;
 mod pending;
-mod pursuit;
 mod quarantine;
 mod queues;
+mod release;
 mod renewals;
 mod reporter;
 mod request;
-mod trouble;
 mod waiter;
 mod watchdog;
+mod worker_wakeup;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -55,24 +55,24 @@ use tokio_util::sync::CancellationToken;
 
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
-pub(crate) use acquire::{acquire, frozen, outlast};
+pub(crate) use acquire::{acquire, frozen, retry_transient};
 pub(crate) use background::Background;
+pub(crate) use claim_loop::{Claimant, drive_claims, wake_event};
 use concurrency::{Admission, ConcurrencyLimit};
 use entries::Entries;
 pub(crate) use entry::Entry;
 pub(crate) use handle::Handle;
 pub(crate) use hold::{Acquired, Hold};
-use leaving::GivenUpClaims;
-pub(crate) use leaving::close_later;
 pub(crate) use notices::{Notices, WatchSettings};
-pub(crate) use pursuit::{Claimant, heard, pursue};
+use outage_log::OutageLog;
 pub use quarantine::inspect_after;
+use release::AbandonedClaims;
+pub(crate) use release::close_later;
 pub use request::Wait;
-pub(crate) use request::{Observer, Request, Wanted};
-use trouble::Trouble;
+pub(crate) use request::{KeyRequest, Observer, Request};
 pub(crate) use watchdog::Alarm;
 
-pub(crate) const PROMPT: Duration = Duration::from_millis(250);
+pub(crate) const HEALTHY_LATENCY: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
@@ -99,13 +99,13 @@ pub(crate) struct Shared {
     /// Cancelled when the renewal task has exited or can never start.
     ended: CancellationToken,
     /// Waits and renewals have separate outage logs, because one can fail while the other works.
-    waiting: Trouble,
-    renewing: Trouble,
+    waiting: OutageLog,
+    renewing: OutageLog,
     /// Claims and releases have separate limits, so that a release never waits behind claims.
     entering: ConcurrencyLimit,
     leaving: ConcurrencyLimit,
     pub(crate) admission: Admission,
-    given_up: GivenUpClaims,
+    abandoned: AbandonedClaims,
     /// How many claims were abandoned while a request for them could still reach the store.
     suspects: AtomicU64,
     /// Renewal statistics since the last [`Handle::take_renewals`], used to recommend a TTL.
@@ -113,7 +113,7 @@ pub(crate) struct Shared {
     /// Statistics that are used to recommend a TTL.
     disturbed: AtomicU64,
     /// Counts successful requests only.
-    answers: AtomicU64,
+    response_count: AtomicU64,
     /// When a task last received a grant, in nanoseconds. Only set if waiters use short leases.
     granted: AtomicU64,
     /// Notifies waiters with short leases that a renewal has restored the full TTL.
@@ -122,7 +122,7 @@ pub(crate) struct Shared {
 
 #[derive(Debug, Default)]
 struct SessionState {
-    open: Option<Open>,
+    open: Option<OpenSession>,
     entries: Entries,
     closed: bool,
     /// Whether the open session has a detached hold, and so must outlive the renewal task.
@@ -136,28 +136,28 @@ struct SessionState {
 }
 
 #[derive(Debug, Clone)]
-struct Open {
+struct OpenSession {
     id: SessionId,
     /// When the last acknowledged open or renewal was sent (its first batch, if it had several).
     sent: Moment,
     short_lease: ShortLease,
 }
 
-impl Open {
+impl OpenSession {
     fn new(id: SessionId, sent: Moment) -> Self {
         Self { id, sent, short_lease: ShortLease::default() }
     }
 }
 
 #[derive(Debug)]
-enum TaskOrder {
+enum Command {
     /// Sent when a session was opened or a grant was slow.
-    Look,
+    Reschedule,
     /// This time may be before the next scheduled check.
-    Expect(Moment),
-    GiveUp(Arc<Entry>, ClaimEnd),
+    CheckLossAt(Moment),
+    Abandon(Arc<Entry>, ReleaseMode),
     /// Reply once all earlier commands have been started.
-    Report(oneshot::Sender<()>),
+    Barrier(oneshot::Sender<()>),
     /// Renew now, and reply when the renewal finishes.
     Renew(oneshot::Sender<()>),
     /// Release everything and exit.
@@ -165,7 +165,7 @@ enum TaskOrder {
 }
 
 #[derive(Debug, Default)]
-pub(crate) enum ClaimEnd {
+pub(crate) enum ReleaseMode {
     #[default]
     Now,
     /// After writing this record to the key under the hold.
@@ -182,22 +182,22 @@ impl Shared {
             state: Mutex::default(),
             ids: ClaimIds::default(),
             ended: CancellationToken::new(),
-            waiting: Trouble::new(
+            waiting: OutageLog::new(
                 "store request failed, retrying",
                 "the store is responding again",
             ),
-            renewing: Trouble::new(
+            renewing: OutageLog::new(
                 "lock renewal failed, retrying",
                 "lock renewals are succeeding again",
             ),
             entering: ConcurrencyLimit::default(),
             leaving: ConcurrencyLimit::default(),
             admission: Admission::default(),
-            given_up: GivenUpClaims::default(),
+            abandoned: AbandonedClaims::default(),
             suspects: AtomicU64::new(0),
             renewals: Mutex::default(),
             disturbed: AtomicU64::new(0),
-            answers: AtomicU64::new(0),
+            response_count: AtomicU64::new(0),
             granted: AtomicU64::new(0),
             renewed: Notify::new(),
         }
@@ -215,19 +215,19 @@ impl Shared {
         Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(&self.store))
     }
 
-    fn give_up(&self, orders: &UnboundedSender<TaskOrder>, entry: &Arc<Entry>, end: ClaimEnd) {
+    fn abandon(&self, commands: &UnboundedSender<Command>, entry: &Arc<Entry>, end: ReleaseMode) {
         let mut state = self.state.lock();
         state.entries.remove(&entry.claim.id);
-        if matches!(end, ClaimEnd::AtDeadline) {
+        if matches!(end, ReleaseMode::AtDeadline) {
             state.lapses_until = state.lapses_until.max(entry.deadline());
-        } else if !orders.is_closed() {
+        } else if !commands.is_closed() {
             // A child token, so that callers stop waiting for the release if the renewal task
             // exits.
-            self.given_up.add(&entry.claim, self.ended.child_token());
+            self.abandoned.add(&entry.claim, self.ended.child_token());
         }
         drop(state);
         // If the renewal task is gone, the claim expires after its TTL.
-        let _ = orders.send(TaskOrder::GiveUp(Arc::clone(entry), end));
+        let _ = commands.send(Command::Abandon(Arc::clone(entry), end));
     }
 
     fn set_disturbed(&self) {
@@ -247,16 +247,16 @@ impl Shared {
     /// Awaits a store request with a timeout of one TTL, after which the response is useless.
     ///
     /// Not an `async fn`, which would store a second copy of `request`.
-    pub(crate) fn answered<T>(
+    pub(crate) fn with_ttl_timeout<T>(
         &self,
         attempt: &'static str,
         request: impl Future<Output = Result<T>>,
     ) -> impl Future<Output = Result<T>> {
-        self.answered_within(self.settings.timing.ttl(), attempt, request)
+        self.with_timeout(self.settings.timing.ttl(), attempt, request)
     }
 
-    /// Like [`Shared::answered`], but times out early enough to retry.
-    pub(crate) fn answered_soon<T>(
+    /// Like [`Shared::with_ttl_timeout`], but times out early enough to retry.
+    pub(crate) fn with_short_timeout<T>(
         &self,
         attempt: &'static str,
         request: impl Future<Output = Result<T>>,
@@ -267,32 +267,32 @@ impl Shared {
             // A retry would be just as slow.
             limit = (limit * 2).min(timing.slack()).max(limit);
         }
-        self.answered_within(limit, attempt, request)
+        self.with_timeout(limit, attempt, request)
     }
 
-    pub(crate) async fn answered_within<T>(
+    pub(crate) async fn with_timeout<T>(
         &self,
         limit: Duration,
         attempt: &'static str,
         request: impl Future<Output = Result<T>>,
     ) -> Result<T> {
-        let answer = tokio::time::timeout(limit, request).map(|answered| {
-            let answer = answered.unwrap_or_else(|_| Err(self.unanswered(limit, attempt)));
-            self.answers.fetch_add(answer.is_ok().into(), Ordering::Relaxed);
-            answer
+        let response = tokio::time::timeout(limit, request).map(|answered| {
+            let response = answered.unwrap_or_else(|_| Err(self.timeout_error(limit, attempt)));
+            self.response_count.fetch_add(response.is_ok().into(), Ordering::Relaxed);
+            response
         });
-        metrics::request(attempt, answer).await
+        metrics::request(attempt, response).await
     }
 
     /// Logs when a waiter's requests start failing and when they recover.
-    pub(crate) fn note_wait<T>(&self, answer: &Result<T>) {
-        match answer {
-            Err(error) if error.is_transient() => self.waiting.is(error),
-            _ => self.waiting.is_over(),
+    pub(crate) fn log_wait_result<T>(&self, response: &Result<T>) {
+        match response {
+            Err(error) if error.is_transient() => self.waiting.record_failure(error),
+            _ => self.waiting.record_success(),
         }
     }
 
-    fn unanswered(&self, limit: Duration, attempt: &'static str) -> Error {
+    fn timeout_error(&self, limit: Duration, attempt: &'static str) -> Error {
         let detail = format!("no response within {limit:.1?}");
         Error::new(ErrorKind::Unavailable, attempt, detail).at(&self.store).outcome_unknown()
     }
@@ -304,13 +304,13 @@ impl Shared {
         task.is_some() && task == tokio::task::try_id()
     }
 
-    fn goes_on(&self, session: &SessionId) -> bool {
+    fn is_open(&self, session: &SessionId) -> bool {
         self.state.lock().open.as_ref().is_some_and(|open| open.id == *session)
     }
 
     /// When the client considers the session expired unless a renewal is acknowledged, regardless
     /// of what the store says. `None` with per-claim leases, which expire individually.
-    fn over_at(&self) -> Option<Moment> {
+    fn expires_at(&self) -> Option<Moment> {
         if self.store.guarantees().lease == LeaseScope::Claim {
             return None;
         }

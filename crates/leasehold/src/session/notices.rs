@@ -9,17 +9,17 @@ use leasehold_store::error::{Effect, ErrorKind, Result};
 use leasehold_store::store::{LeaseScope, Store};
 use tokio::sync::Semaphore;
 
-use super::{ClaimEnd, Entry, Handle};
+use super::{Entry, Handle, ReleaseMode};
 use crate::clock;
 
 const ATTEMPT: &str = "request the lock on";
 
 /// Waits beyond this limit take turns to publish their notices.
-const MOST_IN_SCOPES: usize = 256;
+const MAX_WATCHES_IN_SCOPES: usize = 256;
 
 /// The limit for waits whose only outer hold is a `leasehold run`. Each of them reads every queue
 /// that has waiters.
-const MOST_IN_RUN: usize = 4;
+const MAX_WATCHES_IN_RUN: usize = 4;
 
 #[derive(Debug)]
 pub(crate) struct WatchSettings {
@@ -33,7 +33,7 @@ pub(crate) struct WatchSettings {
 
 impl WatchSettings {
     pub(crate) fn new(store: Arc<dyn Store>, is_inner: bool) -> Self {
-        let [in_scopes, in_run] = [MOST_IN_SCOPES, MOST_IN_RUN].map(Semaphore::new);
+        let [in_scopes, in_run] = [MAX_WATCHES_IN_SCOPES, MAX_WATCHES_IN_RUN].map(Semaphore::new);
         Self { store, is_inner, in_scopes, in_run }
     }
 }
@@ -58,9 +58,9 @@ impl<'a> Notices<'a> {
             let (entry, sent) = (handle.register(claim, &open), clock::now());
             notices.entries.push(Arc::clone(&entry));
             entry.set_suspect(true);
-            entry.asks(sent);
+            entry.record_first_request(sent);
             let entering = handle.store().enter(&open.id, &entry.claim, Enter::Try);
-            let refusal = match handle.shared.answered(ATTEMPT, entering).await {
+            let rejection = match handle.shared.with_ttl_timeout(ATTEMPT, entering).await {
                 Ok(Place::Held(_)) => {
                     entry.set_suspect(false);
                     entry.set_entered(clock::now(), has_own_lease.then_some(sent));
@@ -73,10 +73,10 @@ impl<'a> Notices<'a> {
             // The store did not keep this claim, so there is nothing to release.
             notices.entries.pop();
             handle.shared.state.lock().entries.remove(&entry.claim.id);
-            if refusal.is_transient() {
-                return Err(refusal);
+            if rejection.is_transient() {
+                return Err(rejection);
             }
-            tracing::debug!(error = %refusal, "could not publish a waiter's outer holds for \
+            tracing::debug!(error = %rejection, "could not publish a waiter's outer holds for \
                                                deadlock detection");
             break;
         }
@@ -95,7 +95,7 @@ impl<'a> Notices<'a> {
 impl Drop for Notices<'_> {
     fn drop(&mut self) {
         for entry in &self.entries {
-            self.handle.give_up(entry, ClaimEnd::Now);
+            self.handle.abandon(entry, ReleaseMode::Now);
         }
     }
 }

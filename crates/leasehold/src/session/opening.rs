@@ -5,31 +5,31 @@ use std::sync::Arc;
 use leasehold_store::error::Result;
 use tokio::sync::mpsc::WeakUnboundedSender;
 
-use super::{Open, Shared, TaskOrder, leaving};
+use super::{Command, OpenSession, Shared, release};
 use crate::clock;
 
 /// Runs as a task shared by all callers, because each of them may time out before a slow store
 /// responds.
 pub(super) async fn open(
     shared: Arc<Shared>,
-    orders: WeakUnboundedSender<TaskOrder>,
+    commands: WeakUnboundedSender<Command>,
 ) -> Result<()> {
     const ATTEMPT: &str = "open a session";
     let sent = clock::now();
     let opening = shared.store.open(&shared.settings.terms);
-    let id = shared.answered(ATTEMPT, opening).await?;
+    let id = shared.with_ttl_timeout(ATTEMPT, opening).await?;
     let demanded = shared.check_demand(ATTEMPT, shared.settings.terms.detached);
     let outcome = if demanded.is_ok() {
         // Without the renewal task, nothing would renew the session or signal losses.
-        let orders = orders.upgrade().filter(|orders| !orders.is_closed());
+        let commands = commands.upgrade().filter(|commands| !commands.is_closed());
         let mut state = shared.state.lock();
-        match orders.filter(|_| !state.closed) {
+        match commands.filter(|_| !state.closed) {
             // Another attempt won. Replacing its session would stop the renewal of its claims.
             Some(_) if state.open.is_some() => Ok(()),
-            Some(orders) => {
-                (state.open, state.detached) = (Some(Open::new(id, sent)), false);
+            Some(commands) => {
+                (state.open, state.detached) = (Some(OpenSession::new(id, sent)), false);
                 drop(state);
-                let _ = orders.send(TaskOrder::Look);
+                let _ = commands.send(Command::Reschedule);
                 return Ok(());
             }
             None => Err(shared.closed()),
@@ -38,6 +38,6 @@ pub(super) async fn open(
         demanded
     };
     // The new session is unused. If closing it fails, it expires after its TTL.
-    let _ = leaving::close(&shared, &id).await;
+    let _ = release::close(&shared, &id).await;
     outcome
 }

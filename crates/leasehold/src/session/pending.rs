@@ -14,33 +14,38 @@ use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use leasehold_store::store::LeaseScope;
 
-use super::pursuit::{Claimant, heard, pursue};
-use super::queues::{Seat, Served};
+use super::claim_loop::{Claimant, drive_claims, wake_event};
+use super::queues::{QueueOutcome, QueuePosition};
 use super::request::{Request, Wait};
-use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
+use super::{Acquired, Command, Entry, Handle, Hold, OpenSession, ReleaseMode};
 use crate::clock;
 
 /// Reports progress to the caller and to the tasks queued behind it, and logs store errors.
-pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>, wait: Wait<'_>) {
+pub(super) fn report(
+    handle: &Handle,
+    request: &Request<'_>,
+    position: Option<&QueuePosition>,
+    wait: Wait<'_>,
+) {
     match wait {
         Wait::Behind(ahead) | Wait::BehindItself(ahead) => {
-            if let Some(seat) = seat {
-                seat.stands_behind(ahead);
+            if let Some(position) = position {
+                position.set_queued(ahead);
             }
-            request.tell(wait);
+            request.report_progress(wait);
             if handle.shared.is_of_this_task(ahead) && !request.warned.swap(true, Ordering::Relaxed)
             {
-                request.tell(Wait::BehindItself(ahead));
+                request.report_progress(Wait::BehindItself(ahead));
             }
         }
         Wait::Trouble(error) => {
-            handle.shared.waiting.is(error);
-            if let Some(seat) = seat {
-                seat.asks_again(Some(error));
+            handle.shared.waiting.record_failure(error);
+            if let Some(position) = position {
+                position.set_retrying(Some(error));
             }
-            request.tell(wait);
+            request.report_progress(wait);
         }
-        Wait::Deadlock(_) => request.tell(wait),
+        Wait::Deadlock(_) => request.report_progress(wait),
     }
 }
 
@@ -50,7 +55,7 @@ pub(super) struct Pending {
     handle: Arc<Handle>,
     session: SessionId,
     entries: Vec<Arc<Entry>>,
-    seat: Option<Seat>,
+    position: Option<QueuePosition>,
     /// Whether the store may know about the claims.
     asked: bool,
 }
@@ -67,8 +72,8 @@ impl Claimant for TaskClaims<'_> {
         &self.pending.handle
     }
 
-    fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send {
-        self.pending.ask(self.request, question.enter)
+    fn submit(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send {
+        self.pending.submit(self.request, question.enter)
     }
 
     async fn wait(&mut self, mut waiting: Waiting) -> Result<Event> {
@@ -76,7 +81,8 @@ impl Claimant for TaskClaims<'_> {
         // Multi-key requests never wait.
         let [entry] = &entries[..] else { return Ok(Event::Woken) };
         let lost = entry.lost();
-        let (shortens, renewed) = (handle.shared.shortens(false), handle.shared.renewed.notified());
+        let (shortens, renewed) =
+            (handle.shared.uses_short_lease(false), handle.shared.renewed.notified());
         if shortens {
             // Rare steps are boxed to keep thousands of waiting futures small.
             waiting.recheck = waiting.recheck.min(Box::pin(handle.shared.heartbeat(entry)).await);
@@ -88,7 +94,7 @@ impl Claimant for TaskClaims<'_> {
             () = renewed, if shortens => Ok(None),
         };
         self.pending.still_known()?;
-        Ok(heard(woken, entry.is_doubtful()))
+        Ok(wake_event(woken, entry.is_doubtful()))
     }
 
     /// Returns early if a claim is lost.
@@ -105,8 +111,8 @@ impl Claimant for TaskClaims<'_> {
         self.pending.still_known().map(|()| Event::Woken)
     }
 
-    fn tell(&self, wait: Wait<'_>) {
-        report(&self.pending.handle, self.request, self.pending.seat.as_ref(), wait);
+    fn report_progress(&self, wait: Wait<'_>) {
+        report(&self.pending.handle, self.request, self.pending.position.as_ref(), wait);
     }
 
     fn lapsed(&self, error: Error) -> Error {
@@ -122,43 +128,51 @@ impl Claimant for TaskClaims<'_> {
         error
     }
 
-    async fn lengthen(&mut self) -> Result<()> {
+    async fn restore_lease(&mut self) -> Result<()> {
         let shared = &self.pending.handle.shared;
-        match self.pending.entries.first().filter(|_| shared.shortens(false)) {
-            Some(entry) => Box::pin(shared.lengthen(entry)).await,
+        match self.pending.entries.first().filter(|_| shared.uses_short_lease(false)) {
+            Some(entry) => Box::pin(shared.restore_lease(entry)).await,
             None => Ok(()),
         }
     }
 }
 
 impl Pending {
-    pub(super) fn new(handle: &Arc<Handle>, request: &Request<'_>, open: &Open) -> Result<Self> {
+    pub(super) fn new(
+        handle: &Arc<Handle>,
+        request: &Request<'_>,
+        open: &OpenSession,
+    ) -> Result<Self> {
         let claims = request.wanted.iter().map(|wanted| handle.claim(wanted));
         let claims = claims.collect::<Result<Vec<_>>>()?;
         let entries = claims.into_iter().map(|claim| handle.register(claim, open)).collect();
         let (handle, session) = (Arc::clone(handle), open.id.clone());
-        Ok(Self { handle, session, entries, seat: None, asked: false })
+        Ok(Self { handle, session, entries, position: None, asked: false })
     }
 
     /// Adopts a cancelled task's claim, which the store may already know about.
-    pub(super) fn passed(handle: &Arc<Handle>, seat: Option<Seat>, entry: Arc<Entry>) -> Self {
+    pub(super) fn from_handoff(
+        handle: &Arc<Handle>,
+        position: Option<QueuePosition>,
+        entry: Arc<Entry>,
+    ) -> Self {
         let (handle, session) = (Arc::clone(handle), entry.session.clone());
-        Self { handle, session, entries: vec![entry], seat, asked: true }
+        Self { handle, session, entries: vec![entry], position, asked: true }
     }
 
-    /// Drives the claims until they are granted or rejected. On error, `seat` is put back.
+    /// Drives the claims until they are granted or rejected. On error, `position` is put back.
     pub(super) async fn settle(
         mut self,
         request: &Request<'_>,
-        seat: &mut Option<Seat>,
+        position: &mut Option<QueuePosition>,
         backoff: &mut Backoff,
     ) -> Result<Acquired> {
-        self.seat = seat.take();
+        self.position = position.take();
         let mut claims = TaskClaims { pending: &mut self, request };
         // No timeout here: a task cancels by dropping the future.
-        let mut patience = std::future::pending();
+        let mut timeout = std::future::pending();
         let course = Course::of_task(request.enter);
-        let end = pursue(&mut claims, course, backoff, &mut patience).await;
+        let end = drive_claims(&mut claims, course, backoff, &mut timeout).await;
         let outcome = match end {
             Ok(End::Held(fences)) => self.accept(fences).await,
             Ok(End::Refused(ahead) | End::InLine(ahead)) => Ok(Acquired::Refused(ahead)),
@@ -166,41 +180,42 @@ impl Pending {
             Err(error) => Err(error),
         };
         if outcome.is_err() {
-            *seat = self.seat.take();
+            *position = self.position.take();
         }
         outcome
     }
 
-    async fn ask(&mut self, request: &Request<'_>, enter: Enter) -> Result<Event> {
+    async fn submit(&mut self, request: &Request<'_>, enter: Enter) -> Result<Event> {
         let shared = &self.handle.shared;
         let permit = shared.entering.permit_until(&shared.ended).await;
         self.still_known()?;
         self.handle.extend_to_session(&self.entries);
-        request.traced.asks();
+        request.traced.record_attempt();
         // An earlier request may still reach the store after a later one has completed.
         let suspect = self.entries.iter().any(|entry| entry.is_suspect());
         self.asked = true;
         self.set_suspect(true);
         let sent = clock::now();
-        self.entries.iter().for_each(|entry| entry.asks(sent));
+        self.entries.iter().for_each(|entry| entry.record_first_request(sent));
         let attempt = match self.entries[..] {
             [_] => "request the lock on",
             _ => "request several locks",
         };
-        let answer = self.handle.shared.answered(attempt, pin!(self.send(request, enter))).await;
-        if let (Some(permit), Ok(_)) = (&permit, &answer) {
-            self.handle.shared.entering.answered(permit);
+        let response =
+            self.handle.shared.with_ttl_timeout(attempt, pin!(self.send(request, enter))).await;
+        if let (Some(permit), Ok(_)) = (&permit, &response) {
+            self.handle.shared.entering.record_response(permit);
         }
         drop(permit);
-        let answer = answer.map_err(|error| request.about(error));
-        if !matches!(&answer, Err(error) if error.effect() == Effect::Unknown) {
+        let response = response.map_err(|error| request.about(error));
+        if !matches!(&response, Err(error) if error.effect() == Effect::Unknown) {
             self.set_suspect(suspect);
         }
         let guarantees = self.handle.store().guarantees();
-        if answer.is_ok() {
-            self.handle.shared.waiting.is_over();
+        if response.is_ok() {
+            self.handle.shared.waiting.record_success();
         }
-        match &answer {
+        match &response {
             // A store without a queue keeps no waiting claim, so there is nothing to renew.
             Ok(Event::Waiting(_)) if !guarantees.has(Property::Line) => {}
             Ok(Event::Answered(End::Held(_)) | Event::Waiting(_)) => {
@@ -212,7 +227,7 @@ impl Pending {
             Ok(Event::Answered(End::Refused(_) | End::Apart)) => self.asked = suspect,
             _ => {}
         }
-        answer
+        response
     }
 
     async fn send(&self, request: &Request<'_>, enter: Enter) -> Result<Event> {
@@ -241,8 +256,8 @@ impl Pending {
         self.entries.iter().any(|entry| entry.is_lost())
     }
 
-    fn are_good(&self, now: Moment) -> bool {
-        self.entries.iter().all(|entry| entry.is_good(now))
+    fn are_valid(&self, now: Moment) -> bool {
+        self.entries.iter().all(|entry| entry.is_valid(now))
     }
 
     fn set_suspect(&self, suspect: bool) {
@@ -265,14 +280,14 @@ impl Pending {
         // short lease expires without any notification.
         let needs_renewal = |entry: &Arc<Entry>| {
             entry.lost_at() < soon
-                || self.handle.shared.is_disturbed_since(entry.asked())
-                || (entry.is_doubtful() && entry.asked() + LEASE / 2 < now)
+                || self.handle.shared.is_disturbed_since(entry.first_request_at())
+                || (entry.is_doubtful() && entry.first_request_at() + LEASE / 2 < now)
         };
-        if self.are_good(now) && self.entries.iter().any(needs_renewal) {
+        if self.are_valid(now) && self.entries.iter().any(needs_renewal) {
             self.handle.renew_now().await;
             now = clock::now();
         }
-        if !self.are_good(now) {
+        if !self.are_valid(now) {
             // The grant is not used. The caller drops `self`, which releases the claim.
             self.set_suspect(true);
             if self.entries.iter().all(|entry| now < entry.lost_at()) {
@@ -293,27 +308,27 @@ impl Pending {
         for entry in &entries {
             entry.set_held();
         }
-        self.handle.count_from(now, &entries);
+        self.handle.restart_max_hold_at(now, &entries);
         let is_slow = entries.iter().any(|it| now > it.lease().sent() + timing.renew_every() / 16);
         if is_slow && self.handle.store().guarantees().answers_slowly {
             // The session's next renewal may be too late for this lease.
-            self.handle.order(TaskOrder::Look);
+            self.handle.send_command(Command::Reschedule);
         }
         // The renewal task only checks all holds when a renewal starts or finishes.
         let next_look = now + timing.renew_every().max(timing.patience());
-        let loss = entries.iter().map(|entry| entry.lapses_at()).min();
+        let loss = entries.iter().map(|entry| entry.lease_lost_at()).min();
         if let Some(loss) = loss.filter(|loss| *loss < next_look) {
-            self.handle.order(TaskOrder::Expect(loss));
+            self.handle.send_command(Command::CheckLossAt(loss));
         }
         let holds = entries.into_iter().zip(fences).map(|(entry, fence)| {
-            let seat = match self.seat.take() {
-                Some(seat) => {
-                    seat.holds(&entry);
-                    seat
+            let position = match self.position.take() {
+                Some(position) => {
+                    position.set_held(&entry);
+                    position
                 }
                 None => self.handle.queues.join_holding(&entry),
             };
-            Hold::new(&self.handle, entry, fence, seat)
+            Hold::new(&self.handle, entry, fence, position)
         });
         Ok(Acquired::Held(holds.collect()))
     }
@@ -321,29 +336,31 @@ impl Pending {
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        let mut seat = self.seat.take();
+        let mut position = self.position.take();
         if let [entry] = &self.entries[..]
             && self.asked
             && !self.is_lost()
-            && let Some(own) = seat.take()
+            && let Some(own) = position.take()
         {
-            match own.pass(entry, |seat| Served::Claimed(seat, Arc::clone(entry))) {
+            match own.hand_off(entry, |position| {
+                QueueOutcome::InheritedClaim(position, Arc::clone(entry))
+            }) {
                 // The next task was cancelled. Dropping its claim hands it on or releases it.
-                Ok(Some(Served::Claimed(seat, entry))) => {
-                    return drop(Self::passed(&self.handle, Some(seat), entry));
+                Ok(Some(QueueOutcome::InheritedClaim(position, entry))) => {
+                    return drop(Self::from_handoff(&self.handle, Some(position), entry));
                 }
                 Ok(_) => return,
-                Err(own) => seat = Some(own),
+                Err(own) => position = Some(own),
             }
         }
         for entry in &self.entries {
             if self.asked {
-                self.handle.give_up(entry, ClaimEnd::Now);
+                self.handle.abandon(entry, ReleaseMode::Now);
             } else {
                 self.handle.shared.state.lock().entries.remove(&entry.claim.id);
             }
         }
         // Drop the seat last, so that the next task starts after the claims are abandoned.
-        drop(seat);
+        drop(position);
     }
 }

@@ -25,7 +25,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use self::idle::Lingering;
 use self::long_waits::LongWaits;
-use super::{Entry, Shared, TaskOrder};
+use super::{Command, Entry, Shared};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics};
 
@@ -34,10 +34,11 @@ pub(super) struct Queues {
     linger: Duration,
     owner: Note,
     shared: Arc<Shared>,
-    orders: WeakUnboundedSender<TaskOrder>,
+    commands: WeakUnboundedSender<Command>,
     by_key: Mutex<HashMap<Key, Box<KeyTasks>>>,
-    /// The highest ticket of any removed queue. New queues start above it, because a `Seat` or
-    /// `WaitingTask` may outlive its queue. Only accessed while `by_key` is locked.
+    /// The highest ticket of any removed queue. New queues start above it, because a
+    /// `QueuePosition` or `WaitingTask` may outlive its queue. Only accessed while `by_key` is
+    /// locked.
     last_ticket: AtomicU64,
     /// The runtime for timers, since a guard may be dropped outside a runtime.
     runtime: OnceLock<tokio::runtime::Handle>,
@@ -54,58 +55,58 @@ impl fmt::Debug for Queues {
 #[derive(Debug)]
 struct KeyTasks {
     queue: Queue<Waiter>,
-    news: KeyNews,
+    status: KeyStatus,
     /// Rechecks the queue when a quantum expires.
     timer: Option<AbortOnDropHandle<()>>,
-    look: Option<AbortOnDropHandle<()>>,
-    passed: u32,
-    passed_before: u32,
+    waiter_check: Option<AbortOnDropHandle<()>>,
+    handoffs: u32,
+    previous_handoffs: u32,
     lingering: Option<Box<Lingering>>,
 }
 
 #[derive(Debug)]
 struct Waiter {
     note: Note,
-    served: oneshot::Sender<Served>,
-    takes_over: bool,
+    outcome: oneshot::Sender<QueueOutcome>,
+    accepts_handoff: bool,
 }
 
 /// A key's last known status, for queued tasks, which do not query the store themselves.
 #[derive(Debug)]
-enum KeyNews {
-    Nothing,
+enum KeyStatus {
+    NoResponse,
     /// The holder is not known yet.
-    Answer,
+    Responding,
     /// Other claims are ahead in the store's queue. Boxed because a client may hold 100,000 keys.
     Behind(Box<Ahead>),
-    Ours(Ticket, Arc<Entry>),
-    Trouble(Error),
+    HeldLocally(Ticket, Arc<Entry>),
+    Failing(Error),
 }
 
 #[derive(Debug)]
-pub(super) enum StoreNews {
-    Nothing,
-    Answer,
+pub(super) enum StoreStatus {
+    NoResponse,
+    Responding,
     /// Only a quarantine, with this much time left, blocks the key.
     Quarantine(Duration),
-    Trouble(Error),
+    Failing(Error),
 }
 
 /// The outcome of a wait in the local queue. Dropping this does not release a claim, so whichever
 /// task ends up with it (sender or receiver) must convert it to a `Pending` or a `Hold`.
 #[derive(Debug)]
-pub(super) enum Served {
-    Ask(Seat),
+pub(super) enum QueueOutcome {
+    SubmitClaim(QueuePosition),
     /// The claim comes from a task that was cancelled.
-    Claimed(Seat, Arc<Entry>),
-    Held(PassedHold),
+    InheritedClaim(QueuePosition, Arc<Entry>),
+    Held(HoldHandoff),
     /// Another task got an error that applies to this one too.
-    Refused(Error),
+    Failed(Error),
 }
 
 #[derive(Debug)]
-pub(super) struct PassedHold {
-    pub(super) seat: Seat,
+pub(super) struct HoldHandoff {
+    pub(super) position: QueuePosition,
     pub(super) claim: NumberedClaim,
     pub(super) measured: HoldMetrics,
 }
@@ -124,7 +125,7 @@ pub(super) struct NumberedClaim {
 /// A task's position in a local queue, from its first store request until it releases the hold.
 /// Dropping it lets the next task proceed.
 #[derive(Debug)]
-pub(crate) struct Seat {
+pub(crate) struct QueuePosition {
     queues: Arc<Queues>,
     key: Key,
     ticket: Ticket,
@@ -136,7 +137,7 @@ pub(super) struct WaitingTask {
     queues: Arc<Queues>,
     key: Key,
     ticket: Ticket,
-    served: oneshot::Receiver<Served>,
+    outcome: oneshot::Receiver<QueueOutcome>,
 }
 
 impl Queues {
@@ -144,7 +145,7 @@ impl Queues {
         quantum: Duration,
         owner: Note,
         shared: Arc<Shared>,
-        orders: WeakUnboundedSender<TaskOrder>,
+        commands: WeakUnboundedSender<Command>,
     ) -> Arc<Self> {
         let linger = if quantum.is_zero() { Duration::ZERO } else { shared.settings.linger };
         Arc::new(Self {
@@ -152,7 +153,7 @@ impl Queues {
             linger,
             owner,
             shared,
-            orders,
+            commands,
             by_key: Mutex::default(),
             last_ticket: AtomicU64::new(0),
             runtime: OnceLock::new(),
@@ -175,9 +176,9 @@ impl Queues {
     }
 
     /// Adds a task that can go to the store immediately. Returns `None` if it would have to wait.
-    pub(super) fn start(self: &Arc<Self>, key: &Key, share: Share) -> Option<Seat> {
+    pub(super) fn start(self: &Arc<Self>, key: &Key, share: Share) -> Option<QueuePosition> {
         let ticket = self.change(key, |tasks, now| tasks.queue.start(share, now))?;
-        Some(Seat { queues: Arc::clone(self), key: key.clone(), ticket })
+        Some(QueuePosition { queues: Arc::clone(self), key: key.clone(), ticket })
     }
 
     pub(super) fn join(
@@ -185,23 +186,23 @@ impl Queues {
         key: &Key,
         share: Share,
         note: &Note,
-        takes_over: bool,
+        accepts_handoff: bool,
     ) -> WaitingTask {
-        let (told, served) = oneshot::channel();
-        let waiter = Waiter { note: note.clone(), served: told, takes_over };
+        let (sender, outcome) = oneshot::channel();
+        let waiter = Waiter { note: note.clone(), outcome: sender, accepts_handoff };
         let ticket = self.change(key, |tasks, _| tasks.queue.join(share, waiter));
-        WaitingTask { queues: Arc::clone(self), key: key.clone(), ticket, served }
+        WaitingTask { queues: Arc::clone(self), key: key.clone(), ticket, outcome }
     }
 
     /// Adds a task that acquired the key without queuing here.
-    pub(super) fn join_holding(self: &Arc<Self>, entry: &Arc<Entry>) -> Seat {
+    pub(super) fn join_holding(self: &Arc<Self>, entry: &Arc<Entry>) -> QueuePosition {
         let (key, share) = (&entry.claim.key, Share::from(&entry.claim));
         let ticket = self.change(key, |tasks, now| {
             let ticket = tasks.queue.join_holding(share, now);
-            tasks.news = KeyNews::Ours(ticket, Arc::clone(entry));
+            tasks.status = KeyStatus::HeldLocally(ticket, Arc::clone(entry));
             ticket
         });
-        Seat { queues: Arc::clone(self), key: key.clone(), ticket }
+        QueuePosition { queues: Arc::clone(self), key: key.clone(), ticket }
     }
 
     /// What the last task in the queue is waiting behind, as far as the client knows.
@@ -212,40 +213,44 @@ impl Queues {
     }
 
     /// Returns the holder if a local task holds the key and leaves no room for `share`.
-    pub(super) fn refuses(&self, key: &Key, share: Share) -> Option<Ahead> {
+    pub(super) fn local_blocker(&self, key: &Key, share: Share) -> Option<Ahead> {
         let by_key = self.by_key.lock();
         let tasks = by_key.get(key)?;
-        let KeyNews::Ours(_, entry) = &tasks.news else { return None };
+        let KeyStatus::HeldLocally(_, entry) = &tasks.status else { return None };
         let held = Share::from(&entry.claim);
         let all = |share: Share| share.units == share.limit;
         // An amended claim may use fewer units than it states. If the limits differ, let the store
         // reject the claim, so that the caller gets that error.
         let is_certain = (all(held) || all(share))
             && !entry.is_pinned()
-            && entry.is_good(clock::now())
+            && entry.is_valid(clock::now())
             && disagreement([held], share.limit).is_none();
         if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
     }
 
     pub(super) fn is_releasing(&self, key: &Key) -> bool {
         let by_key = self.by_key.lock();
-        let news = by_key.get(key).map(|tasks| &tasks.news);
-        matches!(news, Some(KeyNews::Ours(_, entry)) if entry.is_leaving())
+        let status = by_key.get(key).map(|tasks| &tasks.status);
+        matches!(status, Some(KeyStatus::HeldLocally(_, entry)) if entry.is_leaving())
     }
 
     /// Returns `None` if no task wants the key.
-    pub(super) fn heard(&self, key: &Key) -> Option<StoreNews> {
-        Some(match &self.by_key.lock().get(key)?.news {
-            KeyNews::Nothing => StoreNews::Nothing,
-            KeyNews::Answer | KeyNews::Ours(..) => StoreNews::Answer,
-            KeyNews::Behind(ahead) => {
-                ahead.quarantine().map_or(StoreNews::Answer, StoreNews::Quarantine)
+    pub(super) fn store_status(&self, key: &Key) -> Option<StoreStatus> {
+        Some(match &self.by_key.lock().get(key)?.status {
+            KeyStatus::NoResponse => StoreStatus::NoResponse,
+            KeyStatus::Responding | KeyStatus::HeldLocally(..) => StoreStatus::Responding,
+            KeyStatus::Behind(ahead) => {
+                ahead.quarantine().map_or(StoreStatus::Responding, StoreStatus::Quarantine)
             }
-            KeyNews::Trouble(error) => StoreNews::Trouble(error.clone()),
+            KeyStatus::Failing(error) => StoreStatus::Failing(error.clone()),
         })
     }
 
-    fn look_for_others(self: &Arc<Self>, key: &Key, now: Moment) -> Option<AbortOnDropHandle<()>> {
+    fn check_for_waiters(
+        self: &Arc<Self>,
+        key: &Key,
+        now: Moment,
+    ) -> Option<AbortOnDropHandle<()>> {
         let (queues, store) = (Arc::downgrade(self), Arc::clone(&self.shared.store));
         // A store without a queue does not know all waiting clients. Give them a chance after every
         // quantum, unless the user opted into linger.
@@ -254,7 +259,7 @@ impl Queues {
         }
         // A later response would be useless.
         let limit = if self.lingers() { self.quantum.max(LINGER_PATIENCE) } else { self.quantum };
-        let looking = look_for_others(queues, store, key.clone(), now, limit);
+        let looking = check_for_waiters(queues, store, key.clone(), now, limit);
         Some(AbortOnDropHandle::new(self.runtime.get()?.spawn(looking)))
     }
 
@@ -275,42 +280,42 @@ impl Queues {
         };
         let tasks = slot.get_mut();
         let outcome = change(tasks, now);
-        self.tend_idle(key, tasks, now);
+        self.advance_idle(key, tasks, now);
         let asking: Vec<_> = std::iter::from_fn(|| tasks.queue.next(now)).collect();
         let look_at = tasks.queue.look_at().filter(|_| tasks.timer.is_none());
         if tasks.queue.is_empty() {
             self.last_ticket.fetch_max(slot.remove().queue.last_ticket(), Ordering::Relaxed);
         } else if let (Some(at), Some(runtime)) = (look_at, self.runtime.get()) {
-            let looking = runtime.spawn(look(Arc::downgrade(self), key.clone(), at));
+            let looking = runtime.spawn(recheck_at(Arc::downgrade(self), key.clone(), at));
             tasks.timer = Some(AbortOnDropHandle::new(looking));
         }
         drop(by_key);
         for (ticket, waiter) in asking {
-            let seat = Seat { queues: Arc::clone(self), key: key.clone(), ticket };
-            waiter.serve(Served::Ask(seat));
+            let position = QueuePosition { queues: Arc::clone(self), key: key.clone(), ticket };
+            waiter.deliver(QueueOutcome::SubmitClaim(position));
         }
         outcome
     }
 }
 
 /// Starts a new quantum if the store reports that no other client is waiting for the key.
-async fn look_for_others(
+async fn check_for_waiters(
     queues: Weak<Queues>,
     store: Arc<dyn Store>,
     key: Key,
     asked: Moment,
     limit: Duration,
 ) {
-    let answer = metrics::request("look for waiters of", store.is_awaited(&key));
-    let answer = tokio::time::timeout(limit, answer).await;
+    let response = metrics::request("look for waiters of", store.is_awaited(&key));
+    let response = tokio::time::timeout(limit, response).await;
     let Some(queues) = queues.upgrade() else { return };
-    queues.change(&key, |tasks, now| match answer {
+    queues.change(&key, |tasks, now| match response {
         Ok(Ok(false)) => tasks.queue.nobody_waited(asked, now),
         _ => tasks.queue.others_wait(),
     });
 }
 
-async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
+async fn recheck_at(queues: Weak<Queues>, key: Key, at: Moment) {
     clock::sleep_until(at).await;
     if let Some(queues) = queues.upgrade() {
         queues.change(&key, |tasks, _| tasks.timer = None);
@@ -318,9 +323,9 @@ async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
 }
 
 impl Waiter {
-    /// If the task was cancelled, dropping `served` serves the next one.
-    fn serve(self, served: Served) {
-        drop(self.served.send(served));
+    /// If the task was cancelled, dropping `outcome` serves the next one.
+    fn deliver(self, outcome: QueueOutcome) {
+        drop(self.outcome.send(outcome));
     }
 }
 
@@ -328,33 +333,33 @@ impl KeyTasks {
     const fn new(queue: Queue<Waiter>) -> Self {
         Self {
             queue,
-            news: KeyNews::Nothing,
+            status: KeyStatus::NoResponse,
             timer: None,
-            look: None,
-            passed: 0,
-            passed_before: 0,
+            waiter_check: None,
+            handoffs: 0,
+            previous_handoffs: 0,
             lingering: None,
         }
     }
 
     fn forget_holder(&mut self, ticket: Ticket) {
-        if matches!(&self.news, KeyNews::Ours(holder, _) if *holder == ticket) {
-            self.news = KeyNews::Answer;
+        if matches!(&self.status, KeyStatus::HeldLocally(holder, _) if *holder == ticket) {
+            self.status = KeyStatus::Responding;
         }
     }
 
     /// What a task is waiting behind, given that `before` local tasks precede it.
     fn ahead(&self, owner: &Note, before: usize) -> Option<Ahead> {
         let before = u32::try_from(before).unwrap_or(u32::MAX);
-        match &self.news {
-            KeyNews::Nothing | KeyNews::Trouble(_) => None,
-            KeyNews::Answer => Some(Ahead::default()),
-            KeyNews::Behind(ahead) => {
+        match &self.status {
+            KeyStatus::NoResponse | KeyStatus::Failing(_) => None,
+            KeyStatus::Responding => Some(Ahead::default()),
+            KeyStatus::Behind(ahead) => {
                 let mut ahead = Ahead::clone(ahead);
                 ahead.rank = ahead.rank.map(|rank| rank.saturating_add(1).saturating_add(before));
                 Some(ahead)
             }
-            KeyNews::Ours(_, entry) => {
+            KeyStatus::HeldLocally(_, entry) => {
                 let mut holder = Party::new(entry.claim.units(), entry.claim.limit());
                 holder.claim = Some(entry.claim.id);
                 (holder.owner, holder.note) = (owner.clone(), entry.claim.note.clone());
@@ -365,63 +370,63 @@ impl KeyTasks {
     }
 }
 
-impl Seat {
-    pub(super) fn stands_behind(&self, ahead: &Ahead) {
+impl QueuePosition {
+    pub(super) fn set_queued(&self, ahead: &Ahead) {
         self.change(|tasks, ticket| {
             tasks.queue.stands_in_line(ticket);
-            tasks.news = KeyNews::Behind(Box::new(ahead.clone()));
+            tasks.status = KeyStatus::Behind(Box::new(ahead.clone()));
         });
     }
 
     /// Called after an error, or after losing the position in the store's queue.
-    pub(super) fn asks_again(&self, trouble: Option<&Error>) {
+    pub(super) fn set_retrying(&self, error: Option<&Error>) {
         self.change(|tasks, ticket| {
             tasks.queue.asks_again(ticket);
-            tasks.news = match trouble {
-                Some(error) => KeyNews::Trouble(error.clone()),
-                None => KeyNews::Answer,
+            tasks.status = match error {
+                Some(error) => KeyStatus::Failing(error.clone()),
+                None => KeyStatus::Responding,
             };
         });
     }
 
-    pub(super) fn holds(&self, entry: &Arc<Entry>) {
+    pub(super) fn set_held(&self, entry: &Arc<Entry>) {
         self.queues.change(&self.key, |tasks, now| {
             tasks.queue.granted(self.ticket, now);
-            tasks.news = KeyNews::Ours(self.ticket, Arc::clone(entry));
-            tasks.passed_before = std::mem::take(&mut tasks.passed);
+            tasks.status = KeyStatus::HeldLocally(self.ticket, Arc::clone(entry));
+            tasks.previous_handoffs = std::mem::take(&mut tasks.handoffs);
         });
     }
 
     /// Estimates how many tasks will use this hold, based on the previous hold.
     pub(super) fn expected_tasks(&self) -> u32 {
-        self.queues.by_key.lock().get(&self.key).map_or(0, |tasks| tasks.passed_before)
+        self.queues.by_key.lock().get(&self.key).map_or(0, |tasks| tasks.previous_handoffs)
     }
 
-    pub(super) fn keeps(&self) {
+    pub(super) fn pin(&self) {
         self.change(|tasks, ticket| tasks.queue.keep(ticket));
     }
 
-    /// Hands a hold or a queued claim to the next local task with the same share and note. `serve`
-    /// builds the message for that task.
+    /// Hands a hold or a queued claim to the next local task with the same share and note.
+    /// `make_outcome` builds the message for that task.
     ///
     /// Returns `Err(self)` if there is no such task, or `Ok(Some(message))` if it was just
     /// cancelled.
-    pub(super) fn pass(
+    pub(super) fn hand_off(
         mut self,
         entry: &Arc<Entry>,
-        serve: impl FnOnce(Self) -> Served,
-    ) -> Result<Option<Served>, Self> {
+        make_outcome: impl FnOnce(Self) -> QueueOutcome,
+    ) -> Result<Option<QueueOutcome>, Self> {
         let mut by_key = self.queues.by_key.lock();
         let next = by_key.get_mut(&self.key).and_then(|tasks| {
-            let suits = |waiter: &Waiter| waiter.takes_over && waiter.note == entry.claim.note;
+            let suits = |waiter: &Waiter| waiter.accepts_handoff && waiter.note == entry.claim.note;
             let now = clock::now();
             let (ticket, waiter) = tasks.queue.pass(self.ticket, now, suits)?;
             if tasks.queue.is_time_to_look(now) {
-                tasks.look = self.queues.look_for_others(&self.key, now);
+                tasks.waiter_check = self.queues.check_for_waiters(&self.key, now);
             }
-            tasks.passed = tasks.passed.saturating_add(1);
+            tasks.handoffs = tasks.handoffs.saturating_add(1);
             // The status may refer to a different local hold.
-            if let KeyNews::Ours(holder, _) = &mut tasks.news
+            if let KeyStatus::HeldLocally(holder, _) = &mut tasks.status
                 && *holder == self.ticket
             {
                 *holder = ticket;
@@ -431,17 +436,17 @@ impl Seat {
         drop(by_key);
         let Some((ticket, waiter)) = next else { return Err(self) };
         self.ticket = ticket;
-        Ok(waiter.served.send(serve(self)).err())
+        Ok(waiter.outcome.send(make_outcome(self)).err())
     }
 
     /// Fails all queued tasks with an error that a retry would not fix.
-    pub(super) fn refuse(&self, error: &Error) {
+    pub(super) fn fail_waiters(&self, error: &Error) {
         let waiters: Vec<_> = {
             let mut by_key = self.queues.by_key.lock();
             by_key.get_mut(&self.key).into_iter().flat_map(|tasks| tasks.queue.clear()).collect()
         };
         for waiter in waiters {
-            waiter.serve(Served::Refused(error.clone()));
+            waiter.deliver(QueueOutcome::Failed(error.clone()));
         }
     }
 
@@ -450,7 +455,7 @@ impl Seat {
     }
 }
 
-impl Drop for Seat {
+impl Drop for QueuePosition {
     fn drop(&mut self) {
         self.change(|tasks, ticket| {
             tasks.queue.end(ticket);
@@ -461,14 +466,14 @@ impl Drop for Seat {
 
 impl WaitingTask {
     /// Returns `None` if the client was closed.
-    pub(super) async fn served(&mut self) -> Option<Served> {
-        (&mut self.served).await.ok()
+    pub(super) async fn outcome(&mut self) -> Option<QueueOutcome> {
+        (&mut self.outcome).await.ok()
     }
 
     /// Closes the channel, and returns the message if one was sent but not read.
-    pub(super) fn unread(&mut self) -> Option<Served> {
-        self.served.close();
-        self.served.try_recv().ok()
+    pub(super) fn close_and_take(&mut self) -> Option<QueueOutcome> {
+        self.outcome.close();
+        self.outcome.try_recv().ok()
     }
 }
 
@@ -496,30 +501,30 @@ mod tests {
     fn a_task_that_is_dropped_late_removes_no_later_waiter() {
         let (queues, key) = queues_and_key();
         let two_tasks = || {
-            let seat = queues.start(&key, Share::MUTEX).unwrap();
-            (seat, queues.join(&key, Share::MUTEX, &Note::default(), true))
+            let position = queues.start(&key, Share::MUTEX).unwrap();
+            (position, queues.join(&key, Share::MUTEX, &Note::default(), true))
         };
-        let (seat, mut cancelled) = two_tasks();
-        drop(seat);
-        drop(cancelled.unread());
+        let (position, mut cancelled) = two_tasks();
+        drop(position);
+        drop(cancelled.close_and_take());
         assert!(!queues.is_in_use());
 
-        let (seat, mut later) = two_tasks();
+        let (position, mut later) = two_tasks();
         drop(cancelled);
-        drop(seat);
-        assert!(matches!(later.unread(), Some(Served::Ask(_))));
+        drop(position);
+        assert!(matches!(later.close_and_take(), Some(QueueOutcome::SubmitClaim(_))));
     }
 
     #[test]
     fn a_seat_that_is_dropped_late_removes_no_later_claim() {
         let (queues, key) = queues_and_key();
-        let seat = queues.start(&key, Share::MUTEX).unwrap();
+        let position = queues.start(&key, Share::MUTEX).unwrap();
         // A lingering hold can be released before its seat is dropped.
-        seat.change(|tasks, ticket| tasks.queue.end(ticket));
+        position.change(|tasks, ticket| tasks.queue.end(ticket));
         assert!(!queues.is_in_use());
 
         let _later = queues.start(&key, Share::MUTEX).unwrap();
-        drop(seat);
+        drop(position);
         assert!(queues.is_in_use());
     }
 

@@ -17,25 +17,25 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::batches::{BatchResult, SlowRenewal, renew_all};
-use super::leaving::{
-    FEW, FINISH, FINISH_EACH, FIRST_WAIT, close, close_later, close_many, leave, leave_at_deadline,
-    write_and_leave,
+use super::losses::{self, GONE_FROM_STORE};
+use super::outage_log::OutageLog;
+use super::release::{
+    MANY_CLAIMS_THRESHOLD, MAX_FIRST_RETRY_DELAY, SHUTDOWN_TIME_PER_CLAIM, SHUTDOWN_TIMEOUT, close,
+    close_later, close_many, leave, leave_at_deadline, write_and_leave,
 };
-use super::losses::{self, UNKNOWN};
 use super::reporter::{self, report};
-use super::trouble::Trouble;
-use super::{ClaimEnd, Entry, Open, Shared, TaskOrder};
+use super::{Command, Entry, OpenSession, ReleaseMode, Shared};
 use crate::clock;
 use crate::metrics;
 
 /// Applies while the store is responding. A request uses up to a kilobyte per claim until it
 /// completes, and a client may have 100,000 holds.
-const BATCHES_AT_ONCE: usize = 16;
+const CONCURRENT_BATCHES: usize = 16;
 
 /// Runs until the client is closed or its last handle is dropped.
 pub(super) fn run(
     shared: Arc<Shared>,
-    orders: UnboundedReceiver<TaskOrder>,
+    commands: UnboundedReceiver<Command>,
 ) -> impl Future<Output = ()> + Send {
     // Created outside the future, because a runtime may drop the task without ever polling it.
     let lose_all = LoseAll(Arc::clone(&shared));
@@ -46,11 +46,11 @@ pub(super) fn run(
     shared.state.lock().unconfirmed = Some(cut_off);
     async move {
         let _lose_all = lose_all;
-        work(shared, orders).await;
+        work(shared, commands).await;
     }
 }
 
-async fn work(shared: Arc<Shared>, mut orders: UnboundedReceiver<TaskOrder>) {
+async fn work(shared: Arc<Shared>, mut commands: UnboundedReceiver<Command>) {
     let mut work = SessionTask::new(shared);
     loop {
         let wake = work.next_wake();
@@ -63,7 +63,7 @@ async fn work(shared: Arc<Shared>, mut orders: UnboundedReceiver<TaskOrder>) {
                 work.slow.extend(slow);
                 work.renewed(renewal);
             }
-            Some(outcome) = work.slow.next() => work.renewed_slowly(&outcome),
+            Some(outcome) = work.slow.next() => work.apply_late_response(&outcome),
             Some(()) = OptionFuture::from(wake.map(clock::sleep_until)) => work.tick(clock::now()),
             Some(()) = work.leaving.next() => {}
             Some(_) = work.writing.join_next() => {}
@@ -72,13 +72,13 @@ async fn work(shared: Arc<Shared>, mut orders: UnboundedReceiver<TaskOrder>) {
                 work.shared.set_disturbed();
                 work.renew_now();
             }
-            order = orders.recv() => match order {
-                Some(TaskOrder::Close) | None => break,
-                Some(order) => work.take(order),
+            command = commands.recv() => match command {
+                Some(Command::Close) | None => break,
+                Some(command) => work.take(command),
             },
         }
     }
-    work.finish(orders).await;
+    work.finish(commands).await;
     reporter::flush().await;
 }
 
@@ -142,7 +142,7 @@ impl SessionTask {
         Self {
             shared,
             random: Random::new(random::seed()),
-            backoff: random::backoff(((every / 32).min(FIRST_WAIT), every / 4)),
+            backoff: random::backoff(((every / 32).min(MAX_FIRST_RETRY_DELAY), every / 4)),
             due: None,
             again: false,
             planned: None,
@@ -159,39 +159,39 @@ impl SessionTask {
 
     fn next_wake(&self) -> Option<Moment> {
         let due = self.due.filter(|_| self.renewal.is_none());
-        let over = self.shared.over_at();
+        let over = self.shared.expires_at();
         let next_cap = self.shared.state.lock().entries.next_cap();
         due.into_iter().chain(self.next_loss).chain(next_cap).chain(over).min()
     }
 
-    fn take(&mut self, order: TaskOrder) {
-        match order {
-            TaskOrder::Look => self.look(),
-            TaskOrder::Expect(loss) => {
+    fn take(&mut self, command: Command) {
+        match command {
+            Command::Reschedule => self.reschedule(),
+            Command::CheckLossAt(loss) => {
                 self.next_loss = Some(self.next_loss.map_or(loss, |next| next.min(loss)));
             }
-            TaskOrder::GiveUp(entry, end) => {
+            Command::Abandon(entry, end) => {
                 let shared = Arc::clone(&self.shared);
                 match end {
-                    ClaimEnd::Now => self.leaving.push(leave(shared, entry).boxed()),
-                    ClaimEnd::AfterRecord(record) => {
+                    ReleaseMode::Now => self.leaving.push(leave(shared, entry).boxed()),
+                    ReleaseMode::AfterRecord(record) => {
                         self.writing.spawn(write_and_leave(shared, entry, *record));
                     }
                     // Spawned because the hold may outlast this task.
-                    ClaimEnd::AtDeadline => {
+                    ReleaseMode::AtDeadline => {
                         tokio::spawn(leave_at_deadline(shared, entry));
                     }
                 }
             }
-            TaskOrder::Report(begun) => {
+            Command::Barrier(begun) => {
                 let _ = begun.send(());
             }
-            TaskOrder::Renew(done) => {
+            Command::Renew(done) => {
                 self.waiting_next.push(done);
                 self.renew_now();
             }
             // Already shutting down.
-            TaskOrder::Close => {}
+            Command::Close => {}
         }
     }
 
@@ -205,7 +205,7 @@ impl SessionTask {
     }
 
     /// Called after a session opens, a claim is granted or a renewal finishes.
-    fn look(&mut self) {
+    fn reschedule(&mut self) {
         let open = self.shared.state.lock().open.clone();
         let Some(open) = open else {
             (self.due, self.planned, self.disturbed) = (None, None, None);
@@ -236,8 +236,8 @@ impl SessionTask {
     }
 
     fn tick(&mut self, now: Moment) {
-        if self.shared.over_at().is_some_and(|over| over <= now) {
-            self.give_up(now);
+        if self.shared.expires_at().is_some_and(|over| over <= now) {
+            self.expire_session(now);
         }
         if self.renewal.is_none()
             && let Some(due) = self.due.take_if(|due| *due <= now)
@@ -251,25 +251,25 @@ impl SessionTask {
             self.begin_renewal();
         }
         let capped = self.shared.state.lock().entries.extract_capped(now);
-        self.lose(capped, losses::USED_UP);
+        self.lose(capped, losses::MAX_HOLD_REACHED);
         if self.next_loss.is_some_and(|loss| loss <= now) {
             self.lose_overdue(now);
         }
     }
 
     fn lose_overdue(&mut self, now: Moment) {
-        let lapsed = |entry: &Entry| entry.is_entered() && entry.lapses_at() <= now;
+        let lapsed = |entry: &Entry| entry.is_entered() && entry.lease_lost_at() <= now;
         let overdue = self.shared.state.lock().entries.extract(lapsed);
         if overdue.iter().any(|entry| entry.is_held()) {
             self.note_loss(now);
         }
-        self.lose(overdue, losses::LAPSED);
+        self.lose(overdue, losses::NOT_RENEWED);
         self.find_next_loss();
     }
 
     /// Expires a session whose renewals were not acknowledged. This does not consult the store,
     /// which may be unresponsive or may have lost the session. The next request opens a new one.
-    fn give_up(&mut self, now: Moment) {
+    fn expire_session(&mut self, now: Moment) {
         let state = self.shared.state.lock();
         let (open, detached) = (state.open.clone(), state.detached);
         let is_held = state.entries.walk().any(|entry| entry.is_held());
@@ -284,7 +284,7 @@ impl SessionTask {
         if !detached {
             self.leaving.push(close_later(Arc::clone(&self.shared), open.id, None).boxed());
         }
-        self.look();
+        self.reschedule();
     }
 
     fn end(&self, session: &SessionId, how: &'static str) {
@@ -294,11 +294,11 @@ impl SessionTask {
     }
 
     /// Recomputes `next_loss`. Doing so when a renewal starts and finishes is enough for nearly all
-    /// holds, and `TaskOrder::Expect` covers the rest.
+    /// holds, and `Command::CheckLossAt` covers the rest.
     fn find_next_loss(&mut self) {
         let state = self.shared.state.lock();
         let entered = state.entries.walk().filter(|entry| entry.is_entered());
-        self.next_loss = entered.map(|entry| entry.lapses_at()).min();
+        self.next_loss = entered.map(|entry| entry.lease_lost_at()).min();
     }
 
     fn note_success(&mut self) {
@@ -338,14 +338,14 @@ impl SessionTask {
             // this session. The next claim opens a new one.
             (state.open, state.detached) = (None, false);
         }
-        let Some(Open { id, .. }) = state.open.clone() else {
+        let Some(OpenSession { id, .. }) = state.open.clone() else {
             drop(state);
             // Wake the callers, so that they see the session has expired.
             self.waiting_next.clear();
             self.planned = None;
             return;
         };
-        let mut roll: Vec<Arc<Entry>> = state
+        let mut claims: Vec<Arc<Entry>> = state
             .entries
             .walk()
             .filter(|entry| entry.is_entered() && entry.session == id)
@@ -355,27 +355,27 @@ impl SessionTask {
         self.waiting.append(&mut self.waiting_next);
         self.again = false;
         let guarantees = shared.store.guarantees();
-        if roll.is_empty() && guarantees.lease == LeaseScope::Claim {
+        if claims.is_empty() && guarantees.lease == LeaseScope::Claim {
             // With per-claim leases, an empty session has nothing to extend.
             self.renewed(RenewalResult { session: id, sent: clock::now(), outcomes: Vec::new() });
             return;
         }
-        let (most, mut batches) = (guarantees.renew_batch.max(1), Vec::new());
-        if guarantees.lease == LeaseScope::Session && roll.len() > most {
+        let (batch_size, mut batches) = (guarantees.renew_batch.max(1), Vec::new());
+        if guarantees.lease == LeaseScope::Session && claims.len() > batch_size {
             // The store only looks these claims up, in an index by key. In ID order, each lookup
             // would touch a different index page.
-            roll.sort_by(|one, other| one.claim.key.cmp(&other.claim.key));
+            claims.sort_by(|one, other| one.claim.key.cmp(&other.claim.key));
         }
-        while roll.len() > most {
-            batches.push(roll.split_off(roll.len() - most));
+        while claims.len() > batch_size {
+            batches.push(claims.split_off(claims.len() - batch_size));
         }
-        batches.push(roll);
+        batches.push(claims);
         // Claims that are renewed individually may be on different servers, and an unreachable
         // server must not delay the others.
-        let at_once = if most == 1 { usize::MAX } else { BATCHES_AT_ONCE };
+        let concurrency = if batch_size == 1 { usize::MAX } else { CONCURRENT_BATCHES };
         let renewing = async move {
             let sent = clock::now();
-            let (outcomes, slow) = renew_all(&shared, &id, batches, at_once).await;
+            let (outcomes, slow) = renew_all(&shared, &id, batches, concurrency).await;
             (RenewalResult { session: id, sent, outcomes }, slow)
         };
         self.renewal = Some(renewing.boxed());
@@ -399,7 +399,11 @@ impl SessionTask {
                     failed = true;
                     // Waiting claims report store errors themselves.
                     if outcome.batch.iter().any(|entry| entry.is_held()) {
-                        let note = if outcome.goes_on { Trouble::is_slow } else { Trouble::is };
+                        let note = if outcome.is_in_flight {
+                            OutageLog::record_slow_response
+                        } else {
+                            OutageLog::record_failure
+                        };
                         note(&self.shared.renewing, &error);
                     }
                 }
@@ -427,17 +431,17 @@ impl SessionTask {
             }
             self.planned = None;
             if asked {
-                self.shared.renewing.is_over();
+                self.shared.renewing.record_success();
             }
             self.backoff.reset();
             self.due = self.again.then(clock::now);
-            self.look();
+            self.reschedule();
         }
     }
 
     /// Extending a lease late is safe, because leases count from the send time. This also stops
     /// retrying if no claim is due any more.
-    fn renewed_slowly(&mut self, outcome: &BatchResult) {
+    fn apply_late_response(&mut self, outcome: &BatchResult) {
         let Ok(Renewed::Extended { lost }) = &outcome.renewed else { return };
         self.extended(&outcome.batch, outcome.sent, lost);
         self.find_next_loss();
@@ -453,18 +457,18 @@ impl SessionTask {
         {
             self.slow.clear();
             self.note_success();
-            self.shared.renewing.is_over();
+            self.shared.renewing.record_success();
             self.renewed(RenewalResult { session, sent: oldest.sent(), outcomes: Vec::new() });
         }
     }
 
-    fn session_extended(&self, session: &SessionId, sent: Moment, whole: bool) {
+    fn session_extended(&self, session: &SessionId, sent: Moment, all_succeeded: bool) {
         let mut state = self.shared.state.lock();
         // Ignore the result if a different session is now open, even one opened before `sent`.
         let Some(open) = state.open.as_mut().filter(|open| open.id == *session) else { return };
         open.sent = open.sent.max(sent);
         // Claims that entered during the renewal were in no batch, but share the session's lease.
-        if whole && self.shared.store.guarantees().lease == LeaseScope::Session {
+        if all_succeeded && self.shared.store.guarantees().lease == LeaseScope::Session {
             let same = |entry: &&Arc<Entry>| entry.is_entered() && entry.session == *session;
             state.entries.walk().filter(same).for_each(|entry| entry.extend(sent));
         }
@@ -472,7 +476,7 @@ impl SessionTask {
 
     fn extended(&self, batch: &[Arc<Entry>], sent: Moment, lost: &[ClaimId]) {
         let held = batch.iter().filter(|entry| entry.is_held());
-        let first_loss = held.map(|entry| entry.lapses_at()).min();
+        let first_loss = held.map(|entry| entry.lease_lost_at()).min();
         let lost: HashSet<&ClaimId> = lost.iter().collect();
         let mut ended = Vec::new();
         let mut state = self.shared.state.lock();
@@ -490,21 +494,21 @@ impl SessionTask {
         }
         // Unlock first, because a loss wakes tasks and writes to the log.
         drop(state);
-        losses::lose(&self.shared, &ended, UNKNOWN);
+        losses::lose(&self.shared, &ended, GONE_FROM_STORE);
         metrics::renewed(*self.shared.settings.timing, first_loss.into_iter());
     }
 
     /// Releases everything by closing the session. If the session must survive for a detached hold,
     /// releases each claim individually instead.
-    async fn finish(mut self, mut orders: UnboundedReceiver<TaskOrder>) {
-        orders.close();
-        while let Some(order) = orders.recv().await {
-            self.take(order);
+    async fn finish(mut self, mut commands: UnboundedReceiver<Command>) {
+        commands.close();
+        while let Some(command) = commands.recv().await {
+            self.take(command);
         }
         let (open, entries, detached) = {
             let mut state = self.shared.state.lock();
             state.closed = true;
-            state.closes_by = clock::now() + FINISH + losses::FINISHING;
+            state.closes_by = clock::now() + SHUTDOWN_TIMEOUT + losses::JOB_RESULT_TIMEOUT;
             (state.open.take(), state.entries.extract(|_| true), state.detached)
         };
         // Nothing watches the deadlines from here on, so signal before waiting for the last
@@ -525,20 +529,20 @@ impl SessionTask {
                 }
             }
         };
-        let _ = tokio::time::timeout(FINISH, written).await;
+        let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await;
         losses::let_work_stop(&self.shared, &entries).await;
         let lapses_until = {
             let mut state = self.shared.state.lock();
             let claims = u32::try_from(entries.len() + self.leaving.len()).unwrap_or(u32::MAX);
-            state.closes_by = clock::now() + FINISH + FINISH_EACH * claims;
+            state.closes_by = clock::now() + SHUTDOWN_TIMEOUT + SHUTDOWN_TIME_PER_CLAIM * claims;
             state.lapses_until
         };
         let outcome = match open {
             Some(open) if !detached && lapses_until <= clock::now() => {
-                let are_many = entries.len() + self.leaving.len() > FEW;
+                let are_many = entries.len() + self.leaving.len() > MANY_CLAIMS_THRESHOLD;
                 self.leaving.clear();
                 let key = entries.first().map(|entry| entry.claim.key.clone());
-                match key.or_else(|| self.shared.given_up.first_key()).filter(|_| are_many) {
+                match key.or_else(|| self.shared.abandoned.first_key()).filter(|_| are_many) {
                     Some(key) => close_many(&self.shared, &open.id, &key).await,
                     None => close(&self.shared, &open.id).await,
                 }
@@ -562,19 +566,19 @@ impl SessionTask {
     /// progress. There is no point in waiting for a dead server, because the claims expire anyway.
     async fn leave_each(&mut self, entries: Vec<Arc<Entry>>) -> Result<(), Error> {
         for entry in entries {
-            self.shared.given_up.add(&entry.claim, CancellationToken::new());
+            self.shared.abandoned.add(&entry.claim, CancellationToken::new());
             self.leaving.push(leave(Arc::clone(&self.shared), entry).boxed());
         }
         let limit = self.shared.time_to_close();
         loop {
-            let before = self.shared.given_up.len();
+            let before = self.shared.abandoned.len();
             self.shared.state.lock().closes_by = clock::now() + limit;
             let all = async { while self.leaving.next().await.is_some() {} };
             let _ = tokio::time::timeout(limit, all).await;
-            match self.shared.given_up.len() {
+            match self.shared.abandoned.len() {
                 0 => return Ok(()),
                 left if left < before => {}
-                _ => return Err(self.shared.unanswered(limit, "release the locks")),
+                _ => return Err(self.shared.timeout_error(limit, "release the locks")),
             }
         }
     }

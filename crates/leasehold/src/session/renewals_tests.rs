@@ -33,13 +33,13 @@ fn settings() -> Settings {
 
 fn work(session: &SessionId, sent: Moment) -> SessionTask {
     let shared = Shared::new(Arc::new(Memory::new()), settings());
-    shared.state.lock().open = Some(Open::new(session.clone(), sent));
+    shared.state.lock().open = Some(OpenSession::new(session.clone(), sent));
     SessionTask::new(Arc::new(shared))
 }
 
 fn extended(session: &SessionId, sent: Moment) -> RenewalResult {
     let renewed = Ok(Renewed::Extended { lost: Vec::new() });
-    let outcome = BatchResult { sent, batch: Vec::new(), renewed, goes_on: false };
+    let outcome = BatchResult { sent, batch: Vec::new(), renewed, is_in_flight: false };
     RenewalResult { session: session.clone(), sent, outcomes: vec![outcome] }
 }
 
@@ -52,7 +52,7 @@ fn a_renewal_of_an_older_session_extends_no_other() {
     let mut work = work(&newer, opened);
     let later = opened + TTL / 2;
     for renewed in [Ok(Renewed::Extended { lost: Vec::new() }), Ok(Renewed::Ended)] {
-        let outcome = BatchResult { sent: later, batch: Vec::new(), renewed, goes_on: false };
+        let outcome = BatchResult { sent: later, batch: Vec::new(), renewed, is_in_flight: false };
         let session = older.clone();
         work.renewed(RenewalResult { session, sent: later, outcomes: vec![outcome] });
         let open = work.shared.state.lock().open.clone().expect("the newer one goes on");
@@ -88,15 +88,15 @@ async fn a_message_of_the_store_does_not_wait_for_the_orders() {
     let began = clock::now();
     let shared = work(&SessionId::new("session"), began).shared;
     let session = shared.store.open(&shared.settings.terms).await.unwrap();
-    shared.state.lock().open = Some(Open::new(session.clone(), began));
+    shared.state.lock().open = Some(OpenSession::new(session.clone(), began));
     let id = random::claim_id().unwrap();
     let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
     shared.store.enter(&session, &claim, Enter::Try).await.unwrap();
     assert!(shared.store.revoke(&claim.key, &claim.id).await.unwrap());
-    let (orders, taken) = unbounded_channel();
+    let (commands, taken) = unbounded_channel();
     // The first command makes the task listen, and the second stops it.
-    orders.send(TaskOrder::Look).unwrap();
-    orders.send(TaskOrder::Close).unwrap();
+    commands.send(Command::Reschedule).unwrap();
+    commands.send(Command::Close).unwrap();
     run(Arc::clone(&shared), taken).await;
     assert!(shared.is_disturbed_since(began));
 }
@@ -123,7 +123,7 @@ fn a_loss_is_told_without_the_lock_of_the_session() {
     let waker = Waker::from(Arc::clone(&looks));
     assert!(lost.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
     let renewed = Ok(Renewed::Extended { lost: vec![id] });
-    let outcome = BatchResult { sent: opened, batch: vec![entry], renewed, goes_on: false };
+    let outcome = BatchResult { sent: opened, batch: vec![entry], renewed, is_in_flight: false };
     work.renewed(RenewalResult { session, sent: opened, outcomes: vec![outcome] });
     assert!(looks.1.load(Ordering::Relaxed), "the session was locked, or there was no wake-up");
 }
@@ -142,7 +142,7 @@ fn a_renewal_that_failed_in_part_is_noted_when_it_succeeds() {
         sent: opened,
         batch: vec![Arc::clone(&entry)],
         renewed,
-        goes_on: false,
+        is_in_flight: false,
     };
     let done = || batch(Ok(Renewed::Extended { lost: Vec::new() }));
     let failed = || batch(Err(Error::new(ErrorKind::Unavailable, "renew", "no answer")));
@@ -173,7 +173,7 @@ fn a_renewal_extends_a_claim_that_entered_meanwhile() {
     for sent in [sent, opened] {
         work.renewed(extended(&session, sent));
     }
-    assert_eq!(entry.lapses_at(), Lease::new(sent, *timing).lost_at());
+    assert_eq!(entry.lease_lost_at(), Lease::new(sent, *timing).lost_at());
 }
 
 /// The missing response might have reported the claim as lost.
@@ -195,7 +195,7 @@ fn a_renewal_extends_no_claim_whose_batch_failed() {
         sent,
         batch: vec![Arc::clone(entry)],
         renewed,
-        goes_on: false,
+        is_in_flight: false,
     };
     let outcomes = vec![
         batch(&done, Ok(Renewed::Extended { lost: Vec::new() })),
@@ -203,7 +203,7 @@ fn a_renewal_extends_no_claim_whose_batch_failed() {
     ];
     work.renewed(RenewalResult { session, sent, outcomes });
     let lost_at = [sent, opened].map(|sent| Lease::new(sent, *timing).lost_at());
-    assert_eq!([done.lapses_at(), failed.lapses_at()], lost_at);
+    assert_eq!([done.lease_lost_at(), failed.lease_lost_at()], lost_at);
 }
 
 /// A lost hold is released at its deadline. If a late response moved that deadline, the holder
@@ -222,10 +222,11 @@ fn a_late_answer_gives_a_lost_holder_no_more_time() {
     let deadline = entry.deadline();
     // The renewal is sent in time, but its response arrives after the loss.
     let sent = opened + TTL / 2;
-    work.lose_overdue(entry.lapses_at());
+    work.lose_overdue(entry.lease_lost_at());
     assert!(entry.is_lost());
     let renewed = Ok(Renewed::Extended { lost: Vec::new() });
-    let outcome = BatchResult { sent, batch: vec![Arc::clone(&entry)], renewed, goes_on: false };
+    let outcome =
+        BatchResult { sent, batch: vec![Arc::clone(&entry)], renewed, is_in_flight: false };
     work.renewed(RenewalResult { session, sent, outcomes: vec![outcome] });
     assert_eq!(entry.deadline(), deadline);
 }
@@ -236,7 +237,7 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
     let (session, opened) = (SessionId::new("session"), clock::now());
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let (timing, renewed) = (&handle.settings().timing, opened + TTL / 3);
-    handle.shared.state.lock().open = Some(Open::new(session.clone(), renewed));
+    handle.shared.state.lock().open = Some(OpenSession::new(session.clone(), renewed));
     for (stands_in_line, sent) in [(false, renewed), (true, opened)] {
         let key = Key::new("k").unwrap();
         let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
@@ -245,7 +246,7 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
             entry.set_entered(opened, None);
         }
         handle.extend_to_session(std::slice::from_ref(&entry));
-        assert_eq!(entry.lapses_at(), Lease::new(sent, **timing).lost_at());
+        assert_eq!(entry.lease_lost_at(), Lease::new(sent, **timing).lost_at());
     }
 }
 
@@ -255,7 +256,7 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
 async fn a_late_attempt_replaces_no_open_session() {
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let first = handle.open().await.unwrap();
-    open(Arc::clone(&handle.shared), handle.orders.downgrade()).await.unwrap();
+    open(Arc::clone(&handle.shared), handle.commands.downgrade()).await.unwrap();
     assert_eq!(handle.open().await.unwrap().id, first.id);
 }
 
@@ -287,8 +288,8 @@ async fn a_session_that_ends_loses_its_holds_at_once() {
     let entry = Arc::new(Entry::new(claim, session, opened, &work.shared.settings.timing));
     work.shared.state.lock().entries.insert(Arc::clone(&entry));
     work.writing.spawn(pending());
-    let (_, orders) = unbounded_channel();
-    let mut ending = Box::pin(work.finish(orders));
+    let (_, commands) = unbounded_channel();
+    let mut ending = Box::pin(work.finish(commands));
     assert!(futures::poll!(&mut ending).is_pending(), "it waits for the record");
     assert!(entry.lost().is_cancelled());
 }
@@ -297,7 +298,7 @@ async fn a_session_that_ends_loses_its_holds_at_once() {
 #[tokio::test(start_paused = true)]
 async fn an_error_rounds_the_time_without_an_answer() {
     let shared = work(&SessionId::new("session"), clock::now()).shared;
-    let answer = shared.answered_soon("renew", pending::<Result<()>>()).await;
+    let answer = shared.with_short_timeout("renew", pending::<Result<()>>()).await;
     let error = answer.unwrap_err().to_string();
     assert!(error.contains("no response within 5.2s"), "{error}");
 }
@@ -321,7 +322,7 @@ fn a_capped_hold_costs_no_walk_through_the_others() {
         state.entries.insert(Arc::clone(&entry));
         state.entries.cap(&entry, cap(hold));
         drop(state);
-        work.take(TaskOrder::Expect(entry.lapses_at()));
+        work.take(Command::CheckLossAt(entry.lease_lost_at()));
         entries.push(entry);
     }
     assert_eq!(work.next_wake(), Some(opened + Duration::from_millis(1)));
@@ -396,8 +397,8 @@ fn with_many_holds() -> (Arc<Silent>, SessionTask) {
     let (store, session) = (Arc::new(Silent::default()), SessionId::new("session"));
     let shared = Arc::new(Shared::new(store.clone(), settings()));
     let opened = clock::now();
-    shared.state.lock().open = Some(Open::new(session.clone(), opened));
-    for _ in 0..4 * BATCHES_AT_ONCE {
+    shared.state.lock().open = Some(OpenSession::new(session.clone(), opened));
+    for _ in 0..4 * CONCURRENT_BATCHES {
         let (id, key) = (random::claim_id().unwrap(), Key::new("k").unwrap());
         let claim = Claim::exclusive(id, key, Note::default());
         let entry = Entry::new(claim, session.clone(), opened, &shared.settings.timing);
@@ -412,7 +413,7 @@ async fn a_renewal_of_many_holds_has_few_requests_under_way() {
     let (store, mut work) = with_many_holds();
     work.begin_renewal();
     assert!(futures::poll!(work.renewal.as_mut().unwrap()).is_pending());
-    assert_eq!(store.0.load(Ordering::Relaxed), BATCHES_AT_ONCE);
+    assert_eq!(store.0.load(Ordering::Relaxed), CONCURRENT_BATCHES);
 }
 
 /// If later batches waited for earlier ones to time out, renewing 100,000 holds would take several
@@ -424,5 +425,5 @@ async fn batches_that_hang_hold_up_no_others() {
     work.begin_renewal();
     let renewing = work.renewal.take().unwrap();
     tokio::time::timeout(patience * 3 / 2, renewing).await.expect("all were sent soon");
-    assert_eq!(store.0.load(Ordering::Relaxed), 2 * BATCHES_AT_ONCE);
+    assert_eq!(store.0.load(Ordering::Relaxed), 2 * CONCURRENT_BATCHES);
 }

@@ -16,11 +16,11 @@ use crate::clock;
 
 /// How long a caller waits for its line to be written, so that a healthy subscriber keeps the
 /// order.
-const PATIENCE: Duration = Duration::from_millis(10);
-const FLUSH: Duration = Duration::from_secs(1);
-const IDLE: Duration = Duration::from_secs(1);
+const WRITE_TIMEOUT: Duration = Duration::from_millis(10);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+const THREAD_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Reports beyond this are dropped.
-const MOST: usize = 10_000;
+const MAX_BACKLOG: usize = 10_000;
 
 type Report = Box<dyn FnOnce() + Send>;
 
@@ -58,7 +58,7 @@ pub(super) fn report(write: impl FnOnce() + Send + 'static) {
         }
     });
     if add(report) {
-        let _ = written.recv_timeout(PATIENCE);
+        let _ = written.recv_timeout(WRITE_TIMEOUT);
     }
 }
 
@@ -66,7 +66,7 @@ pub(super) fn report(write: impl FnOnce() + Send + 'static) {
 fn add(report: Report) -> bool {
     let mut backlog = BACKLOG.lock();
     let was_busy = backlog.is_busy();
-    if backlog.reports.len() < MOST {
+    if backlog.reports.len() < MAX_BACKLOG {
         backlog.reports.push_back(report);
     }
     if backlog.thread_in != Some(process::id()) {
@@ -81,7 +81,11 @@ fn add(report: Report) -> bool {
 fn serve() {
     let mut backlog = BACKLOG.lock();
     loop {
-        ADDED.wait_while_for(&mut backlog, |backlog| backlog.reports.is_empty(), IDLE);
+        ADDED.wait_while_for(
+            &mut backlog,
+            |backlog| backlog.reports.is_empty(),
+            THREAD_IDLE_TIMEOUT,
+        );
         let Some(report) = backlog.reports.pop_front() else { break };
         backlog.is_writing = true;
         drop(backlog);
@@ -103,5 +107,5 @@ pub(super) async fn flush() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     };
-    let _ = tokio::time::timeout(FLUSH, written).await;
+    let _ = tokio::time::timeout(FLUSH_TIMEOUT, written).await;
 }

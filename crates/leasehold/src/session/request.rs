@@ -37,7 +37,7 @@ impl fmt::Debug for Observer {
 }
 
 #[derive(Debug)]
-pub(crate) struct Wanted<'a> {
+pub(crate) struct KeyRequest<'a> {
     pub(crate) key: &'a Key,
     pub(crate) share: Share,
     pub(crate) note: &'a Note,
@@ -48,11 +48,11 @@ pub(crate) struct Wanted<'a> {
 #[derive(Debug)]
 pub(crate) struct Request<'a> {
     /// Multiple keys are tried atomically, without waiting.
-    pub(crate) wanted: &'a [Wanted<'a>],
+    pub(crate) wanted: &'a [KeyRequest<'a>],
     pub(crate) enter: Enter,
     pub(crate) observer: Option<&'a Observer>,
-    pub(crate) takes_over: bool,
-    pub(super) told: AtomicBool,
+    pub(crate) accepts_handoff: bool,
+    pub(super) has_reported: AtomicBool,
     /// Whether `Wait::BehindItself` has been reported.
     pub(super) warned: AtomicBool,
     /// The index of the key that the store last rejected.
@@ -62,12 +62,22 @@ pub(crate) struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    pub(crate) fn new(groups: &KeyGroups, wanted: &'a [Wanted<'a>], enter: Enter) -> Self {
-        let (told, warned) = (AtomicBool::new(false), AtomicBool::new(false));
+    pub(crate) fn new(groups: &KeyGroups, wanted: &'a [KeyRequest<'a>], enter: Enter) -> Self {
+        let (has_reported, warned) = (AtomicBool::new(false), AtomicBool::new(false));
         let traced = traces::WaitSpan::begin(wanted.iter().map(|wanted| wanted.key));
         let measured = wanted.iter().map(|wanted| WaitMetrics::begin(groups, wanted.key)).collect();
-        let (observer, takes_over, refused) = (None, true, AtomicU32::new(0));
-        Self { wanted, enter, observer, takes_over, told, warned, refused, traced, measured }
+        let (observer, accepts_handoff, refused) = (None, true, AtomicU32::new(0));
+        Self {
+            wanted,
+            enter,
+            observer,
+            accepts_handoff,
+            has_reported,
+            warned,
+            refused,
+            traced,
+            measured,
+        }
     }
 
     /// The index of the busy key, after a rejection.
@@ -91,8 +101,8 @@ impl<'a> Request<'a> {
         }
     }
 
-    pub(super) fn tell(&self, wait: Wait<'_>) {
-        self.told.store(true, Ordering::Relaxed);
+    pub(super) fn report_progress(&self, wait: Wait<'_>) {
+        self.has_reported.store(true, Ordering::Relaxed);
         match &wait {
             Wait::Behind(ahead) => self.traced.is_behind(ahead),
             Wait::BehindItself(_) => {

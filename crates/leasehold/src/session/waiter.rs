@@ -16,11 +16,11 @@ use crate::clock;
 
 /// A task skips its heartbeat if it has waited less than this and the client received a grant
 /// within this time. That avoids slowing down a busy key.
-const BUSY: Duration = Duration::from_millis(100);
+const HEARTBEAT_SKIP_WINDOW: Duration = Duration::from_millis(100);
 
 impl Shared {
     /// A short lease is unnecessary if the store detects crashed clients.
-    pub(crate) fn shortens(&self, is_detached: bool) -> bool {
+    pub(crate) fn uses_short_lease(&self, is_detached: bool) -> bool {
         self.settings.timing.ttl() > LONG_TTL && {
             let guarantees = self.store.guarantees();
             let properties = guarantees.of_holds(is_detached || self.settings.terms.detached);
@@ -32,7 +32,7 @@ impl Shared {
     /// At worst a failure costs the queue position, and the wait reports store errors itself.
     pub(crate) async fn shorten(&self, session: &SessionId, claim: &Claim) -> Option<bool> {
         let shortening = self.store.shorten(session, claim);
-        match self.answered_within(HEARTBEAT, "wait for", shortening).await {
+        match self.with_timeout(HEARTBEAT, "wait for", shortening).await {
             Ok(has_shortened) => Some(has_shortened),
             Err(error) => {
                 tracing::debug!(%error, "a waiter could not shorten its lease");
@@ -43,9 +43,9 @@ impl Shared {
 
     /// Sends a task's heartbeat, and returns the delay until the next one.
     pub(super) async fn heartbeat(&self, entry: &Entry) -> Duration {
-        let since = entry.asked().as_nanos().min(self.granted.load(Ordering::Relaxed));
-        if (clock::now() - BUSY).as_nanos() < since {
-            return BUSY;
+        let since = entry.first_request_at().as_nanos().min(self.granted.load(Ordering::Relaxed));
+        if (clock::now() - HEARTBEAT_SKIP_WINDOW).as_nanos() < since {
+            return HEARTBEAT_SKIP_WINDOW;
         }
         entry.set_doubtful();
         if self.short_lease(&entry.session, ShortLease::sending).is_some()
@@ -57,7 +57,7 @@ impl Shared {
     }
 
     /// Restores the full TTL of a granted claim's session, if any waiter may have shortened it.
-    pub(super) async fn lengthen(&self, entry: &Entry) -> Result<()> {
+    pub(super) async fn restore_lease(&self, entry: &Entry) -> Result<()> {
         self.granted.store(clock::now().as_nanos(), Ordering::Relaxed);
         if self.store.guarantees().lease == LeaseScope::Claim {
             return Ok(());
@@ -66,7 +66,7 @@ impl Shared {
         let before = self.short_lease(&entry.session, |lease| *lease).ok_or_else(ended)?;
         if before.needs_renewal() {
             let renewing = self.store.renew(&entry.session, &[]);
-            if self.answered_soon("renew the session", renewing).await? == Renewed::Ended {
+            if self.with_short_timeout("renew the session", renewing).await? == Renewed::Ended {
                 return Err(ended());
             }
             self.short_lease(&entry.session, |lease| lease.renewed(before));

@@ -16,13 +16,13 @@ use super::Entry;
 use crate::clock;
 
 static WATCHED: Mutex<Watched> =
-    Mutex::new(Watched { holds: BTreeMap::new(), looks: BTreeMap::new(), last: 0, thread: None });
-static EARLIER: Condvar = Condvar::new();
+    Mutex::new(Watched { holds: BTreeMap::new(), checks: BTreeMap::new(), last: 0, thread: None });
+static EARLIER_CHECK_ADDED: Condvar = Condvar::new();
 
 struct Watched {
     /// Each hold's next check time, by alarm number.
     holds: BTreeMap<u64, Moment>,
-    looks: BTreeMap<(Moment, u64), (Arc<Entry>, CancellationToken)>,
+    checks: BTreeMap<(Moment, u64), (Arc<Entry>, CancellationToken)>,
     last: u64,
     /// The process that owns the thread, and the thread's next wake-up time.
     thread: Option<(u32, Moment)>,
@@ -46,10 +46,10 @@ impl Alarm {
         watched.last += 1;
         let (number, at) = (watched.last, entry.overdue_at());
         watched.holds.insert(number, at);
-        watched.looks.insert((at, number), (Arc::clone(entry), lost.clone()));
+        watched.checks.insert((at, number), (Arc::clone(entry), lost.clone()));
         if let Some((_, wakes)) = watched.thread.filter(|(owner, _)| *owner == process) {
             if at < wakes {
-                EARLIER.notify_one();
+                EARLIER_CHECK_ADDED.notify_one();
             }
         } else {
             // If spawning fails, only the renewal task signals the loss.
@@ -68,28 +68,28 @@ impl Drop for Alarm {
         }
         let mut watched = WATCHED.lock();
         let at = watched.holds.remove(&self.number);
-        let look = at.and_then(|at| watched.looks.remove(&(at, self.number)));
+        let check = at.and_then(|at| watched.checks.remove(&(at, self.number)));
         // Unlock first, because dropping an entry closes its span, which calls the subscriber.
         drop(watched);
-        drop(look);
+        drop(check);
     }
 }
 
 /// Exits when it wakes to find no holds. It is not woken early, so short holds reuse one thread.
 fn watch() {
     let mut watched = WATCHED.lock();
-    while let Some(first) = watched.looks.first_entry() {
+    while let Some(first) = watched.checks.first_entry() {
         let ((at, number), now) = (*first.key(), clock::now());
         if now < at {
             watched.thread = Some((process::id(), at));
-            EARLIER.wait_for(&mut watched, at.since(now));
+            EARLIER_CHECK_ADDED.wait_for(&mut watched, at.since(now));
             continue;
         }
         let (entry, lost) = first.remove();
         let overdue_at = entry.overdue_at();
         if now < overdue_at {
             watched.holds.insert(number, overdue_at);
-            watched.looks.insert((overdue_at, number), (entry, lost));
+            watched.checks.insert((overdue_at, number), (entry, lost));
         } else {
             // The guard still owns the entry, so its span is not closed on this thread.
             drop(entry);

@@ -75,7 +75,7 @@ impl Memory {
         self.table().forget(leasehold_store::clock::wall_micros());
     }
 
-    fn tell_revoked(&self, claim: ClaimId, owner: Option<SessionId>) -> bool {
+    fn notify_revoked(&self, claim: ClaimId, owner: Option<SessionId>) -> bool {
         let Some(session) = owner else { return false };
         self.shared.mailbox.disturb(&session);
         self.shared.mailbox.tell(claim, None);
@@ -152,7 +152,7 @@ impl Store for Memory {
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         self.shared.mailbox.expect(claim.id);
         let place = self.step(|table| table.enter(clock::now(), session, claim, enter));
-        let place = place.map_err(|refusal| Error::no_entry(claim, refusal).at(self));
+        let place = place.map_err(|rejection| Error::no_entry(claim, rejection).at(self));
         if !matches!(place, Ok(Place::Waiting(_))) {
             self.shared.mailbox.forget(claim.id);
         }
@@ -161,7 +161,7 @@ impl Store for Memory {
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
         self.step(|table| table.enter_all(clock::now(), session, claims))
-            .map_err(|(at, refusal)| Error::no_entry(&claims[at], refusal).at(self))
+            .map_err(|(at, rejection)| Error::no_entry(&claims[at], rejection).at(self))
     }
 
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
@@ -209,12 +209,12 @@ impl Store for Memory {
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        Ok(self.tell_revoked(*claim, self.step(|table| table.revoke(clock::now(), key, *claim))))
+        Ok(self.notify_revoked(*claim, self.step(|table| table.revoke(clock::now(), key, *claim))))
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         let owner = self.step(|table| table.revoke_waiter(clock::now(), key, *claim));
-        Ok(self.tell_revoked(*claim, owner))
+        Ok(self.notify_revoked(*claim, owner))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {

@@ -169,7 +169,7 @@ fn one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Stor
 }
 
 fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
-    if let Some(advice) = of_another_client(url) {
+    if let Some(advice) = foreign_url_advice(url) {
         return Err(text::invalid(advice));
     }
     let named = url.split_once(':').filter(|(scheme, _)| text::is_scheme(scheme));
@@ -214,7 +214,7 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
     Err(unsupported(detail))
 }
 
-fn of_another_client(url: &str) -> Option<&'static str> {
+fn foreign_url_advice(url: &str) -> Option<&'static str> {
     let is_of_go = !url.contains("://")
         && !url.starts_with("sqlite:")
         && (url.contains("@tcp(") || url.contains("@unix("));
@@ -237,7 +237,7 @@ pub fn has_password(url: &str) -> bool {
     url::has_password(url)
 }
 
-pub(crate) fn without(missing: Properties, detached: bool) -> String {
+pub(crate) fn describe_missing(missing: Properties, detached: bool) -> String {
     let of_holds = |has: Properties| if detached { has.of_detached() } else { has };
     let having = |wanted: Properties| {
         let has_it = |kind: &Descriptor| (wanted - of_holds(kind.properties)).is_empty();

@@ -68,7 +68,7 @@ impl Prefixed {
     }
 
     /// Makes an error name the caller's key and store URL.
-    fn told<T>(&self, outcome: Result<T>) -> Result<T> {
+    fn rewrite_error<T>(&self, outcome: Result<T>) -> Result<T> {
         outcome.map_err(|error| {
             let key = error.key().and_then(|key| self.without_prefix(key));
             let error = error.at(self);
@@ -102,35 +102,35 @@ impl Store for Prefixed {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        self.told(self.store.open(terms).await)
+        self.rewrite_error(self.store.open(terms).await)
     }
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
-        self.told(self.store.open_for(terms, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.open_for(terms, &self.claim(claim)?).await)
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        self.told(self.store.renew(session, &self.claims(roll)?).await)
+        self.rewrite_error(self.store.renew(session, &self.claims(roll)?).await)
     }
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.told(self.store.renew_hold(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.renew_hold(session, &self.claim(claim)?).await)
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
-        self.told(self.store.close(session).await)
+        self.rewrite_error(self.store.close(session).await)
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        self.told(self.store.enter(session, &self.claim(claim)?, enter).await)
+        self.rewrite_error(self.store.enter(session, &self.claim(claim)?, enter).await)
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
-        self.told(self.store.enter_all(session, &self.claims(claims)?).await)
+        self.rewrite_error(self.store.enter_all(session, &self.claims(claims)?).await)
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        self.told(self.store.changed(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.changed(session, &self.claim(claim)?).await)
     }
 
     async fn disturbed(&self, session: &SessionId) {
@@ -138,23 +138,23 @@ impl Store for Prefixed {
     }
 
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
-        self.told(self.store.lifeline().await)
+        self.rewrite_error(self.store.lifeline().await)
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.told(self.store.leave(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.leave(session, &self.claim(claim)?).await)
     }
 
     async fn forget_claim(&self, session: &SessionId, claim: &Claim) -> Result<()> {
-        self.told(self.store.forget_claim(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.forget_claim(session, &self.claim(claim)?).await)
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.told(self.store.shorten(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.shorten(session, &self.claim(claim)?).await)
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.told(self.store.amend(session, &self.claim(claim)?).await)
+        self.rewrite_error(self.store.amend(session, &self.claim(claim)?).await)
     }
 
     async fn reserve(
@@ -163,11 +163,11 @@ impl Store for Prefixed {
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
-        self.told(self.store.reserve(session, &self.claim(claim)?, count).await)
+        self.rewrite_error(self.store.reserve(session, &self.claim(claim)?, count).await)
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        self.told(self.store.read(&self.key(key)?).await)
+        self.rewrite_error(self.store.read(&self.key(key)?).await)
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
@@ -179,55 +179,58 @@ impl Store for Prefixed {
                 self.store.write(&key, Provided::Held(session, &claim), record).await
             }
         };
-        self.told(written)
+        self.rewrite_error(written)
     }
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
-        self.told(self.store.take(&self.key(key)?, order).await)
+        self.rewrite_error(self.store.take(&self.key(key)?, order).await)
     }
 
     async fn seal(&self, session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
-        self.told(self.store.seal(session, &self.claim(claim)?, record).await)
+        self.rewrite_error(self.store.seal(session, &self.claim(claim)?, record).await)
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        let all = self.told(self.store.records(&[self.prefix.as_str(), prefix].concat()).await)?;
+        let all =
+            self.rewrite_error(self.store.records(&[self.prefix.as_str(), prefix].concat()).await)?;
         Ok(all.iter().filter_map(|(key, left)| Some((self.without_prefix(key)?, *left))).collect())
     }
 
     async fn raise_fences(&self, prefix: &str, above: Fence) -> Result<()> {
-        self.told(self.store.raise_fences(&[self.prefix.as_str(), prefix].concat(), above).await)
+        self.rewrite_error(
+            self.store.raise_fences(&[self.prefix.as_str(), prefix].concat(), above).await,
+        )
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.told(self.store.revoke(&self.key(key)?, claim).await)
+        self.rewrite_error(self.store.revoke(&self.key(key)?, claim).await)
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.told(self.store.revoke_waiter(&self.key(key)?, claim).await)
+        self.rewrite_error(self.store.revoke_waiter(&self.key(key)?, claim).await)
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
-        self.told(self.store.inspect(&self.key(key)?).await)
+        self.rewrite_error(self.store.inspect(&self.key(key)?).await)
     }
 
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        self.told(self.store.head(&self.key(key)?, most).await)
+        self.rewrite_error(self.store.head(&self.key(key)?, most).await)
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        self.told(self.store.is_awaited(&self.key(key)?).await)
+        self.rewrite_error(self.store.is_awaited(&self.key(key)?).await)
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let own = self.prefix.as_str();
-        let keys = self.told(self.store.keys(&[own, prefix].concat()).await)?;
+        let keys = self.rewrite_error(self.store.keys(&[own, prefix].concat()).await)?;
         Ok(keys.iter().filter_map(|key| self.without_prefix(key)).collect())
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         let own = self.prefix.as_str();
-        let keys = self.told(self.store.awaited(&[own, prefix].concat()).await)?;
+        let keys = self.rewrite_error(self.store.awaited(&[own, prefix].concat()).await)?;
         Ok(keys.iter().filter_map(|key| self.without_prefix(key)).collect())
     }
 }
@@ -235,7 +238,7 @@ impl Store for Prefixed {
 #[async_trait]
 impl Examine for Prefixed {
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
-        self.told(self.store.examine(ttl).await)
+        self.rewrite_error(self.store.examine(ttl).await)
     }
 }
 

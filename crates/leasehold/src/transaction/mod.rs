@@ -35,7 +35,7 @@ use statements::{ATTEMPT, Checked, Statements, to_hex};
 use crate::client::Client;
 use crate::clock;
 use crate::guard::Guard;
-use crate::lock::{Lock, within};
+use crate::lock::{Lock, outer_holds};
 use crate::metrics::{self, IdOutcome};
 use crate::recipes::idempotency::{Delivery, IdempotencyKey};
 
@@ -182,7 +182,8 @@ impl Transaction {
 
     /// Returns the ID's guard, unless the ID is also a key, and the keys' guards.
     async fn lock(&self, id: Option<&Lock>) -> Result<(Option<Guard>, Vec<Guard>)> {
-        if let Some(held) = self.locks.iter().chain(id).find(|lock| within::holds_key_of(lock)) {
+        if let Some(held) = self.locks.iter().chain(id).find(|lock| outer_holds::holds_key_of(lock))
+        {
             let detail = "the caller holds this key already; let the transaction alone lock it";
             return Err(held.error(ErrorKind::Nested, "lock", detail));
         }
@@ -236,8 +237,9 @@ async fn transact<C: Connection, T, E: From<Error>>(
         Ok(Checked::Passed) => {
             let guards: Vec<_> = statements.id.into_iter().chain(statements.keys).collect();
             let losses: Vec<_> = guards.iter().map(|guard| Box::pin(guard.loss())).collect();
-            let holds: Vec<_> = guards.into_iter().map(within::OuterHold::from).collect();
-            let work = within::inside(holds, work(&mut statements.connection, statements.keys));
+            let holds: Vec<_> = guards.into_iter().map(outer_holds::OuterHold::from).collect();
+            let work =
+                outer_holds::inside(holds, work(&mut statements.connection, statements.keys));
             let ended = tokio::select! {
                 biased;
                 _ = select_all(losses) => None,

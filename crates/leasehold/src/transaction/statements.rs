@@ -94,8 +94,8 @@ impl<C: Connection> Statements<'_, C> {
         let sql = C::DIALECT.sql();
         let statement = &sql.verify[0];
         match self.execute(statement, None).await {
-            Ok(answer) if !statement.answers || answer == "ok" => "lost",
-            Ok(answer) if answer == "ended" => "ended",
+            Ok(response) if !statement.answers || response == "ok" => "lost",
+            Ok(response) if response == "ended" => "ended",
             Ok(_) => "lost-unverified",
             Err(error) => Self::problem_of("verify", &error).unwrap_or("lost-unverified"),
         }
@@ -131,9 +131,9 @@ impl<C: Connection> Statements<'_, C> {
                 _ => vec![],
             };
             for guard in subjects {
-                let answer = self.execute(statement, guard).await;
-                let answer = answer.map_err(|error| self.failure(phase, guard, error))?;
-                match answer.split_once(' ').unwrap_or((&answer, "")) {
+                let response = self.execute(statement, guard).await;
+                let response = response.map_err(|error| self.failure(phase, guard, error))?;
+                match response.split_once(' ').unwrap_or((&response, "")) {
                     _ if !statement.answers => {}
                     ("ok", _) => {}
                     ("done", result) => return Ok(Checked::Done(Some(result.to_owned()))),
@@ -164,7 +164,7 @@ impl<C: Connection> Statements<'_, C> {
 
     fn problem_of(phase: &str, error: &DatabaseError) -> Option<&'static str> {
         let mut rules = C::DIALECT.sql().errors.iter();
-        rules.find(|it| it.phase == phase && has_sign(error, it.signs)).map(|it| it.problem)
+        rules.find(|it| it.phase == phase && matches_any(error, it.signs)).map(|it| it.problem)
     }
 
     fn failure(&self, phase: &str, guard: Option<&Guard>, error: DatabaseError) -> Error {
@@ -172,7 +172,7 @@ impl<C: Connection> Statements<'_, C> {
         let failure = match Self::problem_of(phase, &error) {
             Some(problem) => self.problem(problem, guard, ""),
             None if phase != "commit" => other(ErrorKind::Unavailable, "the database failed"),
-            None if has_sign(&error, C::DIALECT.sql().refused_commits) => {
+            None if matches_any(&error, C::DIALECT.sql().refused_commits) => {
                 other(ErrorKind::Invalid, "the database refused the commit")
             }
             None => self.problem("commit-unknown", None, "").outcome_unknown(),
@@ -200,7 +200,7 @@ impl<C: Connection> Statements<'_, C> {
     }
 }
 
-fn has_sign(error: &DatabaseError, signs: &[&str]) -> bool {
+fn matches_any(error: &DatabaseError, signs: &[&str]) -> bool {
     let description = error.to_string();
     signs.iter().any(|sign| description.contains(sign))
 }

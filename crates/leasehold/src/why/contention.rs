@@ -20,15 +20,15 @@ use serde::{Deserialize, Serialize};
 use crate::clock;
 
 /// Existing releases hide all keys that start with `leasehold:waits:`.
-pub(crate) const REPORT_BOARDS: &str = "leasehold:waits:callers:";
+pub(crate) const REPORT_BOARD_PREFIX: &str = "leasehold:waits:callers:";
 
 const FORMAT: &str = "callers/1";
 
 /// This many keys always fit in a note.
-const MOST_KEYS: usize = 20;
+const MAX_KEYS_PER_REPORT: usize = 20;
 
-const MOST_REPORTS: usize = 256;
-const PATIENCE: Duration = Duration::from_secs(5);
+const MAX_REPORTS_PER_BOARD: usize = 256;
+const BOARD_READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The number of boards per shard, and how many clients may share one. Some stores rewrite all of a
 /// key's claims on each change, so a single board would be too busy.
@@ -38,7 +38,7 @@ fn boards(store: &dyn Store) -> (usize, NonZeroU32) {
 }
 
 fn board(number: usize) -> Key {
-    Key::new(&format!("{REPORT_BOARDS}{number}")).expect("it is short, and has no NUL")
+    Key::new(&format!("{REPORT_BOARD_PREFIX}{number}")).expect("it is short, and has no NUL")
 }
 
 /// Reports use digests, because a reader may not be allowed to see the keys.
@@ -73,7 +73,7 @@ impl Report {
         keys.sort_by_key(|&Backlog(_, unseen, longest)| {
             Reverse((u64::from(unseen) + 1) * u64::from(longest))
         });
-        keys.truncate(MOST_KEYS);
+        keys.truncate(MAX_KEYS_PER_REPORT);
         Self { leasehold: FORMAT.to_owned(), client, at: clock::now().as_nanos(), keys }
     }
 
@@ -178,7 +178,8 @@ impl Contention {
 
 /// Returns a board's holders, and whether the list is complete.
 async fn read_board(shard: &dyn Store, board: Key) -> (Vec<Party>, bool) {
-    match tokio::time::timeout(PATIENCE, shard.head(&board, MOST_REPORTS)).await {
+    match tokio::time::timeout(BOARD_READ_TIMEOUT, shard.head(&board, MAX_REPORTS_PER_BOARD)).await
+    {
         Ok(Ok(head)) => (head.line.holders, head.more_holders == 0),
         // The server may restrict this user to certain keys.
         Ok(Err(error)) => (Vec::new(), !error.is_transient()),

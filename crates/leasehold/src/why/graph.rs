@@ -8,14 +8,14 @@ use leasehold_core::{ClaimId, Key, Line, Party};
 use leasehold_store::error::Result;
 use leasehold_store::store::Store;
 
-use super::notice::{BOARDS, Notice, board, has_boards};
+use super::notice::{BOARD_PREFIX, Notice, board, has_boards};
 use super::waits::{InnerWait, Waits};
 use super::{Why, outer_names};
 
-const AT_ONCE: usize = 32;
+const MAX_CONCURRENT_READS: usize = 32;
 
 /// A waiter stops following notices after this many queues.
-const MOST_LINES: usize = 1024;
+const MAX_QUEUES: usize = 1024;
 
 /// A wait-for graph: the queues of contended keys, and the holds that enclose each wait. See [the
 /// guide](crate::guide::deadlock).
@@ -92,13 +92,13 @@ impl WaitGraph {
     ///
     /// A waiter inside `leasehold run` only identifies its enclosing holds by owner name. If there
     /// is one and `may_list` is set, this reads all contended queues and returns `true`.
-    pub(crate) async fn behind(
+    pub(crate) async fn read_reachable(
         store: &dyn Store,
         mut keys: BTreeSet<Key>,
         may_list: bool,
     ) -> Result<(Self, bool)> {
         let (mut graph, mut has_listed) = (Self::default(), false);
-        while !keys.is_empty() && graph.lines.len() < MOST_LINES {
+        while !keys.is_empty() && graph.lines.len() < MAX_QUEUES {
             graph.load(store, keys.clone(), Duration::MAX).await?;
             let has_inner = keys.iter().filter_map(|key| graph.lines.get(key)).any(|line| {
                 line.waiters.iter().any(|waiter| outer_names(&waiter.owner).next().is_some())
@@ -119,7 +119,7 @@ impl WaitGraph {
         let boards = keys.iter().filter_map(|key| self.boards.get(key));
         let notices = boards.flat_map(|holders| Notice::read_all(holders).into_values());
         let holds = notices.flat_map(|(notice, _)| notice.within);
-        holds.filter_map(|hold| hold.key()).take(MOST_LINES).collect()
+        holds.filter_map(|hold| hold.key()).take(MAX_QUEUES).collect()
     }
 
     async fn load(
@@ -130,7 +130,9 @@ impl WaitGraph {
     ) -> Result<()> {
         keys.retain(|key| !Self::is_notice_key(key));
         let all = keys.len();
-        let reading = stream::iter(keys).map(|key| read_key(store, key)).buffer_unordered(AT_ONCE);
+        let reading = stream::iter(keys)
+            .map(|key| read_key(store, key))
+            .buffer_unordered(MAX_CONCURRENT_READS);
         let found: Vec<_> = reading.take_until(tokio::time::sleep(limit)).try_collect().await?;
         self.are_complete &= found.len() == all;
         for (key, line, posted) in found {
@@ -182,7 +184,7 @@ impl WaitGraph {
         let mut all = waits.deadlocks().into_iter();
         let own = all.find(|holds| waits.members(holds).iter().any(|(_, wait)| is_own(wait)))?;
         let is_victim = waits.victim(&own).is_some_and(is_own);
-        Some(OwnDeadlock { why: waits.circle(&own), is_victim })
+        Some(OwnDeadlock { why: waits.find_cycle(&own), is_victim })
     }
 
     /// Returns the subgraph of the keys that `keeps` accepts. Holders that wait for other keys
@@ -219,13 +221,13 @@ impl WaitGraph {
     #[must_use]
     pub fn deadlocks(&self) -> Vec<Why> {
         let waits = self.waits();
-        waits.deadlocks().iter().map(|holds| waits.circle(holds)).collect()
+        waits.deadlocks().iter().map(|holds| waits.find_cycle(holds)).collect()
     }
 
     /// Returns whether `key` holds internal wait reports rather than locks. Hide such keys when you
     /// display [`Store::keys`].
     #[must_use]
     pub fn is_notice_key(key: &Key) -> bool {
-        key.as_str().starts_with(BOARDS)
+        key.as_str().starts_with(BOARD_PREFIX)
     }
 }

@@ -17,12 +17,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock;
 
-pub(super) const BOARDS: &str = "leasehold:waits:";
+pub(super) const BOARD_PREFIX: &str = "leasehold:waits:";
 
 const FORMAT: &str = "wait/1";
 
 /// A large notice is split across several claims.
-const MOST_PARTS: u8 = 16;
+const MAX_PARTS: u8 = 16;
 
 /// Whether the store exposes its waiters and supports shared locks.
 pub(crate) fn has_boards(store: &dyn Store) -> bool {
@@ -32,7 +32,8 @@ pub(crate) fn has_boards(store: &dyn Store) -> bool {
 
 /// The board for `key`, on the same shard as `key`.
 pub(super) fn board(key: &Key) -> Key {
-    Key::new(&format!("{BOARDS}{:016x}", hash(key.as_str()))).expect("it is short, and has no NUL")
+    Key::new(&format!("{BOARD_PREFIX}{:016x}", hash(key.as_str())))
+        .expect("it is short, and has no NUL")
 }
 
 /// A hold that encloses a wait.
@@ -87,7 +88,7 @@ pub(crate) struct Notice {
 }
 
 /// Converts between a notice's ID and the claim ID of one of its parts.
-fn flip(id: ClaimId, part: u8) -> ClaimId {
+fn toggle_part_id(id: ClaimId, part: u8) -> ClaimId {
     let mut bytes = *id.as_bytes();
     bytes[15] ^= part.wrapping_add(1);
     ClaimId::from_random(bytes)
@@ -118,7 +119,7 @@ impl Notice {
             }
             last.within.pop();
             let next = Self { part: last.part + 1, within: vec![hold.clone()], ..self.clone() };
-            if next.part == MOST_PARTS {
+            if next.part == MAX_PARTS {
                 break;
             }
             if next.as_note().is_some() {
@@ -127,7 +128,7 @@ impl Notice {
         }
         parts.push(last);
         let claim = |part: &Self| {
-            let (id, note) = (flip(id, part.part), part.as_note()?);
+            let (id, note) = (toggle_part_id(id, part.part), part.as_note()?);
             Claim::counting(id, board(key), note, NonZeroU32::MIN, NonZeroU32::MAX).ok()
         };
         parts.iter().filter_map(claim).collect()
@@ -144,7 +145,7 @@ impl Notice {
             let part = serde_json::from_str::<Self>(holder.note.as_str()).ok();
             let part = part.filter(|part| part.leasehold == FORMAT);
             let Some((part, claim)) = part.zip(holder.claim) else { continue };
-            let id = flip(claim, part.part);
+            let id = toggle_part_id(claim, part.part);
             if let Some((notice, _)) = all.get_mut(&id) {
                 notice.within.extend(part.within);
             } else {
@@ -193,6 +194,6 @@ mod tests {
         let read = Notice::read_all(&holders);
         assert_eq!(read.len(), 1);
         let named = read[&id].0.within.iter().filter_map(NamedHold::key);
-        assert!(named.eq((0..MOST_PARTS).map(key)));
+        assert!(named.eq((0..MAX_PARTS).map(key)));
     }
 }

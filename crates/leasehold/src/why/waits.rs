@@ -12,7 +12,7 @@ use super::notice::{NamedHold, Notice};
 use super::{Link, Why, outer_names};
 
 /// With more candidates than this, the victim is the latest wait.
-const MOST_COMPARED: usize = 32;
+const MAX_VICTIM_CANDIDATES: usize = 32;
 
 /// Indexes into `Waits::holds`.
 pub(super) type Holds = BTreeSet<usize>;
@@ -188,7 +188,7 @@ impl<'a> Waits<'a> {
             let notice = wait.notice.as_ref().filter(|notice| notice.gives_way)?;
             Some((*at, *wait, notice.since))
         });
-        let is_few = willing.clone().count() <= MOST_COMPARED;
+        let is_few = willing.clone().count() <= MAX_VICTIM_CANDIDATES;
         let left = |at| is_few.then(|| self.stuck(deadlock.clone(), Some(at)).len());
         let best = willing.min_by_key(|(at, wait, since)| (left(*at), Reverse((*since, wait.id))));
         best.map(|(_, wait, _)| wait)
@@ -200,7 +200,7 @@ impl<'a> Waits<'a> {
         Why { quarantine: self.quarantines.get(key).copied(), freeze, ..why }
     }
 
-    pub(super) fn circle(&self, deadlock: &Holds) -> Why {
+    pub(super) fn find_cycle(&self, deadlock: &Holds) -> Why {
         let first = deadlock.first().map(|hold| self.follow(self.holds[*hold].0, deadlock));
         Why {
             links: first.unwrap_or_default().deadlock().to_vec(),

@@ -10,17 +10,17 @@ use leasehold_store::property::Property;
 
 use super::diff::{Action, Diff, Request, Step};
 use super::inventory::{Entry, Inventory, Role};
-use super::options::{listed, refusal};
-use super::probe::PROBE;
+use super::options::{format_names, rejection};
+use super::probe::PROBE_KEY;
 use super::summaries::key_of;
 use crate::clock;
 use crate::records::JOBS;
-use crate::why::REPORT_BOARDS;
+use crate::why::REPORT_BOARD_PREFIX;
 
 /// How long a copy may outlive its original, because stores round retention times.
-const OUTLIVES: Duration = Duration::from_mins(2);
+const RETENTION_SLACK: Duration = Duration::from_mins(2);
 /// A store without a clock, such as etcd, may extend a record's retention by this factor.
-const STRETCH: u32 = 5;
+const MAX_RETENTION_FACTOR: u32 = 5;
 
 pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
     // A fencing token offset in the new store also affects all longer prefixes.
@@ -30,14 +30,14 @@ pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
         let keys = client.store().keys("").await?;
         let is_of_others = |key: &str| request.excluded.iter().any(|it| key.starts_with(it));
         // A killed transfer may have left its probe behind, and a client its last report.
-        let is_no_lock = |key: &str| key.ends_with(PROBE) || key.contains(REPORT_BOARDS);
+        let is_no_lock = |key: &str| key.ends_with(PROBE_KEY) || key.contains(REPORT_BOARD_PREFIX);
         let counts = |key: &&str| !(is_no_lock(key) || (may_share && is_of_others(key)));
-        if let Some(held) = listed(keys.iter().map(Key::as_str).filter(counts)) {
+        if let Some(held) = format_names(keys.iter().map(Key::as_str).filter(counts)) {
             let detail = format!(
                 "it has locks or freezes on {held}. Stop its clients, and wait until `leasehold \
                  ls` is empty"
             );
-            return Err(refusal(client, ErrorKind::InProgress, detail));
+            return Err(rejection(client, ErrorKind::InProgress, detail));
         }
     }
     Ok(())
@@ -48,11 +48,11 @@ pub(super) fn objection(request: &Request, diff: &Diff) -> Option<String> {
     nesting(request, diff)
         .or_else(|| other_fleets(request, diff))
         .or_else(|| wrong_url(request, diff).filter(|_| !request.options.force))
-        .or_else(|| undecided(request, diff))
+        .or_else(|| missing_option(request, diff))
 }
 
 fn keys<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Option<String> {
-    listed(entries.into_iter().map(|it| it.key.as_str()))
+    format_names(entries.into_iter().map(|it| it.key.as_str()))
 }
 
 /// If one store is a prefix inside the other, keys under that prefix are both originals and copies.
@@ -74,7 +74,8 @@ fn nesting(request: &Request, diff: &Diff) -> Option<String> {
 }
 
 fn other_fleets(request: &Request, diff: &Diff) -> Option<String> {
-    if let Some(fleets) = listed(diff.fleets.difference(&diff.untouched).map(String::as_str)) {
+    if let Some(fleets) = format_names(diff.fleets.difference(&diff.untouched).map(String::as_str))
+    {
         if request.old.iter().chain([&request.new]).any(|it| it.handles().len() > 1) {
             return Some(format!(
                 "the old store has records of other fleets, with the prefixes {fleets}, and each \
@@ -98,7 +99,7 @@ fn other_fleets(request: &Request, diff: &Diff) -> Option<String> {
     Some(format!(
         "this fleet's jobs {} start with an excluded prefix, so they would run again. Move to a \
          dedicated store, with --all-prefixes instead of --exclude-prefix",
-        listed(jobs.filter(|job| skipped.contains(job)))?
+        format_names(jobs.filter(|job| skipped.contains(job)))?
     ))
 }
 
@@ -113,7 +114,11 @@ fn surplus(diff: &Diff) -> Vec<&Entry> {
     let wipes = diff.steps.iter().any(|it| it.action == Action::Delete) && !are_related(diff);
     let has_outlived = |it: &Entry| {
         let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);
-        let longest = if it.has_clock || wipes { OUTLIVES } else { OUTLIVES + age * STRETCH };
+        let longest = if it.has_clock || wipes {
+            RETENTION_SLACK
+        } else {
+            RETENTION_SLACK + age * MAX_RETENTION_FACTOR
+        };
         departure.is_some() && it.left() <= longest && is_copy
     };
     let steps = diff.steps.iter().filter(|it| matches!(it.action, Action::Keep | Action::Delete));
@@ -176,7 +181,7 @@ fn wrong_url(Request { old, options, .. }: &Request, diff: &Diff) -> Option<Stri
     ))
 }
 
-fn undecided(Request { options, .. }: &Request, diff: &Diff) -> Option<String> {
+fn missing_option(Request { options, .. }: &Request, diff: &Diff) -> Option<String> {
     let replaced = diff.steps.iter().filter(|it| it.action == Action::Overwrite);
     let differing = replaced.filter_map(Step::lost).filter(|it| it.role != Role::Summary);
     if let Some(keys) = keys(differing).filter(|_| !options.overwrite) {

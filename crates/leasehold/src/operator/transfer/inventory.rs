@@ -14,18 +14,19 @@ use crate::client::Client;
 use crate::clock;
 use crate::recorder::stored;
 use crate::records::{
-    self, AT_ONCE, DEPARTURE, EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, WAITER_OF,
+    self, DEPARTURE, EXPERIENCE_OF, HISTORY_OF, MAX_CONCURRENT_READS, NEWEST_OF, PAUSE_OF,
+    WAITER_OF,
 };
 use crate::session::Handle;
 use crate::stores::Shards;
 
 /// A store lists this key under every prefix that has a fencing token offset.
-const OFFSET: &str = "leasehold:fences";
+const FENCE_OFFSET_KEY: &str = "leasehold:fences";
 
-const OF_USERS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
+const USER_RECORD_KINDS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
 
 /// The formats that `summaries` can merge.
-const SUMMARIES: [&str; 9] = [
+const SUMMARY_FORMATS: [&str; 9] = [
     "actions/1",
     "jobs/1",
     "offices/1",
@@ -69,7 +70,8 @@ impl Entry {
         let body: Value = serde_json::from_slice(&value).unwrap_or_default();
         let format = body["leasehold"].as_str().unwrap_or("unknown");
         let (kind, text) = (format.split('/').next().unwrap_or_default().to_owned(), key.as_str());
-        let (is_of_user, is_summary) = (OF_USERS.contains(&&*kind), SUMMARIES.contains(&format));
+        let (is_of_user, is_summary) =
+            (USER_RECORD_KINDS.contains(&&*kind), SUMMARY_FORMATS.contains(&format));
         let is_own =
             |name: &str| records::is_internal(name) || (is_summary && name == "leasehold.jobs");
         let mut starts = text.match_indices("leasehold").map(|(at, _)| at);
@@ -124,12 +126,13 @@ impl Inventory {
         }
         for (shard, handle) in client.handles().iter().enumerate() {
             let listed: BTreeMap<_, _> = handle.store().records("").await?.into_iter().collect();
-            let offsets = listed.keys().filter_map(|key| key.as_str().strip_suffix(OFFSET));
+            let offsets =
+                listed.keys().filter_map(|key| key.as_str().strip_suffix(FENCE_OFFSET_KEY));
             all.offsets.extend(offsets.map(str::to_owned));
             let now = clock::now();
             let reading = stream::iter(listed)
                 .map(|(key, left)| entry(handle, shard, key, now + left.min(Record::MAX_KEEP)));
-            let found: Vec<_> = reading.buffered(AT_ONCE).try_collect().await?;
+            let found: Vec<_> = reading.buffered(MAX_CONCURRENT_READS).try_collect().await?;
             all.entries.extend(found.into_iter().flatten());
         }
         Ok(all)
@@ -166,7 +169,7 @@ pub(super) struct Router {
 
 impl Router {
     pub(super) fn new<'a>(entries: impl Iterator<Item = &'a Entry>) -> Self {
-        let long = entries.filter(|it| it.key.as_str().len() > stored::LONGEST_NAME);
+        let long = entries.filter(|it| it.key.as_str().len() > stored::MAX_KEY_BYTES_IN_NAME);
         let keys = long.filter_map(|it| subject(&it.key, [NEWEST_OF, EXPERIENCE_OF]));
         Self {
             long_keys: keys.filter_map(|key| Some((stored::name_under("", &key)?, key))).collect(),
@@ -177,7 +180,7 @@ impl Router {
     pub(super) fn belongs(&self, entry: &Entry, client: &Client, shard: usize) -> bool {
         let key = match subject(&entry.key, [HISTORY_OF, PAUSE_OF]) {
             Some(key) if key == entry.key => subject(&key, [NEWEST_OF, EXPERIENCE_OF]),
-            Some(key) if key.as_str().len() > stored::LONGEST_NAME => {
+            Some(key) if key.as_str().len() > stored::MAX_KEY_BYTES_IN_NAME => {
                 self.long_keys.get(&key).cloned()
             }
             key => key,

@@ -4,7 +4,7 @@ use leasehold_store::error::{Error, ErrorKind};
 
 use crate::client::Client;
 
-const SHOWN: usize = 5;
+const MAX_NAMES_IN_ERROR: usize = 5;
 
 /// Options for a [transfer](Client::transfer_to).
 #[derive(Debug, Clone, Copy, Default)]
@@ -25,14 +25,15 @@ pub struct TransferOptions {
     pub force: bool,
 }
 
-pub(super) fn refusal(at: &Client, kind: ErrorKind, detail: impl Into<String>) -> Error {
+pub(super) fn rejection(at: &Client, kind: ErrorKind, detail: impl Into<String>) -> Error {
     Error::new(kind, "move to another store", detail).at(at.store())
 }
 
 /// Returns `None` if there are no names.
-pub(super) fn listed<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
+pub(super) fn format_names<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let mut names = names.into_iter().fuse();
-    let shown: Vec<_> = names.by_ref().take(SHOWN).map(|name| format!("{name:?}")).collect();
+    let shown: Vec<_> =
+        names.by_ref().take(MAX_NAMES_IN_ERROR).map(|name| format!("{name:?}")).collect();
     match (shown.len(), names.count()) {
         (0, _) => None,
         (_, 0) => Some(shown.join(", ")),

@@ -8,19 +8,19 @@ use leasehold_core::{Fence, Record};
 use leasehold_store::error::{ErrorKind, Result};
 use leasehold_store::random;
 
-use super::options::refusal;
+use super::options::rejection;
 use crate::client::Client;
 use crate::clock;
 use crate::session::Handle;
 
-pub(super) const PROBE: &str = "leasehold:transfer";
+pub(super) const PROBE_KEY: &str = "leasehold:transfer";
 
 /// Five seconds in clock-based token units. A store's servers may have different clocks, and so may
 /// have issued higher tokens for other keys.
-const MARGIN: u64 = 5_000_000;
+const FENCE_MARGIN: u64 = 5_000_000;
 
 /// The timeout for a probe, and for the new store's clock to pass the old tokens.
-const PATIENCE: Duration = Duration::from_secs(75);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(75);
 
 fn prober(shard: &Handle) -> Result<Client> {
     let store = Arc::clone(shard.store());
@@ -36,8 +36,8 @@ pub(super) async fn fences(client: &Client, offsets: &BTreeSet<String>) -> Resul
     for shard in client.handles() {
         let (prober, mut greatest) = (prober(shard)?, Fence::new(0));
         for prefix in &prefixes {
-            let lock = prober.mutex(format!("{prefix}{PROBE}").as_str())?;
-            greatest = greatest.max(lock.lock_within(PATIENCE).await?.fence());
+            let lock = prober.mutex(format!("{prefix}{PROBE_KEY}").as_str())?;
+            greatest = greatest.max(lock.lock_within(PROBE_TIMEOUT).await?.fence());
         }
         prober.close().await?;
         all.push(greatest);
@@ -47,22 +47,23 @@ pub(super) async fn fences(client: &Client, offsets: &BTreeSet<String>) -> Resul
 
 /// Raises the tokens of `new` above `old`, and returns one of the new tokens.
 pub(super) async fn raise_above(new: &Client, old: Fence, allows_lower: bool) -> Result<Fence> {
-    let (floor, began) = (Fence::new(old.get().saturating_add(MARGIN)), clock::now());
+    let (floor, began) = (Fence::new(old.get().saturating_add(FENCE_MARGIN)), clock::now());
     let mut has_raised = false;
     loop {
-        let least = fences(new, &BTreeSet::new()).await?.into_iter().min().unwrap_or(Fence::new(0));
-        if least > floor {
-            return Ok(least);
+        let lowest =
+            fences(new, &BTreeSet::new()).await?.into_iter().min().unwrap_or(Fence::new(0));
+        if lowest > floor {
+            return Ok(lowest);
         }
-        let behind = Duration::from_micros(floor.get() - least.get());
-        if has_raised && clock::now().since(began) + behind > PATIENCE {
+        let behind = Duration::from_micros(floor.get() - lowest.get());
+        if has_raised && clock::now().since(began) + behind > PROBE_TIMEOUT {
             let detail = format!(
-                "its fencing tokens are at {least} and cannot be raised above {old}, so resources \
+                "its fencing tokens are at {lowest} and cannot be raised above {old}, so resources \
                  would reject its holders. Correct the stores' clocks, or pass \
                  --allow-lower-fences and reset the highest token stored by each resource"
             );
-            let refusal = refusal(new, ErrorKind::Unsupported, detail);
-            return if allows_lower { Ok(least) } else { Err(refusal) };
+            let rejection = rejection(new, ErrorKind::Unsupported, detail);
+            return if allows_lower { Ok(lowest) } else { Err(rejection) };
         }
         if std::mem::replace(&mut has_raised, true) {
             tokio::time::sleep(behind + Record::MIN_KEEP).await;
@@ -85,7 +86,7 @@ pub(super) struct Overlap {
 impl Overlap {
     pub(super) async fn find(old: &Client, new: &Client) -> Result<Self> {
         let mut overlap = Self::default();
-        for (shard, prefix) in sightings(new, old).await? {
+        for (shard, prefix) in visible_shards(new, old).await? {
             if prefix.is_empty() {
                 overlap.shared.insert(shard);
             } else {
@@ -93,23 +94,23 @@ impl Overlap {
             }
         }
         if overlap.shared.len() == old.handles().len().max(new.handles().len()) {
-            return Err(refusal(new, ErrorKind::Invalid, "both URLs point to the same store"));
+            return Err(rejection(new, ErrorKind::Invalid, "both URLs point to the same store"));
         }
-        let prefixes = sightings(old, new).await?.into_iter().map(|(_, prefix)| prefix);
+        let prefixes = visible_shards(old, new).await?.into_iter().map(|(_, prefix)| prefix);
         overlap.old_in_new.extend(prefixes.filter(|prefix| !prefix.is_empty()));
         Ok(overlap)
     }
 }
 
 /// The shards of `inner` whose locks `outer` sees, with the prefix under which it sees them.
-async fn sightings(inner: &Client, outer: &Client) -> Result<Vec<(usize, String)>> {
+async fn visible_shards(inner: &Client, outer: &Client) -> Result<Vec<(usize, String)>> {
     let mut seen = Vec::new();
     for (at, shard) in inner.handles().iter().enumerate() {
         let prober = prober(shard)?;
-        let guard = prober.mutex(PROBE)?.lock_within(PATIENCE).await?;
+        let guard = prober.mutex(PROBE_KEY)?.lock_within(PROBE_TIMEOUT).await?;
         for other in outer.handles() {
             for key in other.store().keys("").await? {
-                let Some(prefix) = key.as_str().strip_suffix(PROBE) else { continue };
+                let Some(prefix) = key.as_str().strip_suffix(PROBE_KEY) else { continue };
                 let holders = other.store().inspect(&key).await?.holders;
                 if holders.iter().any(|holder| holder.owner.as_str() == prober.owner()) {
                     seen.push((at, prefix.to_owned()));

@@ -12,7 +12,9 @@ use serde_json::{Value, json};
 
 use super::inventory::Entry;
 use crate::clock;
-use crate::key_list::{self, DIRECTORY, FIRST_ROOM, INCOMPLETE, PAGE};
+use crate::key_list::{
+    self, DIRECTORY_KIND, FIRST_RECORD_CAPACITY, MIN_INCOMPLETE_TIME, PAGE_KIND,
+};
 use crate::recorder::budget;
 use crate::records::{JOBS, OFFICES, millis};
 
@@ -85,7 +87,7 @@ impl Summaries {
     /// Moves keys that do not fit in a list's first record to its pages.
     fn spill(&mut self, list: &str) {
         let Some(first) = self.0.get_mut(list) else { return };
-        let mut excess = size(&first.body).saturating_sub(first.largest.max(FIRST_ROOM));
+        let mut excess = size(&first.body).saturating_sub(first.largest.max(FIRST_RECORD_CAPACITY));
         let (until, mut pages) = (first.until, BTreeMap::<u64, Vec<Value>>::new());
         while excess > 0
             && let Some(key) = first.body["keys"].as_array_mut().and_then(Vec::pop)
@@ -95,11 +97,15 @@ impl Summaries {
         }
         if !pages.is_empty() {
             let directory =
-                json!({"leasehold": DIRECTORY, "pages": pages.keys().collect::<Vec<_>>()});
+                json!({"leasehold": DIRECTORY_KIND, "pages": pages.keys().collect::<Vec<_>>()});
             self.add(&format!("{list}:pages"), directory, until);
         }
         for (page, keys) in pages {
-            self.add(&format!("{list}:{page}"), json!({"leasehold": PAGE, "keys": keys}), until);
+            self.add(
+                &format!("{list}:{page}"),
+                json!({"leasehold": PAGE_KIND, "keys": keys}),
+                until,
+            );
         }
     }
 }
@@ -121,7 +127,7 @@ fn truncate(body: &mut Value) {
     let (field, gap) = match body["leasehold"].as_str() {
         Some("incidents/1") => ("incidents", Some(("cut", Duration::ZERO))),
         Some("watched/1") => ("keys", Some(("crowded_until", Duration::ZERO))),
-        Some(PAGE) => ("keys", Some(("incomplete_until", INCOMPLETE))),
+        Some(PAGE_KIND) => ("keys", Some(("incomplete_until", MIN_INCOMPLETE_TIME))),
         Some("actions/1") => ("actions", None),
         Some("budget/1") => ("samples", None),
         _ => ("keys", None),

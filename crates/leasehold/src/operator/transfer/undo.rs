@@ -43,7 +43,7 @@ pub(super) fn digest(value: &[u8]) -> String {
     format!("{:016x}", hash(&String::from_utf8_lossy(value)))
 }
 
-fn damaged(detail: impl Into<String>) -> Error {
+fn corrupt_error(detail: impl Into<String>) -> Error {
     Error::new(ErrorKind::Corrupt, ATTEMPT, detail)
 }
 
@@ -72,15 +72,18 @@ impl Undo {
         let bytes = text.trim_start_matches('\u{feff}').as_bytes();
         match records::parse(bytes, KIND) {
             Ok(Some(undo)) => Ok(undo),
-            Err((ErrorKind::Corrupt, detail)) => Err(damaged(detail)),
-            _ => Err(damaged("it is not an undo file. Pass the file that `leasehold move` saved")),
+            Err((ErrorKind::Corrupt, detail)) => Err(corrupt_error(detail)),
+            _ => Err(corrupt_error(
+                "it is not an undo file. Pass the file that `leasehold move` saved",
+            )),
         }
     }
 
     pub(super) fn inventory(&self) -> Result<Inventory> {
         let mut all = Inventory::default();
         for Saved { key, value, until_ms, .. } in &self.records {
-            let key = Key::new(key).map_err(|error| damaged(format!("it is corrupt: {error}")))?;
+            let key =
+                Key::new(key).map_err(|error| corrupt_error(format!("it is corrupt: {error}")))?;
             let left = Duration::from_millis(*until_ms).saturating_sub(clock::wall());
             let value = match value {
                 Bytes::Text(text) => text.as_bytes(),

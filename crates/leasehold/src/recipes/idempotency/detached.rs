@@ -4,7 +4,7 @@
 use leasehold_core::{Fence, Note, Provided, Record};
 use leasehold_store::error::{ErrorKind, Result};
 
-use super::{Done, IdempotencyKey, KIND, NOTE, NOTE_OF_KEEP, read_note};
+use super::{Done, IdempotencyKey, KEEP_PREFIX, KIND, PAYLOAD_PREFIX, read_note};
 use crate::grant::Grant;
 use crate::lock::Lock;
 use crate::records;
@@ -14,11 +14,11 @@ impl IdempotencyKey {
     /// that [`IdempotencyKey::finish_detached`] can read it in any process.
     #[must_use]
     pub fn detached_lock(&self) -> Lock {
-        let keep = format!("{NOTE_OF_KEEP}{}", self.keep.as_millis());
+        let keep = format!("{KEEP_PREFIX}{}", self.keep.as_millis());
         let note = match self.fingerprint.as_str() {
             _ if !self.is_keep_given => return self.lock.clone(),
             "" => keep,
-            fingerprint => format!("{keep} {NOTE}{fingerprint}"),
+            fingerprint => format!("{keep} {PAYLOAD_PREFIX}{fingerprint}"),
         };
         self.lock.clone().note(&note).unwrap_or_else(|_| self.lock.clone())
     }
@@ -46,12 +46,12 @@ impl IdempotencyKey {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         // A grant parsed from a token lacks the note.
         let begun = if grant.claim.is_unless_recorded() && self.seals(grant) {
-            Some(self.as_begun(&grant.claim.note))
+            Some(self.with_note_settings(&grant.claim.note))
         } else {
-            let head = handle.shared.answered("inspect", handle.store().head(key, 1)).await;
+            let head = handle.shared.with_ttl_timeout("inspect", handle.store().head(key, 1)).await;
             let holder = head.map_err(|error| error.about(key))?.line.holders.pop();
             let holder = holder.filter(|holder| holder.claim.as_ref() == Some(grant.claim_id()));
-            holder.map(|holder| self.as_begun(&holder.note))
+            holder.map(|holder| self.with_note_settings(&holder.note))
         };
         let (record, stored) = begun.as_ref().unwrap_or(self).record(fence, result);
         let result = result.filter(|_| stored.is_ok());
@@ -66,7 +66,7 @@ impl IdempotencyKey {
     }
 
     /// Applies the settings in a hold's note. Invalid ones, as from a plain lock, are ignored.
-    fn as_begun(&self, note: &Note) -> Self {
+    fn with_note_settings(&self, note: &Note) -> Self {
         let (keep, fingerprint) = read_note(note);
         let begun = self.clone().fingerprint(fingerprint).unwrap_or_else(|_| self.clone());
         let keep = keep.filter(|keep| !self.is_keep_given || *keep > self.keep);
@@ -98,7 +98,7 @@ impl IdempotencyKey {
         match grant.provided_held() {
             Provided::Held(session, claim) if self.seals(grant) => {
                 let sealing = handle.store().seal(session, claim, record);
-                handle.shared.answered("write the record of", sealing).await
+                handle.shared.with_ttl_timeout("write the record of", sealing).await
             }
             provided => records::write(handle, self.lock.key(), provided, record).await,
         }

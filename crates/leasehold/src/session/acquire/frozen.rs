@@ -11,26 +11,26 @@ use leasehold_core::{Ahead, Key, Party};
 use leasehold_store::error::{Error, Result};
 
 use crate::session::handle::Handle;
-use crate::session::request::Wanted;
+use crate::session::request::KeyRequest;
 
-const PAUSE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-const SEARCHED: usize = 8;
+const MAX_SEARCHED_CLAIMS: usize = 8;
 
 /// Limits consecutive retries after a limit mismatch that has no visible cause.
-pub(crate) const REPEATS: u32 = 8;
+pub(crate) const MAX_MISMATCH_RETRIES: u32 = 8;
 
-/// Returns the freeze that caused the limit mismatch `refusal`, or `None` if the cause is gone and
-/// the caller should retry. `repeats` counts those retries.
+/// Returns the freeze that caused the limit mismatch `rejection`, or `None` if the cause is gone
+/// and the caller should retry. `repeats` counts those retries.
 pub(crate) async fn cause_of(
     handle: &Handle,
-    wanted: &Wanted<'_>,
-    refusal: Error,
+    wanted: &KeyRequest<'_>,
+    rejection: Error,
     repeats: &mut u32,
 ) -> Result<Option<Ahead>> {
     let first = match first_claim(handle, wanted.key).await {
         Ok(first) => first,
-        Err(error) => return Err(if error.is_transient() { error } else { refusal }),
+        Err(error) => return Err(if error.is_transient() { error } else { rejection }),
     };
     if first.as_ref().is_some_and(Party::is_freeze) {
         *repeats = 0;
@@ -38,14 +38,15 @@ pub(crate) async fn cause_of(
     }
     *repeats += 1;
     let share = first.map(|Party { units, limit, .. }| Share { units, limit });
-    let stands = disagreement(share, wanted.share.limit).is_some() || *repeats > REPEATS;
-    if stands { Err(refusal) } else { Ok(None) }
+    let stands =
+        disagreement(share, wanted.share.limit).is_some() || *repeats > MAX_MISMATCH_RETRIES;
+    if stands { Err(rejection) } else { Ok(None) }
 }
 
 /// Resolves when the freeze may be over. Store errors are left for the next request to report.
 pub(crate) async fn ended(handle: &Handle, key: &Key) {
     while !handle.shared.ended.is_cancelled() {
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         if !matches!(first_claim(handle, key).await, Ok(Some(first)) if first.is_freeze()) {
             return;
         }
@@ -54,7 +55,10 @@ pub(crate) async fn ended(handle: &Handle, key: &Key) {
 
 /// The claim that determines the key's limit. Other libraries' requests set no limit.
 async fn first_claim(handle: &Handle, key: &Key) -> Result<Option<Party>> {
-    let head = handle.shared.answered("inspect", handle.store().head(key, SEARCHED)).await;
+    let head = handle
+        .shared
+        .with_ttl_timeout("inspect", handle.store().head(key, MAX_SEARCHED_CLAIMS))
+        .await;
     let line = head.map_err(|error| error.about(key))?.line;
     Ok(line.holders.into_iter().chain(line.waiters).find(|party| party.claim.is_some()))
 }

@@ -7,17 +7,17 @@ use leasehold_core::queue::{IdleStep, LINGER_PATIENCE};
 use leasehold_core::{Key, Moment};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{KeyNews, KeyTasks, NumberedClaim, Queues, Seat, look_for_others};
+use super::{KeyStatus, KeyTasks, NumberedClaim, QueuePosition, Queues, check_for_waiters};
 use crate::clock;
-use crate::session::ClaimEnd;
-use crate::session::request::Wanted;
+use crate::session::ReleaseMode;
+use crate::session::request::KeyRequest;
 
 #[derive(Debug, Default)]
 pub(super) struct Lingering {
     hold: Option<NumberedClaim>,
     /// The next check of the idle hold. Kept across reuse, so that a release needs no new timer.
     timer: Option<(Moment, AbortOnDropHandle<()>)>,
-    question: Option<AbortOnDropHandle<()>>,
+    waiter_check: Option<AbortOnDropHandle<()>>,
 }
 
 impl Queues {
@@ -28,23 +28,23 @@ impl Queues {
     /// Takes a key's idle hold for a new task, or releases the hold if the task cannot use it.
     pub(in crate::session) fn take_idle(
         self: &Arc<Self>,
-        wanted: &Wanted<'_>,
+        wanted: &KeyRequest<'_>,
         may_take: bool,
-    ) -> Option<(Seat, NumberedClaim)> {
+    ) -> Option<(QueuePosition, NumberedClaim)> {
         let (ticket, hold) = self.change(wanted.key, |tasks, now| {
             let idle = &mut tasks.lingering.as_mut()?.hold;
             let entry = &idle.as_ref()?.entry;
-            let suits = may_take && entry.claim.note == *wanted.note && entry.may_pass(now);
+            let suits = may_take && entry.claim.note == *wanted.note && entry.can_hand_off(now);
             let Some(ticket) = suits.then(|| tasks.queue.take_idle(wanted.share, now)).flatten()
             else {
                 tasks.queue.recall_idle();
                 return None;
             };
             let hold = idle.take()?;
-            tasks.news = KeyNews::Ours(ticket, Arc::clone(&hold.entry));
+            tasks.status = KeyStatus::HeldLocally(ticket, Arc::clone(&hold.entry));
             Some((ticket, hold))
         })?;
-        Some((Seat { queues: Arc::clone(self), key: wanted.key.clone(), ticket }, hold))
+        Some((QueuePosition { queues: Arc::clone(self), key: wanted.key.clone(), ticket }, hold))
     }
 
     pub(in crate::session) fn recall_idle(self: &Arc<Self>, key: &Key) {
@@ -67,28 +67,30 @@ impl Queues {
     ///
     /// The caller has locked the queues, so a try-lock that no longer finds the idle hold finds it
     /// among the abandoned claims and waits for its release.
-    pub(super) fn tend_idle(self: &Arc<Self>, key: &Key, tasks: &mut KeyTasks, now: Moment) {
+    pub(super) fn advance_idle(self: &Arc<Self>, key: &Key, tasks: &mut KeyTasks, now: Moment) {
         let Some(lingering) = &mut tasks.lingering else { return };
         match tasks.queue.idle_step(now) {
             Some(IdleStep::GiveBack) => {
                 // If the channel is closed, the session is shutting down and releases the hold.
-                if let (Some(hold), Some(orders)) = (lingering.hold.take(), self.orders.upgrade()) {
-                    self.shared.give_up(&orders, &hold.entry, ClaimEnd::Now);
+                if let (Some(hold), Some(commands)) =
+                    (lingering.hold.take(), self.commands.upgrade())
+                {
+                    self.shared.abandon(&commands, &hold.entry, ReleaseMode::Now);
                 }
             }
-            Some(IdleStep::Ask) => lingering.question = self.look_for_others(key, now),
+            Some(IdleStep::Ask) => lingering.waiter_check = self.check_for_waiters(key, now),
             None => {}
         }
         if let (Some(at), Some(runtime)) = (tasks.queue.idle_step_at(), self.runtime.get())
             && lingering.timer.as_ref().is_none_or(|(planned, _)| at < *planned)
         {
-            let timer = runtime.spawn(look(Arc::downgrade(self), key.clone(), at));
+            let timer = runtime.spawn(recheck_at(Arc::downgrade(self), key.clone(), at));
             lingering.timer = Some((at, AbortOnDropHandle::new(timer)));
         }
     }
 }
 
-async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
+async fn recheck_at(queues: Weak<Queues>, key: Key, at: Moment) {
     clock::sleep_until(at).await;
     let Some(queues) = queues.upgrade() else { return };
     queues.change(&key, |tasks, _| {
@@ -98,7 +100,7 @@ async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
     });
 }
 
-impl Seat {
+impl QueuePosition {
     /// Returns whether the task may use the idle hold that it took. Checks the store for other
     /// waiters if the last check is too old.
     pub(in crate::session) async fn confirm(&self) -> bool {
@@ -111,11 +113,11 @@ impl Seat {
             return true;
         }
         let (store, now) = (Arc::clone(&queues.shared.store), clock::now());
-        look_for_others(Arc::downgrade(queues), store, key.clone(), now, LINGER_PATIENCE).await;
+        check_for_waiters(Arc::downgrade(queues), store, key.clone(), now, LINGER_PATIENCE).await;
         is_confirmed()
     }
 
-    /// Whether [`Seat::linger`] would keep the hold now.
+    /// Whether [`QueuePosition::linger`] would keep the hold now.
     pub(in crate::session) fn may_linger(&self) -> bool {
         let by_key = self.queues.by_key.lock();
         by_key.get(&self.key).is_some_and(|tasks| tasks.queue.may_linger(self.ticket, clock::now()))

@@ -14,20 +14,20 @@ use leasehold_store::property::Property;
 use leasehold_store::random;
 use tokio::time::timeout;
 
-use super::{KeyNews, Queues};
+use super::{KeyStatus, Queues};
 use crate::clock;
 use crate::session::Shared;
-use crate::session::leaving::close_later;
+use crate::session::release::close_later;
 use crate::why::{Backlog, Report};
 
 /// A report uses the client's TTL, which the store is known to accept, clamped to this range. It is
 /// replaced after a third of its TTL.
-const TTLS: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(15));
+const REPORT_TTL_RANGE: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(15));
 
-const TRIES: usize = 3;
+const MAX_BOARD_ATTEMPTS: usize = 3;
 
 /// This is long because the server may log every unauthorized request.
-const AFTER_REFUSAL: Duration = Duration::from_mins(10);
+const PERMANENT_ERROR_DELAY: Duration = Duration::from_mins(10);
 
 #[derive(Default)]
 pub(super) struct LongWaits {
@@ -64,7 +64,7 @@ impl Drop for LongWait<'_> {
 }
 
 impl Queues {
-    pub(in crate::session) fn waits_long<'a>(
+    pub(in crate::session) fn register_long_wait<'a>(
         self: &'a Arc<Self>,
         key: &'a Key,
         began: Moment,
@@ -76,7 +76,7 @@ impl Queues {
         if let Some(runtime) = self.runtime.get()
             && !std::mem::replace(&mut long.has_task, true)
         {
-            let ttl = self.shared.settings.terms.ttl.clamp(TTLS.0, TTLS.1);
+            let ttl = self.shared.settings.terms.ttl.clamp(REPORT_TTL_RANGE.0, REPORT_TTL_RANGE.1);
             let ttl = ttl.max(self.shared.store.guarantees().min_ttl);
             let terms = Terms { ttl, owner: self.owner.clone(), detached: true };
             runtime.spawn(keep_reporting(Arc::downgrade(self), Arc::clone(&self.shared), terms));
@@ -93,11 +93,11 @@ impl Queues {
         let backlogs = long.by_key.iter_mut().filter_map(|(key, waits)| {
             let by_key = self.by_key.lock();
             let tasks = by_key.get(key)?;
-            let polls = match tasks.news {
+            let polls = match tasks.status {
                 // Do not add load to a failing store.
-                KeyNews::Nothing | KeyNews::Trouble(_) => return None,
-                KeyNews::Behind(_) => !has_line,
-                KeyNews::Answer | KeyNews::Ours(..) => false,
+                KeyStatus::NoResponse | KeyStatus::Failing(_) => return None,
+                KeyStatus::Behind(_) => !has_line,
+                KeyStatus::Responding | KeyStatus::HeldLocally(..) => false,
             };
             let (queued, longest) = (tasks.queue.waiting(), now.since(waits.began.first()?.0));
             waits.was_queued |= queued > 0;
@@ -111,12 +111,12 @@ impl Queues {
 async fn keep_reporting(queues: Weak<Queues>, shared: Arc<Shared>, terms: Terms) {
     let (client, mut posted) = (random::seed(), None);
     while let Some(backlogs) = queues.upgrade().and_then(|queues| queues.backlogs()) {
-        let answer = post(&shared, &terms, &Report::new(client, backlogs)).await;
-        let is_refused = answer.as_ref().is_err_and(|error| !error.is_transient());
-        if let Some(old) = std::mem::replace(&mut posted, answer.ok().flatten()) {
+        let response = post(&shared, &terms, &Report::new(client, backlogs)).await;
+        let is_rejected = response.as_ref().is_err_and(|error| !error.is_transient());
+        if let Some(old) = std::mem::replace(&mut posted, response.ok().flatten()) {
             close_later(Arc::clone(&shared), old, None).await;
         }
-        let pause = if is_refused { AFTER_REFUSAL } else { terms.ttl / 3 };
+        let pause = if is_rejected { PERMANENT_ERROR_DELAY } else { terms.ttl / 3 };
         if timeout(pause, shared.ended.cancelled()).await.is_ok() {
             break;
         }
@@ -130,8 +130,8 @@ async fn keep_reporting(queues: Weak<Queues>, shared: Arc<Shared>, terms: Terms)
 async fn post(shared: &Arc<Shared>, terms: &Terms, report: &Report) -> Result<Option<SessionId>> {
     let store = shared.store.as_ref();
     // These requests bypass the metrics, because a rejected report should not trigger an alert.
-    let late = |_| shared.unanswered(terms.ttl, "report the waiting callers");
-    for _ in 0..TRIES {
+    let late = |_| shared.timeout_error(terms.ttl, "report the waiting callers");
+    for _ in 0..MAX_BOARD_ATTEMPTS {
         let Some(claim) = report.claim(store, shared.ids.next()?) else { break };
         let opening = store.open_for(terms, &claim);
         let session = timeout(terms.ttl, opening).await.map_err(late)??;

@@ -18,9 +18,9 @@ const KIND: &str = "shards/1";
 const ATTEMPT: &str = "verify the shard list";
 
 /// Rechecking detects resharding.
-const REVIEW: Duration = Duration::from_mins(1);
+const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
-const TRIES: usize = 8;
+const MAX_CAS_ATTEMPTS: usize = 8;
 
 #[derive(Serialize, Deserialize)]
 struct ShardList {
@@ -58,7 +58,7 @@ impl Shard {
 
     async fn agreed_at(&self, now: Moment) -> Result<&Arc<dyn Store>> {
         let last = *self.agreed.lock();
-        if last.is_none_or(|at| now.since(at) >= REVIEW) {
+        if last.is_none_or(|at| now.since(at) >= RECHECK_INTERVAL) {
             self.compare().await?;
             *self.agreed.lock() = Some(now);
         }
@@ -113,7 +113,7 @@ impl Shard {
         agreed: bool,
         may: impl Fn(&ShardList) -> Result<()>,
     ) -> Result<()> {
-        for _ in 0..TRIES {
+        for _ in 0..MAX_CAS_ATTEMPTS {
             let (known, version) = self.read(store).await?;
             if let Some(known) = known {
                 may(&known)?;
@@ -226,9 +226,9 @@ mod tests {
         old.agreed_at(began).await.unwrap();
         new.adopt().await.unwrap();
         new.agreed_at(began).await.unwrap();
-        old.agreed_at(began + REVIEW - Duration::from_secs(1)).await.unwrap();
-        old.agreed_at(began + REVIEW).await.map(|_| ()).unwrap_err();
-        old.agreed_at(began + REVIEW).await.map(|_| ()).unwrap_err();
+        old.agreed_at(began + RECHECK_INTERVAL - Duration::from_secs(1)).await.unwrap();
+        old.agreed_at(began + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
+        old.agreed_at(began + RECHECK_INTERVAL).await.map(|_| ()).unwrap_err();
     }
 
     /// Otherwise repeated cancellations could keep an outdated list in use forever.
@@ -245,10 +245,10 @@ mod tests {
         let began = clock::now();
         *old.agreed.lock() = Some(began);
         // A handle's first request goes to another thread, so the first poll is pending.
-        let mut given_up = Box::pin(old.agreed_at(began + REVIEW));
+        let mut given_up = Box::pin(old.agreed_at(began + RECHECK_INTERVAL));
         drop(futures::poll!(&mut given_up));
         drop(given_up);
-        let later = began + REVIEW + Duration::from_secs(1);
+        let later = began + RECHECK_INTERVAL + Duration::from_secs(1);
         old.agreed_at(later).await.map(|_| ()).unwrap_err();
     }
 }

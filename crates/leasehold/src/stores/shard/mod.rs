@@ -17,14 +17,14 @@ use super::text::is_scheme;
 
 /// The shard list is a record, and only clock-based fencing tokens keep increasing when a key
 /// moves.
-const NEEDED: Properties =
+const REQUIRED_PROPERTIES: Properties =
     Properties::of(&[Property::Machines, Property::Records, Property::FencesSurviveDataLoss]);
 
 /// A store that distributes keys across several stores. Clones share the same stores.
 #[derive(Clone)]
 pub struct Shards {
     members: Vec<Arc<Shard>>,
-    ways: shard::Shards,
+    router: shard::Shards,
     /// Whether this is a client's view of a single shard.
     is_part: bool,
 }
@@ -42,7 +42,7 @@ impl Shards {
         let invalid = |detail: &str| Error::new(ErrorKind::Invalid, "set up the shards", detail);
         let Some(first) = stores.first() else { return Err(invalid("no stores are listed")) };
         let guarantees = first.guarantees();
-        let missing = NEEDED - guarantees.properties;
+        let missing = REQUIRED_PROPERTIES - guarantees.properties;
         if !missing.is_empty() {
             let detail = format!(
                 "each shard needs {missing}, so that all clients find a key and its fencing \
@@ -62,10 +62,10 @@ impl Shards {
         if list.windows(2).any(|pair| pair[0] == pair[1]) {
             return Err(invalid("a store is listed twice"));
         }
-        let (ways, list, all) = (shard::Shards::new(names), Arc::from(list), Arc::from(all));
+        let (router, list, all) = (shard::Shards::new(names), Arc::from(list), Arc::from(all));
         let member = |store| Arc::new(Shard::new(store, &list, &all));
         let members = stores.into_iter().map(member).collect();
-        Ok(Self { members, ways, is_part: false })
+        Ok(Self { members, router, is_part: false })
     }
 
     /// Makes these stores the shards that all clients must use, and returns the names of the
@@ -93,7 +93,7 @@ impl Shards {
     }
 
     fn member(&self, key: &Key) -> &Arc<Shard> {
-        &self.members[self.ways.of(key)]
+        &self.members[self.router.of(key)]
     }
 
     fn common(&self) -> Guarantees {
@@ -197,7 +197,7 @@ mod tests {
         let (list, all) = (Arc::from(["a", "b"].map(str::to_owned)), Arc::from(stores.clone()));
         let member = |store| Arc::new(Shard::new(store, &list, &all));
         let members = stores.clone().into_iter().map(member).collect();
-        let shards = Shards { members, ways: shard::Shards::new(["a", "b"]), is_part: false };
+        let shards = Shards { members, router: shard::Shards::new(["a", "b"]), is_part: false };
         let terms = Terms { ttl: Duration::from_mins(1), owner: Note::default(), detached: false };
         let session = shards.open(&terms).await.unwrap();
         let mut keys = (0..).map(|number| Key::new(&format!("k{number}")).unwrap());
@@ -220,7 +220,7 @@ mod tests {
         let [new, old] = ["a", "b"].map(|name| {
             let (list, all) = (Arc::from([name.to_owned()]), Arc::from([Arc::clone(&store)]));
             let member = Arc::new(Shard::new(Arc::clone(&store), &list, &all));
-            Shards { members: vec![member], ways: shard::Shards::new([name]), is_part: false }
+            Shards { members: vec![member], router: shard::Shards::new([name]), is_part: false }
         });
         let key = Key::new("k").unwrap();
         assert!(!new.is_awaited(&key).await.unwrap(), "nobody waits");

@@ -21,10 +21,10 @@ use super::Shards;
 use super::list::Shard;
 
 /// No shardable store uses this character in its session IDs.
-const BETWEEN: char = ',';
+const SEPARATOR: char = ',';
 
 fn part(session: &SessionId, at: usize) -> SessionId {
-    SessionId::new(session.as_str().split(BETWEEN).nth(at).unwrap_or_default())
+    SessionId::new(session.as_str().split(SEPARATOR).nth(at).unwrap_or_default())
 }
 
 impl Shards {
@@ -47,14 +47,14 @@ impl Store for Shards {
         }
         let one = |member| Self {
             members: vec![Arc::clone(member)],
-            ways: shard::Shards::new([""]),
+            router: shard::Shards::new([""]),
             is_part: true,
         };
         self.members.iter().map(|member| Arc::new(one(member)) as _).collect()
     }
 
     fn shard_of(&self, key: &Key) -> usize {
-        self.ways.of(key)
+        self.router.of(key)
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
@@ -70,7 +70,7 @@ impl Store for Shards {
         }
         let opened = opened.into_iter().collect::<Result<Vec<_>>>()?;
         let names: Vec<&str> = opened.iter().map(SessionId::as_str).collect();
-        Ok(SessionId::new(&names.join(&BETWEEN.to_string())))
+        Ok(SessionId::new(&names.join(&SEPARATOR.to_string())))
     }
 
     /// A client calls this on a single shard. With several, open a composite session.

@@ -13,7 +13,10 @@ use super::state::{self, JobState};
 use super::{Begin, Job, index, next};
 use crate::{clock, records};
 
-pub(super) struct JobLook {
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold::job::look";
+
+pub(super) struct DueCheck {
     /// The store's time, if it has a clock.
     pub(super) now: Duration,
     pub(super) period: Period,
@@ -26,7 +29,7 @@ pub(super) struct JobLook {
 
 impl Job {
     /// If the caller `holds` the lock, an unfinished run has no runner.
-    pub(super) async fn judge(&self, holds: bool) -> Result<JobLook> {
+    pub(super) async fn check_due(&self, holds: bool) -> Result<DueCheck> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let reading = records::read::<JobState>(handle, key, state::KIND);
         // Boxed to keep the calling futures small.
@@ -39,7 +42,7 @@ impl Job {
         let early = period.early(now).map(Due::Soon);
         let due = early.unwrap_or_else(|| self.due(now, &period, state.as_ref()));
         let version = reading.written.map(|written| written.version);
-        Ok(JobLook { now, period, due, state, version, pause })
+        Ok(DueCheck { now, period, due, state, version, pause })
     }
 
     fn due(&self, now: Duration, period: &Period, state: Option<&JobState>) -> Due {
@@ -60,10 +63,10 @@ impl Job {
     }
 }
 
-impl JobLook {
-    pub(super) fn settled(&self) -> Option<Begin> {
+impl DueCheck {
+    pub(super) fn skip_reason(&self) -> Option<Begin> {
         let run = || self.state.as_ref().map(JobState::run).unwrap_or_default();
-        let pause = self.lasting_pause();
+        let pause = self.active_pause();
         Some(match (Reason::of(self.due, pause.is_some())?, pause) {
             (Reason::Done, _) => Begin::Ran(run()),
             (Reason::Paused, Some(pause)) => Begin::Paused(pause.clone()),
@@ -73,8 +76,8 @@ impl JobLook {
         })
     }
 
-    fn lasting_pause(&self) -> Option<&Pause> {
-        self.pause.as_ref().filter(|pause| pause.lasts_at(self.now))
+    fn active_pause(&self) -> Option<&Pause> {
+        self.pause.as_ref().filter(|pause| pause.is_active_at(self.now))
     }
 
     pub(super) fn is_one_off(&self) -> bool {
@@ -83,42 +86,46 @@ impl JobLook {
 
     /// Records what monitors need to know about a caller that may get no turn. Also repairs the
     /// job's list entry, which may never have been written or may have been lost.
-    pub(super) async fn tell_monitors(&mut self, job: &Job, is_settled: bool) {
+    pub(super) async fn report_to_monitors(&mut self, job: &Job, is_skipped: bool) {
         let (handle, key) = (job.lock.handle(), job.lock.key());
         let was_one_off = self.is_one_off();
         // No lock is needed: this write does not affect whether the job runs, and it fails if a
         // runner has written since our read.
-        if let Some(state) = self.news(job).filter(|_| is_settled) {
+        if let Some(state) = self.updated_state(job).filter(|_| is_skipped) {
             let (provided, record) = (Provided::Unchanged(self.version), state.record());
             match records::write(handle, key, provided, &record).await {
                 Ok(true) => self.state = Some(state),
                 Ok(false) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "could not record for monitors why the job was not run");
+                    tracing::warn!(
+                        target: LOG_TARGET,
+                        %error,
+                        "could not record for monitors why the job was not run"
+                    );
                 }
             }
         }
-        let paused = self.lasting_pause().map(JobState::only_paused);
+        let paused = self.active_pause().map(JobState::paused_placeholder);
         let is_paused = paused.is_some();
         let Some(state) = self.state.clone().or(paused) else { return };
         // A turn normally lists its own job. After an unfinished run, list it here, because each
         // runner may be crashing before it gets that far.
-        let gets_turn = !is_settled && state.run().ended.is_some();
-        if !gets_turn && (is_paused || !state.is_over(self.now)) {
-            let is_in_trouble = is_settled && !is_paused && state.run().ok != Some(true);
+        let gets_turn = !is_skipped && state.run().ended.is_some();
+        if !gets_turn && (is_paused || !state.is_expired_one_off(self.now)) {
+            let is_unsuccessful = is_skipped && !is_paused && state.run().ok != Some(true);
             let may_have_left = was_one_off && !state.is_one_off();
-            index::enter(handle, key, &state, may_have_left).finish(is_in_trouble).await;
+            index::spawn_listing(handle, key, &state, may_have_left).finish(is_unsuccessful).await;
         }
     }
 
     /// The updated record for a caller with nothing to do, or `None` if it is unchanged.
-    fn news(&self, job: &Job) -> Option<JobState> {
+    fn updated_state(&self, job: &Job) -> Option<JobState> {
         let Some(state) = &self.state else {
             // Otherwise a wrong time zone would miss every run without any monitor noticing.
             self.period.begins.filter(|_| self.due == Due::Missed)?;
             let (mut plan, owner) = (job.plan(), job.lock.handle().settings().terms.owner.as_str());
             plan.has_had_no_run = true;
-            return Some(JobState::unbegun(&self.period, self.now, owner, plan));
+            return Some(JobState::never_run(&self.period, self.now, owner, plan));
         };
         match (self.due, job.schedule.version_name()) {
             (Due::TooSoon, Some(version)) if job.purpose != Purpose::Periodic => {
@@ -146,11 +153,12 @@ impl JobLook {
         let missed = self.missed(job);
         let (Self { now, period, state, .. }, lock) = (self, &job.lock);
         if let Some(note) = job.schedule.note() {
-            tracing::warn!(job = ?lock.key(), "{note}");
+            tracing::warn!(target: LOG_TARGET, job = ?lock.key(), "{note}");
         }
         if let Some(last) = state.as_ref().filter(|state| state.last().is_ahead(now, &period)) {
             let ahead = last.last().started.saturating_sub(now);
             tracing::warn!(
+                target: LOG_TARGET,
                 job = ?lock.key(),
                 "ignoring the last run, which started {ahead:?} after the store's current time, \
                  so a clock must have been wrong"
@@ -161,7 +169,7 @@ impl JobLook {
             lock.run_recorder().zip(state.as_ref().filter(|it| it.has_run()))
         {
             // The previous runner may have died or had history disabled.
-            recorder.ran(lock.key(), last.past());
+            recorder.record_run(lock.key(), last.to_stored_run());
         }
         state.unwrap_or_default().begun(&period, now, owner, fence).planned(job.plan(), missed)
     }

@@ -7,29 +7,29 @@ use leasehold_core::Moment;
 use leasehold_core::advice::Experience;
 
 use super::stored::{
-    HoldState, KEPT, StoredHistory, StoredHold, StoredRun, add_run, refresh_after,
+    HoldState, MAX_ENTRIES, StoredHistory, StoredHold, StoredRun, add_run, refresh_after,
 };
 use crate::session::Entry;
 
 /// The limit on reports with a start time, and separately on those without.
-const MOST: usize = KEPT + 14;
+const MAX_REPORTS: usize = MAX_ENTRIES + 14;
 
 /// Applies per key. An idle key may write twice in a row, so that a hold's end is not delayed by
 /// its start.
-pub(super) const PACE: Duration = Duration::from_secs(1);
+pub(super) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// Updates are dropped after this many consecutive failures (about ten minutes).
-pub(super) const FAILURES: u32 = 25;
+pub(super) const MAX_WRITE_FAILURES: u32 = 25;
 
-pub(super) fn pause_after(failures: u32) -> Duration {
-    (PACE * (1 << failures.min(6)) / 2).min(Duration::from_secs(30))
+pub(super) fn retry_delay(failures: u32) -> Duration {
+    (WRITE_INTERVAL * (1 << failures.min(6)) / 2).min(Duration::from_secs(30))
 }
 
 /// Needed because a hold may predate this machine's monotonic clock.
-const ORIGIN: u64 = 1 << 44;
+const LOCAL_TIME_OFFSET: u64 = 1 << 44;
 
 /// Converts a moment to a local time, which is translated to the store's time when written.
 pub(super) const fn local(moment: Moment) -> u64 {
-    ORIGIN + moment.as_nanos() / 1_000_000
+    LOCAL_TIME_OFFSET + moment.as_nanos() / 1_000_000
 }
 
 #[derive(Debug, Clone)]
@@ -46,20 +46,20 @@ impl HoldReport {
         self.entry.is_some()
     }
 
-    fn is_bad(&self) -> bool {
+    fn is_incident(&self) -> bool {
         use HoldState::{Broken, Died, Lost};
         self.hold.began.is_some() && matches!(self.hold.state, Died | Lost | Broken)
     }
 
     /// Whether a local guard will report the end.
     fn is_guarded(&self) -> bool {
-        self.is_own() && self.hold.goes_on()
+        self.is_own() && self.hold.is_active()
     }
 
     /// Marks the hold as lost if its guard has lost the lock but has not been dropped.
     fn notice_loss(&mut self, now: Moment) {
-        let Some(entry) = self.entry.as_ref().filter(|_| self.hold.goes_on()) else { return };
-        if !entry.is_good(now) {
+        let Some(entry) = self.entry.as_ref().filter(|_| self.hold.is_active()) else { return };
+        if !entry.is_valid(now) {
             let until = local(now.min(entry.deadline()));
             (self.hold.state, self.hold.until, self.due) = (HoldState::Lost, until, now);
         }
@@ -67,7 +67,7 @@ impl HoldReport {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct News {
+pub(super) struct PendingUpdates {
     holds: Vec<HoldReport>,
     /// How many holds did not fit in `holds`.
     pub(super) left_out: u64,
@@ -76,7 +76,7 @@ pub(super) struct News {
     pub(super) experience: Option<Box<Experience>>,
 }
 
-impl News {
+impl PendingUpdates {
     pub(super) fn add_hold(&mut self, new: HoldReport) {
         if let Some(at) = new.hold.find(new.is_own(), self.holds.iter().map(|it| &it.hold)) {
             let known = &mut self.holds[at];
@@ -90,14 +90,14 @@ impl News {
         let has_begun = new.hold.began.is_some();
         self.holds.push(new);
         let is_alike = |report: &HoldReport| report.hold.began.is_some() == has_begun;
-        if self.holds.iter().filter(|report| is_alike(report)).count() <= MOST {
+        if self.holds.iter().filter(|report| is_alike(report)).count() <= MAX_REPORTS {
             return;
         }
-        let may_go = |report: &HoldReport| {
-            let is_needed = report.is_written || report.is_bad();
+        let is_droppable = |report: &HoldReport| {
+            let is_needed = report.is_written || report.is_incident();
             is_alike(report) && !is_needed && !report.is_guarded()
         };
-        let at = self.holds.iter().position(may_go).unwrap_or(self.holds.len() - 1);
+        let at = self.holds.iter().position(is_droppable).unwrap_or(self.holds.len() - 1);
         let dropped = self.holds.remove(at);
         // Only the process that saw the start counts a hold. A guard reports it again when it ends.
         self.left_out += u64::from(has_begun && !dropped.is_guarded() && !dropped.is_written);
@@ -127,7 +127,7 @@ impl News {
     }
 
     /// Makes everything unwritten due now, and returns whether anything is due.
-    pub(super) fn hurry(&mut self, now: Moment) -> bool {
+    pub(super) fn expedite(&mut self, now: Moment) -> bool {
         for report in &mut self.holds {
             report.notice_loss(now);
             if !report.is_written {
@@ -139,7 +139,7 @@ impl News {
     }
 
     pub(super) fn has_an_end(&self) -> bool {
-        self.holds.iter().any(|report| !report.hold.goes_on()) || !self.runs.is_empty()
+        self.holds.iter().any(|report| !report.hold.is_active()) || !self.runs.is_empty()
     }
 
     pub(super) fn has_a_guard(&self) -> bool {
@@ -147,8 +147,8 @@ impl News {
     }
 
     /// `None` if no hold is active. Otherwise, whether an active hold outlives this process.
-    pub(super) fn going_on(&self) -> Option<bool> {
-        self.holds.iter().filter(|report| report.hold.goes_on()).map(|it| !it.is_own()).max()
+    pub(super) fn active_hold_is_detached(&self) -> Option<bool> {
+        self.holds.iter().filter(|report| report.hold.is_active()).map(|it| !it.is_own()).max()
     }
 
     /// Takes the updates for a write. Guarded holds stay until they end.
@@ -156,7 +156,7 @@ impl News {
         let mut taken = std::mem::take(self);
         for mut report in std::mem::take(&mut taken.holds) {
             report.notice_loss(now);
-            if report.due > now && report.hold.goes_on() && !report.is_written {
+            if report.due > now && report.hold.is_active() && !report.is_written {
                 self.holds.push(report);
                 continue;
             }
@@ -172,7 +172,7 @@ impl News {
     }
 
     /// Restores the updates from a write that did not happen.
-    pub(super) fn put_back(&mut self, older: Self) {
+    pub(super) fn restore(&mut self, older: Self) {
         let newer = std::mem::replace(self, older);
         for mut report in newer.holds {
             // `take` assumed that the write would succeed.
@@ -194,18 +194,18 @@ impl News {
     }
 
     /// True for updates that are rare, or without which the record would be misleading.
-    pub(super) fn cannot_wait(&self, history: &StoredHistory) -> bool {
+    pub(super) fn bypasses_throttle(&self, history: &StoredHistory) -> bool {
         let counts = |report: &HoldReport| {
             // Without its refresh, a hold would appear to have expired.
             (report.is_written && report.is_guarded())
-                || report.is_bad()
+                || report.is_incident()
                 || history.is_ended_by(&report.hold, report.is_own())
         };
         self.has_runs() || self.holds.iter().any(counts)
     }
 
     /// `time` converts local times to the store's.
-    pub(super) fn tell(&self, history: &mut StoredHistory, time: impl Fn(u64) -> u64) {
+    pub(super) fn apply_to(&self, history: &mut StoredHistory, time: impl Fn(u64) -> u64) {
         for report in &self.holds {
             let (began, until) = (report.hold.began.map(&time), time(report.hold.until));
             let hold = StoredHold {

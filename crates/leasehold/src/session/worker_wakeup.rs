@@ -11,11 +11,14 @@ use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-const STACK: usize = 64 * 1024;
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold::session::awake";
+
+const STACK_SIZE: usize = 64 * 1024;
 
 /// Wakes a worker periodically until the returned sender is dropped. Returns `None` if the runtime
 /// has no second worker.
-pub(super) fn keep(runtime: &Handle, every: Duration) -> Option<Sender<()>> {
+pub(super) fn start(runtime: &Handle, every: Duration) -> Option<Sender<()>> {
     if runtime.runtime_flavor() != RuntimeFlavor::MultiThread || runtime.metrics().num_workers() < 2
     {
         return None;
@@ -27,10 +30,15 @@ pub(super) fn keep(runtime: &Handle, every: Duration) -> Option<Sender<()>> {
             runtime.spawn(async {});
         }
     };
-    let thread = thread::Builder::new().name("leasehold".to_owned()).stack_size(STACK).spawn(wake);
+    let thread =
+        thread::Builder::new().name("leasehold".to_owned()).stack_size(STACK_SIZE).spawn(wake);
     thread
         .inspect_err(|error| {
-            tracing::debug!(%error, "failed to start the thread that keeps the runtime awake");
+            tracing::debug!(
+                target: LOG_TARGET,
+                %error,
+                "failed to start the thread that keeps the runtime awake"
+            );
         })
         .ok()?;
     Some(ends)

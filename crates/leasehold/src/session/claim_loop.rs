@@ -12,33 +12,36 @@ use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use super::handle::Handle;
 use super::request::Wait;
 
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold::session::pursuit";
+
 /// The owner of pending claims. Implementations differ in how the lease is renewed while waiting.
 pub(crate) trait Claimant: Send {
     const ATTEMPT: &'static str;
 
     fn handle(&self) -> &Handle;
 
-    fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
+    fn submit(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
 
     fn wait(&mut self, waiting: Waiting) -> impl Future<Output = Result<Event>> + Send;
 
     fn pause(&mut self, pause: Duration) -> impl Future<Output = Result<Event>> + Send;
 
-    fn tell(&self, _wait: Wait<'_>) {}
+    fn report_progress(&self, _wait: Wait<'_>) {}
 
     /// Called when the store no longer has the claims. Returns the error for the caller.
     fn lapsed(&self, error: Error) -> Error;
 
     /// Restores the full TTL of granted claims that may have a short lease.
-    fn lengthen(&mut self) -> impl Future<Output = Result<()>> + Send;
+    fn restore_lease(&mut self) -> impl Future<Output = Result<()>> + Send;
 }
 
-/// Follows `course` until the store grants or rejects the claims, or until `patience` resolves.
-pub(crate) async fn pursue<C: Claimant>(
+/// Follows `course` until the store grants or rejects the claims, or until `timeout` resolves.
+pub(crate) async fn drive_claims<C: Claimant>(
     claimant: &mut C,
     mut course: Course,
     backoff: &mut Backoff,
-    patience: &mut (impl Future<Output = ()> + Unpin),
+    timeout: &mut (impl Future<Output = ()> + Unpin),
 ) -> Result<End> {
     let mut step = ClaimStep::Ask;
     // The result in case of a timeout: the queue position, or else the last error.
@@ -47,12 +50,12 @@ pub(crate) async fn pursue<C: Claimant>(
         let (may_stop, question) = (course.may_stop(&step), course.question());
         let event = tokio::select! {
             biased;
-            () = &mut *patience, if may_stop => {
+            () = &mut *timeout, if may_stop => {
                 break End::InLine(so_far.expect("the first question is not interrupted")?);
             }
             event = async {
                 match step {
-                    ClaimStep::Ask => claimant.ask(question).await,
+                    ClaimStep::Ask => claimant.submit(question).await,
                     ClaimStep::Wait(waiting) => claimant.wait(waiting).await,
                     ClaimStep::Pause => claimant.pause(backoff.next_wait()).await,
                 }
@@ -60,7 +63,7 @@ pub(crate) async fn pursue<C: Claimant>(
         };
         let mut after = event.map(|event| course.after(event));
         if let Ok(ControlFlow::Break(End::Held(_))) = &after
-            && let Err(error) = claimant.lengthen().await
+            && let Err(error) = claimant.restore_lease().await
         {
             after = Err(error);
         }
@@ -68,18 +71,18 @@ pub(crate) async fn pursue<C: Claimant>(
             Ok(ControlFlow::Break(end)) => break end,
             Ok(ControlFlow::Continue(next)) => {
                 if let ClaimStep::Wait(Waiting { ahead, .. }) = &next {
-                    claimant.tell(Wait::Behind(ahead));
+                    claimant.report_progress(Wait::Behind(ahead));
                     so_far = Some(Ok::<_, Error>(ahead.clone()));
                 }
                 next
             }
             Err(error) => {
-                let setback = setback(&error);
+                let setback = classify_error(&error);
                 let Some(next) = course.after_failure(setback) else {
                     let has_lapsed = setback == Setback::Lapsed;
                     return Err(if has_lapsed { claimant.lapsed(error) } else { error });
                 };
-                claimant.tell(Wait::Trouble(&error));
+                claimant.report_progress(Wait::Trouble(&error));
                 if !course.is_in_line() {
                     so_far = Some(Err(error));
                 }
@@ -93,7 +96,7 @@ pub(crate) async fn pursue<C: Claimant>(
     Ok(end)
 }
 
-pub(super) fn setback(error: &Error) -> Setback {
+pub(super) fn classify_error(error: &Error) -> Setback {
     match error.kind() {
         ErrorKind::SessionEnded => Setback::Lapsed,
         ErrorKind::Disagrees => Setback::Disagrees,
@@ -103,12 +106,12 @@ pub(super) fn setback(error: &Error) -> Setback {
     }
 }
 
-pub(crate) fn heard(woken: Result<Option<Fence>>, may_be_old: bool) -> Event {
+pub(crate) fn wake_event(woken: Result<Option<Fence>>, may_be_old: bool) -> Event {
     match woken {
         Ok(Some(fence)) => Event::Granted { fence, may_be_old },
         Ok(None) => Event::Woken,
         Err(error) => {
-            tracing::debug!(%error, "no wake-up notification from the store");
+            tracing::debug!(target: LOG_TARGET, %error, "no wake-up notification from the store");
             Event::Unheard
         }
     }

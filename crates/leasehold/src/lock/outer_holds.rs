@@ -115,7 +115,7 @@ pub(crate) struct Held {
 }
 
 impl Held {
-    fn is_around(&self) -> bool {
+    fn encloses_current_task(&self) -> bool {
         match self.polled {
             Polled::ByFuture => true,
             Polled::ByThread(task) => task == tokio::task::try_id(),
@@ -138,7 +138,7 @@ pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
 }
 
 pub(super) fn is_inside() -> bool {
-    HELD.try_with(|held| held.iter().any(Held::is_around)).unwrap_or_default()
+    HELD.try_with(|held| held.iter().any(Held::encloses_current_task)).unwrap_or_default()
 }
 
 /// Whether an enclosing scope or `leasehold` process holds the key of `lock`.
@@ -163,17 +163,17 @@ pub(crate) fn holds_key_of(lock: &Lock) -> bool {
             HoldOrigin::Guard { entry, .. } => &entry.claim.key,
             HoldOrigin::Detached(key) => key,
         };
-        key == lock.key() && held.is_around() && held.hold.named(lock).is_some()
+        key == lock.key() && held.encloses_current_task() && held.hold.named(lock).is_some()
     };
     HELD.try_with(|held| held.iter().any(has_key)).unwrap_or_default()
 }
 
-/// Up to `most` enclosing holds, innermost first.
-pub(super) fn named(lock: &Lock, taken: &[Guard], most: usize) -> Vec<NamedHold> {
+/// Up to `max_holds` enclosing holds, innermost first.
+pub(super) fn named(lock: &Lock, taken: &[Guard], max_holds: usize) -> Vec<NamedHold> {
     let scopes = HELD.try_with(Clone::clone).unwrap_or_default();
-    let scopes = scopes.into_iter().filter(Held::is_around).map(|held| held.hold);
+    let scopes = scopes.into_iter().filter(Held::encloses_current_task).map(|held| held.hold);
     let all = scopes.chain(taken.iter().map(OuterHold::from));
-    all.rev().filter_map(|hold| hold.named(lock)).take(most).collect()
+    all.rev().filter_map(|hold| hold.named(lock)).take(max_holds).collect()
 }
 
 /// Whether the enclosing `run` calls hold too much of the key for `lock` to ever be granted.
@@ -181,7 +181,10 @@ pub(super) fn would_wait_for_itself(lock: &Lock) -> bool {
     let share = |held: &Held| {
         let HoldOrigin::Guard { entry, client, .. } = &held.hold.origin else { return None };
         let is_ours = Arc::ptr_eq(client, &lock.handle().settings().watch);
-        let counts = held.is_run && is_ours && entry.claim.key == *lock.key() && held.is_around();
+        let counts = held.is_run
+            && is_ours
+            && entry.claim.key == *lock.key()
+            && held.encloses_current_task();
         // Use the current units, which a downgrade may have reduced.
         counts.then(|| Share { units: entry.units(), limit: entry.claim.limit() })
     };

@@ -11,7 +11,7 @@ use super::state::{JobState, KIND};
 use crate::session::Handle;
 use crate::{clock, records};
 
-pub(super) struct SeenJob {
+pub(super) struct JobSnapshot {
     pub(super) state: JobState,
     pub(super) version: Option<Version>,
     pub(super) last: Run,
@@ -23,24 +23,25 @@ pub(super) struct SeenJob {
     pub(super) now: Duration,
 }
 
-impl SeenJob {
-    pub(super) fn lasting_pause(&self) -> Option<&Pause> {
-        self.pause.as_ref().filter(|pause| pause.lasts_at(self.now))
+impl JobSnapshot {
+    pub(super) fn active_pause(&self) -> Option<&Pause> {
+        self.pause.as_ref().filter(|pause| pause.is_active_at(self.now))
     }
 }
 
-pub(super) async fn last_of(handle: &Handle, key: &Key) -> Result<Option<Run>> {
-    let (seen, _) = without_pause(handle, key).await?;
-    Ok(seen.filter(|seen| seen.state.has_run()).map(|seen| seen.last))
+pub(super) async fn read_last_run(handle: &Handle, key: &Key) -> Result<Option<Run>> {
+    let (snapshot, _) = read_without_pause(handle, key).await?;
+    Ok(snapshot.filter(|snapshot| snapshot.state.has_run()).map(|snapshot| snapshot.last))
 }
 
 /// Returns `None` if the job has no record and is not paused.
-pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob>> {
-    let ((seen, now), pause) =
-        futures::try_join!(without_pause(handle, key), pause::last(handle, key))?;
-    let seen = seen.or_else(|| {
-        let state = JobState::only_paused(pause.as_ref().filter(|pause| pause.lasts_at(now))?);
-        Some(SeenJob {
+pub(super) async fn read_job(handle: &Handle, key: &Key) -> Result<Option<JobSnapshot>> {
+    let ((snapshot, now), pause) =
+        futures::try_join!(read_without_pause(handle, key), pause::last(handle, key))?;
+    let snapshot = snapshot.or_else(|| {
+        let state =
+            JobState::paused_placeholder(pause.as_ref().filter(|pause| pause.is_active_at(now))?);
+        Some(JobSnapshot {
             last: state.run(),
             state,
             version: None,
@@ -49,10 +50,10 @@ pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob
             now,
         })
     });
-    Ok(seen.map(|seen| SeenJob { pause, ..seen }))
+    Ok(snapshot.map(|snapshot| JobSnapshot { pause, ..snapshot }))
 }
 
-async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, Duration)> {
+async fn read_without_pause(handle: &Handle, key: &Key) -> Result<(Option<JobSnapshot>, Duration)> {
     let mut without_lock = None;
     loop {
         let (state, reading) = records::read::<JobState>(handle, key, KIND).await?;
@@ -62,7 +63,7 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
         if last.state == RunState::Running && without_lock == Some(last.fence) {
             last.state = RunState::Died;
         } else if last.state == RunState::Running {
-            match is_under_way(handle, key, last.fence).await {
+            match is_still_running(handle, key, last.fence).await {
                 Ok(true) => {}
                 Ok(false) => {
                     // Read again, in case the run has just finished.
@@ -74,11 +75,14 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
             }
         }
         let version = reading.written.map(|written| written.version);
-        return Ok((Some(SeenJob { state, version, last, is_in_doubt, pause: None, now }), now));
+        return Ok((
+            Some(JobSnapshot { state, version, last, is_in_doubt, pause: None, now }),
+            now,
+        ));
     }
 }
 
-async fn is_under_way(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
+async fn is_still_running(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
     let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
     // Some stores do not expose fencing tokens.
     Ok(holder.is_some_and(|holder| {
