@@ -8,15 +8,15 @@ use leasehold_core::{Claim, ClaimId, Key, Record};
 use leasehold_store::batch::{BatchAnswers, Batches};
 use leasehold_store::error::ErrorKind;
 
+use super::arg_buffer::ArgBuffer;
 use super::keys;
 use super::servers::Servers;
 use super::session::SessionTerms;
-use super::texts::Texts;
 use super::wire::answers::BatchEntry;
 use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 
 /// Larger batches save the server little time and delay the first response.
-const MOST: usize = 16;
+const MAX_BATCH_SIZE: usize = 16;
 
 /// A claim with its session, its request number, and whether an existing record rejects it.
 type EnteringClaim = (SessionTerms, Claim, u64, bool);
@@ -38,10 +38,10 @@ impl RedisBatches {
     pub(super) fn new(servers: &Arc<Servers>) -> Arc<Self> {
         Arc::new(Self {
             servers: Arc::clone(servers),
-            has_slots: AtomicBool::new(matches!(**servers, Servers::Many(_))),
-            entering: Batches::of_at_most(MOST),
-            leaving: Batches::of_at_most(MOST),
-            sealing: Batches::of_at_most(MOST),
+            has_slots: AtomicBool::new(matches!(**servers, Servers::Cluster(_))),
+            entering: Batches::of_at_most(MAX_BATCH_SIZE),
+            leaving: Batches::of_at_most(MAX_BATCH_SIZE),
+            sealing: Batches::of_at_most(MAX_BATCH_SIZE),
         })
     }
 
@@ -51,21 +51,21 @@ impl RedisBatches {
         terms: &SessionTerms,
         claim: &Claim,
         request: u64,
-        heeds_record: bool,
+        checks_record: bool,
     ) -> Result<Option<BatchEntry>, Failure> {
-        if !self.suits(claim) {
+        if !self.is_batchable(claim) {
             return Ok(None);
         }
         let own = Arc::clone(self);
         let send = |claims| own.enter_each(claims);
         self.entering
-            .ask(claim.id, (terms.clone(), claim.clone(), request, heeds_record), send)
+            .ask(claim.id, (terms.clone(), claim.clone(), request, checks_record), send)
             .await
     }
 
     /// Returns `false` if the release must be sent individually.
     pub(super) async fn leave(self: &Arc<Self>, claim: &Claim) -> Result<bool, Failure> {
-        if !self.suits(claim) {
+        if !self.is_batchable(claim) {
             return Ok(false);
         }
         let own = Arc::clone(self);
@@ -82,7 +82,7 @@ impl RedisBatches {
         keep: String,
         is_among_many: bool,
     ) -> Result<bool, Failure> {
-        if !self.suits(claim) {
+        if !self.is_batchable(claim) {
             return Ok(false);
         }
         let own = Arc::clone(self);
@@ -95,7 +95,7 @@ impl RedisBatches {
     }
 
     /// Only a mutex can be held without a queue entry.
-    fn suits(&self, claim: &Claim) -> bool {
+    fn is_batchable(&self, claim: &Claim) -> bool {
         claim.limit() == 1 && !self.has_slots.load(Ordering::Relaxed)
     }
 
@@ -104,85 +104,85 @@ impl RedisBatches {
         claims: Vec<EnteringClaim>,
     ) -> BatchAnswers<BatchEntry, Sign> {
         let each = || claims.iter().map(|(_, claim, ..)| &claim.key);
-        let mut texts = Texts::with_room_for(6 * claims.len());
-        texts.add_each(each(), None);
-        texts.add_each(each(), Some("meta"));
+        let mut buffer = ArgBuffer::with_capacity(6 * claims.len());
+        buffer.add_each(each(), None);
+        buffer.add_each(each(), Some("meta"));
         for (_, claim, request, _) in &claims {
-            texts.add(|text| keys::write_tombstone(text, &claim.key, *request));
+            buffer.add(|text| keys::write_tombstone(text, &claim.key, *request));
         }
-        texts.add_each(each(), Some("line"));
-        let heeding = claims.iter().filter(|(.., heeds_record)| *heeds_record);
-        texts.add_each(heeding.map(|(_, claim, ..)| &claim.key), Some("record"));
-        let key_count = texts.count();
+        buffer.add_each(each(), Some("line"));
+        let checking = claims.iter().filter(|(.., checks_record)| *checks_record);
+        buffer.add_each(checking.map(|(_, claim, ..)| &claim.key), Some("record"));
+        let key_count = buffer.count();
         for (_, claim, ..) in &claims {
-            texts.add(|text| claim.id.write_hex(text));
+            buffer.add(|text| claim.id.write_hex(text));
         }
         for alike in claims.chunk_by(|one, next| one.0 == next.0 && one.1.note == next.1.note) {
             let (terms, claim, ..) = &alike[0];
             for number in [alike.len() as u128, terms.ttl().as_millis(), terms.memory().as_millis()]
             {
-                texts.add_number(number);
+                buffer.add_number(number);
             }
-            texts.add(|text| keys::write_tail(text, terms.channel(), terms.owner(), &claim.note));
+            buffer.add(|text| keys::write_tail(text, terms.channel(), terms.owner(), &claim.note));
         }
-        texts.add(|text| {
-            text.extend(claims.iter().map(|(.., heeds)| if *heeds { '1' } else { '0' }));
+        buffer.add(|text| {
+            text.extend(claims.iter().map(|(.., checks)| if *checks { '1' } else { '0' }));
         });
-        let texts = texts.each();
-        let (names, arguments) = texts.split_at(key_count);
-        let answer = self.servers.request(names[0], async |visit| {
+        let buffer = buffer.as_strs();
+        let (names, arguments) = buffer.split_at(key_count);
+        let response = self.servers.request(names[0], async |route| {
             let enter = (&*scripts::ENTER_EACH, names, arguments);
-            let read = |answer| answers::entered_each(answer, claims.len());
+            let read = |response| answers::entered_each(response, claims.len());
             let holds = |entry: &Option<BatchEntry>| matches!(entry, Some(BatchEntry::Held(_)));
-            visit.run_for_certain(enter, read, |entries| entries.iter().any(holds)).await
+            route.run_replicated(enter, read, |entries| entries.iter().any(holds)).await
         });
-        answer.await.or_else(|failure| self.refused(failure))
+        response.await.or_else(|failure| self.fall_back_if_rejected(failure))
     }
 
     async fn leave_each(self: Arc<Self>, claims: Vec<(ClaimId, Key)>) -> BatchAnswers<(), Sign> {
-        let mut texts = Texts::with_room_for(3 * claims.len());
+        let mut buffer = ArgBuffer::with_capacity(3 * claims.len());
         for kind in [None, Some("meta")] {
-            texts.add_each(claims.iter().map(|(_, key)| key), kind);
+            buffer.add_each(claims.iter().map(|(_, key)| key), kind);
         }
         for (claim, ..) in &claims {
-            texts.add(|text| claim.write_hex(text));
+            buffer.add(|text| claim.write_hex(text));
         }
-        let texts = texts.each();
-        let (names, tokens) = texts.split_at(2 * claims.len());
-        let answer = self.servers.request(names[0], async |visit| {
-            let released = visit.run(&scripts::LEAVE_EACH, names, tokens).await?;
+        let buffer = buffer.as_strs();
+        let (names, tokens) = buffer.split_at(2 * claims.len());
+        let response = self.servers.request(names[0], async |route| {
+            let released = route.run(&scripts::LEAVE_EACH, names, tokens).await?;
             let released = answers::flags(released, claims.len())?;
             Ok(released.into_iter().map(|is_released| is_released.then_some(())).collect())
         });
-        answer.await.or_else(|failure| self.refused(failure))
+        response.await.or_else(|failure| self.fall_back_if_rejected(failure))
     }
 
     async fn seal_each(self: Arc<Self>, claims: Vec<SealingClaim>) -> BatchAnswers<(), Sign> {
-        let mut texts = Texts::with_room_for(5 * claims.len());
+        let mut buffer = ArgBuffer::with_capacity(5 * claims.len());
         for kind in [None, Some("meta"), Some("version"), Some("record")] {
-            texts.add_each(claims.iter().map(|(_, key, ..)| key), kind);
+            buffer.add_each(claims.iter().map(|(_, key, ..)| key), kind);
         }
         for (claim, ..) in &claims {
-            texts.add(|text| claim.write_hex(text));
+            buffer.add(|text| claim.write_hex(text));
         }
-        let texts = texts.each();
-        let (names, tokens) = texts.split_at(4 * claims.len());
+        let buffer = buffer.as_strs();
+        let (names, tokens) = buffer.split_at(4 * claims.len());
         let mut arguments = Vec::with_capacity(3 * claims.len());
         for ((.., record, keep), token) in claims.iter().zip(tokens) {
             arguments.extend([record.value(), keep.as_bytes(), token.as_bytes()]);
         }
-        let answer = self.servers.request(names[0], async |visit| {
+        let response = self.servers.request(names[0], async |route| {
             let seal = (&*scripts::SEAL_EACH, names, &arguments[..]);
-            let read = |answer| answers::flags(answer, claims.len());
-            let sealed = visit.run_for_certain(seal, read, |sealed| sealed.contains(&true)).await?;
+            let read = |response| answers::flags(response, claims.len());
+            let sealed = route.run_replicated(seal, read, |sealed| sealed.contains(&true)).await?;
             Ok(sealed.into_iter().map(|is_sealed| is_sealed.then_some(())).collect())
         });
-        answer.await.or_else(|failure| self.refused(failure))
+        response.await.or_else(|failure| self.fall_back_if_rejected(failure))
     }
 
     /// Falls back to individual requests if the server rejects a batch. One request can cause that,
     /// if its key is forbidden, is in another slot or needs memory.
-    fn refused<A>(&self, failure: Failure) -> BatchAnswers<A, Sign> {
+    fn fall_back_if_rejected<A>(&self, failure: Failure) -> BatchAnswers<A, Sign> {
         self.has_slots.fetch_or(failure.is_across_slots(), Ordering::Relaxed);
         // Key permissions are checked before a script starts. Only the seal script can hit a
         // forbidden command after a write, and sealing is safe to repeat.

@@ -4,8 +4,8 @@
 //! cancels subscriptions when their slot migrates, and on a shared connection the driver would
 //! mistake that notification for the response to a request.
 
+mod discovery;
 mod listen;
-mod look;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,19 +21,21 @@ use leasehold_store::url::Member;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
-use self::listen::AtNode;
+use self::listen::NodeListener;
 use super::config::Config;
 use super::inbox::Inbox;
 use super::wire::{
-    Connection, Failure, FailureExt as _, LEAST, Listener as _, Live, Redirect, Topology, Visit,
-    named_at,
+    Connection, Failure, FailureExt as _, Listener as _, Live, MIN_SILENCE, Redirect, Route,
+    Topology, resolve_host,
 };
 
 /// Applies while a slot is migrating or the nodes disagree.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
+const REDIRECT_BACKOFF: (Duration, Duration) =
+    (Duration::from_millis(2), Duration::from_millis(100));
 
 /// The minimum also limits how often the topology is refreshed in the background.
-const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const RESUBSCRIBE_BACKOFF: (Duration, Duration) =
+    (Duration::from_millis(50), Duration::from_secs(2));
 
 /// One store handle's view of a cluster.
 #[derive(Debug)]
@@ -43,10 +45,10 @@ pub(super) struct Cluster {
     inbox: Arc<Inbox>,
     state: Mutex<ClusterState>,
     /// The topology query in flight, shared by all callers.
-    looks: Flights<(), (), Failure>,
+    refreshes: Flights<(), (), Failure>,
     refreshing: Arc<AtomicBool>,
-    pub(super) told_deaf: AtomicBool,
-    listening: Arc<AtomicBool>,
+    pub(super) warned_of_polling: AtomicBool,
+    resubscribing: Arc<AtomicBool>,
 }
 
 #[derive(Debug, Default)]
@@ -68,10 +70,10 @@ impl Cluster {
             seeds,
             inbox,
             state: Mutex::default(),
-            looks: Flights::default(),
+            refreshes: Flights::default(),
             refreshing: Arc::default(),
-            listening: Arc::default(),
-            told_deaf: AtomicBool::new(false),
+            resubscribing: Arc::default(),
+            warned_of_polling: AtomicBool::new(false),
         })
     }
 
@@ -84,7 +86,7 @@ impl Cluster {
         self: &Arc<Self>,
         purpose: Purpose,
         slot: u16,
-        request: impl Fn(Visit) -> F,
+        request: impl Fn(Route) -> F,
     ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
@@ -92,29 +94,29 @@ impl Cluster {
         self.config.login.ready().await?;
         let timeout = self.config.timeout;
         let until = clock::now() + timeout;
-        let _given_up = GivenUp { cluster: self, began: clock::now() };
-        let mut backoff = random::backoff(AGAIN);
-        let (mut there, mut turns) = (None, 0);
+        let _refresh_on_cancel = RefreshOnCancel { cluster: self, began: clock::now() };
+        let mut backoff = random::backoff(REDIRECT_BACKOFF);
+        let (mut ask_target, mut retries) = (None, 0);
         loop {
-            let asking = there.is_some();
-            let at = match there.take() {
-                Some(there) => there,
+            let asking = ask_target.is_some();
+            let at = match ask_target.take() {
+                Some(ask_target) => ask_target,
                 None => self.serving(slot, until).await?,
             };
             let left = until.since(clock::now());
             let node = self.connection(&at, purpose);
             let outcome =
-                node.request_within(left, |live: Arc<Live>| request(Visit { live, asking })).await;
+                node.request_within(left, |live: Arc<Live>| request(Route { live, asking })).await;
             let failure = match outcome {
-                Ok(answer) => return Ok(answer),
+                Ok(response) => return Ok(response),
                 Err(failure) => failure,
             };
             match failure.redirect() {
                 Some(Redirect::Moved(to)) => self.moved(slot, to, &at),
-                Some(Redirect::Ask(to)) if !asking => there = Some(named_at(&at.host, to)),
+                Some(Redirect::Ask(to)) if !asking => ask_target = Some(resolve_host(&at.host, to)),
                 Some(_) => {}
                 None if failure.is_unavailable() => {
-                    if turns > 0
+                    if retries > 0
                         || !failure.had_no_effect()
                         || !self.replaced(&at, slot, until).await
                     {
@@ -124,10 +126,10 @@ impl Cluster {
                 }
                 None => return Err(failure),
             }
-            turns += 1;
+            retries += 1;
             // Follow the first redirect immediately. A second one means that a migration is in
             // progress.
-            if turns > 1 && there.is_none() {
+            if retries > 1 && ask_target.is_none() {
                 let pause = backoff.next_wait();
                 // With too little time left, a healthy node would appear unresponsive.
                 if clock::now() + pause + timeout / 4 > until {
@@ -175,7 +177,7 @@ impl Cluster {
 
     fn moved(self: &Arc<Self>, slot: u16, to: &Member, from: &Member) {
         if let Some(topology) = &mut self.state.lock().topology {
-            topology.moved(slot, named_at(&from.host, to));
+            topology.moved(slot, resolve_host(&from.host, to));
         }
         // If one slot has moved, others probably have, too.
         self.refresh_soon();
@@ -185,7 +187,7 @@ impl Cluster {
         let mut state = self.state.lock();
         let connection = state.connections.entry((node.clone(), purpose)).or_insert_with(|| {
             let (cluster, inbox) = (Arc::downgrade(self), Arc::clone(&self.inbox));
-            let listener = Arc::new(AtNode { cluster, inbox });
+            let listener = Arc::new(NodeListener { cluster, inbox });
             Connection::new(self.config.at_node(node.clone()), listener)
         });
         Arc::clone(connection)
@@ -194,34 +196,34 @@ impl Cluster {
 
 /// Allows only one background task of a kind. It is released on drop, because the task's runtime
 /// may shut down first.
-struct BackgroundTurn(Arc<AtomicBool>);
+struct BackgroundTaskGuard(Arc<AtomicBool>);
 
-impl BackgroundTurn {
+impl BackgroundTaskGuard {
     /// Returns `None` if another task is running.
     fn take(taken: &Arc<AtomicBool>) -> Option<Self> {
         (!taken.swap(true, Ordering::AcqRel)).then(|| Self(Arc::clone(taken)))
     }
 }
 
-impl Drop for BackgroundTurn {
+impl Drop for BackgroundTaskGuard {
     fn drop(&mut self) {
         self.0.store(false, Ordering::Release);
     }
 }
 
 /// Refreshes the topology if a caller gives up on an unresponsive node, since nothing else would.
-struct GivenUp<'a> {
+struct RefreshOnCancel<'a> {
     cluster: &'a Arc<Cluster>,
     began: Moment,
 }
 
-impl Drop for GivenUp<'_> {
+impl Drop for RefreshOnCancel<'_> {
     fn drop(&mut self) {
         let Cluster { config, inbox, .. } = &**self.cluster;
         let waited = clock::now().since(self.began);
         // Computing the response timeout scans all sessions, so skip it after a fast response.
-        if waited >= LEAST.min(config.timeout)
-            && waited >= inbox.stake().patience(config.timeout)
+        if waited >= MIN_SILENCE.min(config.timeout)
+            && waited >= inbox.stake().response_timeout(config.timeout)
             && Handle::try_current().is_ok()
         {
             self.cluster.refresh_soon();

@@ -16,12 +16,12 @@ use secrecy::SecretString;
 
 const PORT: u16 = 6379;
 const SENTINEL_PORT: u16 = 26379;
-const TIMEOUT: Duration = Duration::from_secs(2);
-const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(10);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
+const TIMEOUT_RANGE: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(10);
 const MAX_REPLICAS: u32 = 32;
-const QUARANTINES: RangeInclusive<Duration> = Duration::from_secs(1)..=Timing::MAX_TTL;
+const QUARANTINE_RANGE: RangeInclusive<Duration> = Duration::from_secs(1)..=Timing::MAX_TTL;
 
-pub(crate) const SERVER: &[&str] = &[
+pub(crate) const SERVER_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
     "quarantine",
@@ -33,10 +33,10 @@ pub(crate) const SERVER: &[&str] = &[
 ];
 /// Clusters do not support `quarantine`, because a node can take over slots from one that lost
 /// their locks.
-const CLUSTER: &[&str] =
+const CLUSTER_OPTIONS: &[&str] =
     &["timeout", "replicas", "ca", "cert", "key", "password_file", "credentials_file"];
 /// A Unix socket URL has no room for credentials, so it takes them as options.
-const SOCKET: &[&str] = &[
+const SOCKET_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
     "quarantine",
@@ -47,7 +47,7 @@ const SOCKET: &[&str] = &[
     "credentials_file",
 ];
 /// Sentinels have their own credentials.
-const SENTINEL: &[&str] = &[
+const SENTINEL_OPTIONS: &[&str] = &[
     "timeout",
     "replicas",
     "quarantine",
@@ -65,7 +65,7 @@ pub const FORMER: &[&str] = &["grace"];
 
 /// redis-py options that do not apply here. The store has its own timeouts, and always verifies the
 /// certificate's host name.
-const IGNORED: &[&str] = &[
+const IGNORED_OPTIONS: &[&str] = &[
     "client_name",
     "decode_responses",
     "encoding",
@@ -105,7 +105,7 @@ pub struct Config {
     /// How long a server that may have lost locks grants no new ones. No TTL may be longer.
     pub quarantine: Option<Duration>,
     /// Shared by all servers of a store, so that the warning is logged once.
-    pub(super) warned: Arc<AtomicBool>,
+    pub(super) warned_of_eviction: Arc<AtomicBool>,
 }
 
 /// The sentinels that report the primary's address.
@@ -161,8 +161,13 @@ impl Config {
     }
 
     fn of_server(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let mut servers =
-            Self::each(url, PORT, &url.path, &mut read_options(url, SERVER, FORMER)?, provider)?;
+        let mut servers = Self::each(
+            url,
+            PORT,
+            &url.path,
+            &mut read_options(url, SERVER_OPTIONS, FORMER)?,
+            provider,
+        )?;
         match (servers.pop(), servers.is_empty()) {
             (Some(server), true) => Ok(server),
             _ => Err(invalid(
@@ -184,7 +189,7 @@ impl Config {
                 "the URL has no socket path. Use a URL such as redis+unix:///run/redis.sock",
             ));
         }
-        let mut options = read_options(url, SOCKET, FORMER)?;
+        let mut options = read_options(url, SOCKET_OPTIONS, FORMER)?;
         let login = login(&mut options, "user", "password");
         let database = options.number("db", 0..=u32::MAX)?.unwrap_or(0);
         leasehold_system::net::check_unix_sockets().map_err(invalid)?;
@@ -194,7 +199,7 @@ impl Config {
 
     /// Parses `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
     fn of_sentinels(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let mut options = read_options(url, SENTINEL, FORMER)?;
+        let mut options = read_options(url, SENTINEL_OPTIONS, FORMER)?;
         let path = url.path.trim_start_matches('/');
         let (group, database) = path.split_once('/').unwrap_or((path, ""));
         if group.is_empty() {
@@ -224,7 +229,8 @@ impl Config {
 
     /// Parses a cluster's seed nodes, `HOST:PORT,HOST:PORT`.
     fn of_cluster(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let common = Self::common(url, &url.path, &mut read_options(url, CLUSTER, &[])?, provider)?;
+        let common =
+            Self::common(url, &url.path, &mut read_options(url, CLUSTER_OPTIONS, &[])?, provider)?;
         if common.database != 0 {
             return Err(invalid("a cluster only has database 0"));
         }
@@ -285,12 +291,12 @@ impl Config {
                 }
             }));
         }
-        let timeout = options.duration("timeout", TIMEOUTS)?.unwrap_or(TIMEOUT);
+        let timeout = options.duration("timeout", TIMEOUT_RANGE)?.unwrap_or(DEFAULT_TIMEOUT);
         let replicas = options.number("replicas", 0..=MAX_REPLICAS)?.unwrap_or(0);
         let quarantine = quarantine(options)?;
         let scheme = url.scheme.to_owned();
         let secure = url.secure;
-        let warned = Arc::default();
+        let warned_of_eviction = Arc::default();
         Ok(Self {
             scheme,
             secure,
@@ -301,7 +307,7 @@ impl Config {
             timeout,
             replicas,
             quarantine,
-            warned,
+            warned_of_eviction,
         })
     }
 
@@ -322,7 +328,7 @@ impl Config {
         }
     }
 
-    pub(super) fn votes(&self) -> bool {
+    pub(super) fn is_redlock(&self) -> bool {
         self.scheme.starts_with("redlock")
     }
 
@@ -349,7 +355,7 @@ fn read_options(
     former: &[&'static str],
 ) -> Result<Options> {
     let files = TLS_FILES.iter().filter(|(_, ours)| known.contains(ours));
-    let others = files.map(|(theirs, _)| theirs).chain(IGNORED).chain(&["ssl_cert_reqs"]);
+    let others = files.map(|(theirs, _)| theirs).chain(IGNORED_OPTIONS).chain(&["ssl_cert_reqs"]);
     let unlisted: Vec<_> = others.chain(former).copied().collect();
     let mut options = url.options_or_former(known, &unlisted)?;
     for (theirs, ours) in TLS_FILES {
@@ -370,7 +376,7 @@ fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
         return Err(invalid("`grace` is the former name of `quarantine`. Set only `quarantine`"));
     }
     let name = if options.has("grace") { "grace" } else { "quarantine" };
-    options.duration(name, QUARANTINES)
+    options.duration(name, QUARANTINE_RANGE)
 }
 
 /// A `nopass` user has an empty password.

@@ -26,14 +26,14 @@ impl Examine for Redis {
 async fn servers(servers: &Servers) -> Result<Examination, Failure> {
     let mut found = Examination::default();
     let all = servers.all().await?;
-    let (mut whole, mut asked) = (None, servers.config());
+    let (mut whole, mut queried) = (None, servers.config());
     for one in &all {
         let config = one.config();
         let examined = async {
             let live = one.request(async |live| Ok(live)).await?;
-            if matches!(servers, Servers::Many(_)) && whole.is_none() {
+            if matches!(servers, Servers::Cluster(_)) && whole.is_none() {
                 whole = Some(cluster::read(&live.wire, config.timeout).await?);
-                asked = config;
+                queried = config;
             }
             server(&live.wire, &config.to_string(), config).await
         };
@@ -50,8 +50,8 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
             Err(failure) => return Err(failure),
         }
     }
-    if let Servers::Many(_) = servers {
-        let findings = whole.unwrap_or_default().judge(asked, &found.servers);
+    if let Servers::Cluster(_) = servers {
+        let findings = whole.unwrap_or_default().evaluate(queried, &found.servers);
         for finding in findings {
             // Replicas and newly promoted nodes are not examined, so they are not listed yet.
             if let Some(name) = &finding.server
@@ -67,13 +67,13 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
 
 fn with_quarantine(finding: Finding, config: &Config) -> Finding {
     match (config.quarantine, finding.topic, finding.severity) {
-        (Some(grace), "durability", Severity::Warning) => Finding::note(
+        (Some(quarantine_length), "durability", Severity::Warning) => Finding::note(
             "durability",
             format!(
                 "A server restart may lose grants, so the server then grants no new locks for \
-                 {grace:?} (`quarantine`). By that time, every lost lease has expired or been \
-                 restored. Locks from `leasehold acquire` and the gateway are not restored, and \
-                 neither are lost records."
+                 {quarantine_length:?} (`quarantine`). By that time, every lost lease has expired \
+                 or been restored. Locks from `leasehold acquire` and the gateway are not \
+                 restored, and neither are lost records."
             ),
         ),
         (Some(_), "durability", Severity::Fine) => Finding::fine(
@@ -94,10 +94,10 @@ pub async fn server(
     name: &str,
     config: &Config,
 ) -> Result<(Examined, Vec<Finding>, Facts), Failure> {
-    let patience = config.timeout;
-    let measured = Examined::new(name).measure(|| within(patience, wire.time())).await?;
-    let facts = Facts::read(wire, patience).await?;
-    let findings = facts.judge().into_iter().map(|finding| with_quarantine(finding, config));
+    let timeout = config.timeout;
+    let measured = Examined::new(name).measure(|| within(timeout, wire.time())).await?;
+    let facts = Facts::read(wire, timeout).await?;
+    let findings = facts.evaluate().into_iter().map(|finding| with_quarantine(finding, config));
     let mut findings: Vec<_> = findings.collect();
     if let Some(quarantine) = wire.quarantine() {
         let says = format!(

@@ -18,39 +18,39 @@ use super::session::SessionTerms;
 use super::wire::{ForgottenHold, Listener, Stake};
 
 /// Closed sessions are remembered so that a late `enter` cannot use one.
-const CLOSED: usize = 256;
+const MAX_CLOSED_SESSIONS: usize = 256;
 
-const MANY: usize = 1024;
+const MIN_SWEEP_THRESHOLD: usize = 1024;
 
 /// A claim is stale if this handle sent no request for it for its TTL plus this long. The last
 /// request may have been sent up to a TTL after [`KnownClaim::sent`].
-const IDLE: Duration = Duration::from_mins(1);
+const STALE_MARGIN: Duration = Duration::from_mins(1);
 
-const CHANNEL: &str = "leasehold:wake:";
+const CHANNEL_PREFIX: &str = "leasehold:wake:";
 
 /// One store handle's sessions, claims and pending notifications.
 #[derive(Debug, Default)]
 pub struct Inbox {
     pub mailbox: Mailbox,
     pub pace: Pace,
-    puts_back: bool,
+    restores_holds: bool,
     state: Mutex<InboxState>,
 }
 
 #[derive(Debug, Default)]
 struct InboxState {
     /// The key is the session's channel.
-    heard: HashMap<String, (SessionId, SessionTerms)>,
+    registered: HashMap<String, (SessionId, SessionTerms)>,
     closed: VecDeque<SessionId>,
     claims: HashMap<ClaimId, KnownClaim>,
     /// The number of claims per session, usually zero when it closes. The gateway has one session
     /// per claim, and must not scan all claims on every release.
     counts: HashMap<SessionId, usize>,
     /// The number of claims that triggers the next sweep for stale ones.
-    look_from: usize,
+    sweep_threshold: usize,
     /// The notification channel of each claim that has waited. Claims in one slot may share it.
     channels: HashMap<ClaimId, String>,
-    wakes: HashMap<String, usize>,
+    channel_refs: HashMap<String, usize>,
     /// How often all claims were scanned to find one session's.
     #[cfg(test)]
     searches: std::sync::atomic::AtomicUsize,
@@ -90,14 +90,14 @@ impl KnownClaim {
     }
 
     /// After the deadline, another client may have held the lock.
-    fn is_in_time(&self) -> bool {
+    fn is_before_deadline(&self) -> bool {
         clock::now() < self.sent + Timing::trusted(self.ttl())
     }
 
     /// A claim becomes stale if the server was unreachable for longer than the TTL, so that no
     /// release was acknowledged, or if another process took it over and will release it.
-    fn has_ended(&self) -> bool {
-        clock::now() > self.sent + self.ttl() * 2 + IDLE
+    fn is_stale(&self) -> bool {
+        clock::now() > self.sent + self.ttl() * 2 + STALE_MARGIN
     }
 }
 
@@ -127,8 +127,8 @@ impl Drop for OpeningSession<'_> {
 }
 
 impl Inbox {
-    pub(super) fn new(puts_back: bool) -> Self {
-        Self { puts_back, ..Self::default() }
+    pub(super) fn new(restores_holds: bool) -> Self {
+        Self { restores_holds, ..Self::default() }
     }
 
     /// Starts receiving messages for a new session.
@@ -140,33 +140,33 @@ impl Inbox {
     /// Starts receiving messages for a session, unless it is already registered or is closed.
     pub fn hear(&self, id: &SessionId, terms: &SessionTerms) {
         let mut state = self.state.lock();
-        if state.heard.contains_key(terms.channel()) || state.closed.contains(id) {
+        if state.registered.contains_key(terms.channel()) || state.closed.contains(id) {
             return;
         }
-        let heard = (id.clone(), terms.clone());
-        state.heard.insert(terms.channel().to_owned(), heard);
+        let registered = (id.clone(), terms.clone());
+        state.registered.insert(terms.channel().to_owned(), registered);
         drop(state);
         self.mailbox.expect_session(id);
     }
 
     /// Whether this handle opened the session or entered a claim in it, and has not closed it.
-    pub(super) fn hears(&self, terms: &SessionTerms) -> bool {
-        self.state.lock().heard.contains_key(terms.channel())
+    pub(super) fn is_registered(&self, terms: &SessionTerms) -> bool {
+        self.state.lock().registered.contains_key(terms.channel())
     }
 
     /// Closes a session. Returns whether it was receiving messages.
     pub fn close(&self, id: &SessionId, terms: &SessionTerms) -> bool {
         let mut state = self.state.lock();
         if !state.closed.contains(id) {
-            if state.closed.len() == CLOSED {
+            if state.closed.len() == MAX_CLOSED_SESSIONS {
                 state.closed.pop_front();
             }
             state.closed.push_back(id.clone());
         }
-        let heard = state.heard.remove(terms.channel()).is_some();
+        let registered = state.registered.remove(terms.channel()).is_some();
         drop(state);
         self.mailbox.forget_session(id);
-        heard
+        registered
     }
 
     /// Returns the session's claims that were requested and not yet released.
@@ -184,8 +184,8 @@ impl Inbox {
         let state = self.state.lock();
         // Fast path: a registered session is open, so its id needs no parsing and the closed
         // sessions need no search.
-        match state.heard.get(SessionTerms::channel_in(id)) {
-            Some((heard, terms)) if heard == id => Some(terms.clone()),
+        match state.registered.get(SessionTerms::channel_in(id)) {
+            Some((registered, terms)) if registered == id => Some(terms.clone()),
             _ if state.closed.contains(id) => None,
             _ => SessionTerms::of(id),
         }
@@ -206,29 +206,29 @@ impl Inbox {
         state.remove(claim.id);
         let (session, claim) = (session.clone(), claim.clone());
         state.insert(KnownClaim { session, claim, held: None, sent });
-        if state.claims.len() < state.look_from {
+        if state.claims.len() < state.sweep_threshold {
             return Vec::new();
         }
-        let ended = state.claims.iter().filter(|(_, known)| known.has_ended());
+        let ended = state.claims.iter().filter(|(_, known)| known.is_stale());
         let ended: Vec<_> = ended.map(|(claim, _)| *claim).collect();
-        state.look_from = MANY.max((state.claims.len() - ended.len()) * 2);
+        state.sweep_threshold = MIN_SWEEP_THRESHOLD.max((state.claims.len() - ended.len()) * 2);
         ended
     }
 
     /// The claim needs `channel` in addition to its session's channel.
-    pub(super) fn woken_by(&self, claim: ClaimId, channel: &str) {
+    pub(super) fn add_wake_channel(&self, claim: ClaimId, channel: &str) {
         let mut state = self.state.lock();
-        let InboxState { claims, channels, wakes, .. } = &mut *state;
+        let InboxState { claims, channels, channel_refs, .. } = &mut *state;
         if claims.contains_key(&claim)
             && let Slot::Vacant(slot) = channels.entry(claim)
         {
             slot.insert(channel.to_owned());
-            *wakes.entry(channel.to_owned()).or_default() += 1;
+            *channel_refs.entry(channel.to_owned()).or_default() += 1;
         }
     }
 
     /// The claim's owner must already know of the grant.
-    pub(super) fn holds(&self, claim: ClaimId, fence: Fence) {
+    pub(super) fn record_grant(&self, claim: ClaimId, fence: Fence) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.held = Some(fence);
         }
@@ -241,12 +241,12 @@ impl Inbox {
         let mut state = self.state.lock();
         state.remove(claim);
         let channel = state.channels.remove(&claim)?;
-        let count = state.wakes.get_mut(&channel)?;
+        let count = state.channel_refs.get_mut(&channel)?;
         *count -= 1;
         if *count > 0 {
             return None;
         }
-        state.wakes.remove(&channel);
+        state.channel_refs.remove(&channel);
         Some(channel)
     }
 
@@ -263,8 +263,8 @@ impl Inbox {
     }
 
     /// Returns `true` for a claim that this handle does not know.
-    pub(super) fn is_in_time(&self, claim: ClaimId) -> bool {
-        self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_in_time)
+    pub(super) fn is_before_deadline(&self, claim: ClaimId) -> bool {
+        self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_before_deadline)
     }
 
     /// Updates a hold's note, and its units if they decreased.
@@ -280,12 +280,12 @@ impl Inbox {
 
 impl Listener for Inbox {
     fn channels(&self) -> HashSet<String> {
-        self.state.lock().heard.keys().map(|channel| channel_name(channel)).collect()
+        self.state.lock().registered.keys().map(|channel| channel_name(channel)).collect()
     }
 
     fn stake(&self) -> Stake {
         let state = self.state.lock();
-        let ttl = state.heard.values().map(|(_, terms)| terms.ttl()).min();
+        let ttl = state.registered.values().map(|(_, terms)| terms.ttl()).min();
         Stake { ttl, listens: !state.claims.is_empty() }
     }
 
@@ -296,7 +296,7 @@ impl Listener for Inbox {
     fn held(&self) -> Vec<ForgottenHold> {
         let state = self.state.lock();
         let held = state.claims.values().filter_map(|known| {
-            let terms = SessionTerms::of(&known.session).filter(|_| known.is_in_time())?;
+            let terms = SessionTerms::of(&known.session).filter(|_| known.is_before_deadline())?;
             Some(ForgottenHold { terms, claim: known.claim.clone(), fence: known.held? })
         });
         held.collect()
@@ -312,7 +312,7 @@ impl Listener for Inbox {
                     // A grant with a shortened lease may expire, and must not be restored
                     // afterwards. Withhold the token so that the waiter sends another request,
                     // which resets its TTL.
-                    fence.take_if(|_| self.puts_back && known.ttl() > LONG_TTL);
+                    fence.take_if(|_| self.restores_holds && known.ttl() > LONG_TTL);
                     known.held = fence.or(known.held);
                 }
                 self.mailbox.tell(claim, fence.map(Place::Held));
@@ -321,7 +321,7 @@ impl Listener for Inbox {
                 self.mailbox.tell(claim, None);
                 let session = std::str::from_utf8(channel)
                     .ok()
-                    .and_then(|name| self.state.lock().heard.get(session_in(name)?).cloned());
+                    .and_then(|name| self.state.lock().registered.get(session_in(name)?).cloned());
                 if let Some((session, _)) = session {
                     self.mailbox.disturb(&session);
                 }
@@ -346,11 +346,11 @@ impl Listener for Inbox {
 
 /// Returns a session's channel name. In a cluster, `session` may start with the channel's slot tag.
 pub fn channel_name(session: &str) -> String {
-    format!("{CHANNEL}{session}")
+    format!("{CHANNEL_PREFIX}{session}")
 }
 
 pub(super) fn session_in(channel: &str) -> Option<&str> {
-    channel.strip_prefix(CHANNEL)?.rsplit(':').next()
+    channel.strip_prefix(CHANNEL_PREFIX)?.rsplit(':').next()
 }
 
 #[cfg(test)]
@@ -384,9 +384,9 @@ mod tests {
             let id = ClaimId::from_random((number as u128).to_be_bytes());
             inbox.expect(&session, &Claim::exclusive(id, Key::new("k").unwrap(), Note::default()))
         };
-        assert!((1..MANY).all(|number| request(number).is_empty()));
+        assert!((1..MIN_SWEEP_THRESHOLD).all(|number| request(number).is_empty()));
         inbox.state.lock().claims.values_mut().for_each(|known| known.sent = Moment::ORIGIN);
-        assert_eq!(request(MANY).len(), MANY - 1);
+        assert_eq!(request(MIN_SWEEP_THRESHOLD).len(), MIN_SWEEP_THRESHOLD - 1);
     }
 
     /// A claim that is granted just before its lease expires may not be renewed for minutes if its
@@ -403,7 +403,7 @@ mod tests {
         inbox.expect(&session, &held);
         let mut state = inbox.state.lock();
         state.claims.get_mut(&held.id).unwrap().sent = clock::now() - ttl * 2;
-        state.look_from = 0;
+        state.sweep_threshold = 0;
         drop(state);
         assert!(inbox.expect(&session, &other).is_empty());
     }
@@ -482,7 +482,7 @@ mod tests {
         let writer = Claim::counting(id, key, Note::default(), all, all).unwrap();
         let reader = writer.amended(Note::default(), NonZeroU32::MIN);
         store.inbox.expect(&session, &writer);
-        store.inbox.holds(id, Fence::new(7));
+        store.inbox.record_grant(id, Fence::new(7));
         // The responses are lost. The second request must not add units.
         for claim in [&reader, &writer] {
             assert!(futures::poll!(store.amend(&session, claim)).is_pending());

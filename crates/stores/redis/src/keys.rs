@@ -7,7 +7,7 @@ use leasehold_core::slot::tag;
 use leasehold_core::{ClaimId, Fence, Key, Note, Party};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-const OWN: &str = "leasehold:{";
+const AUX_PREFIX: &str = "leasehold:{";
 
 /// The kinds of auxiliary keys in [`names`], in order.
 pub(super) const KINDS: [&str; 4] = ["meta", "line", "wait", "hold"];
@@ -28,13 +28,13 @@ pub(super) fn names_of_record(key: &Key) -> [String; 2] {
 pub fn name_beside(key: &Key, kind: &str) -> String {
     let key = key.as_str();
     let mut name = String::with_capacity(key.len() + 32);
-    write_beside(&mut name, tag(key), kind, key);
+    write_aux_name(&mut name, tag(key), kind, key);
     name
 }
 
 /// Appends [`name_beside`]. `tag` is the key's hash tag.
-pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) {
-    text.push_str(OWN);
+pub(super) fn write_aux_name(text: &mut String, tag: &str, kind: &str, key: &str) {
+    text.push_str(AUX_PREFIX);
     text.push_str(tag);
     text.push_str("}:");
     text.push_str(kind);
@@ -50,13 +50,13 @@ pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
 }
 
 pub(super) fn write_tombstone(text: &mut String, key: &Key, request: u64) {
-    text.extend([OWN, tag(key.as_str()), "}:tombstone:"]);
+    text.extend([AUX_PREFIX, tag(key.as_str()), "}:tombstone:"]);
     let _ = write!(text, "{request:x}");
 }
 
 /// Rejects a key that could collide with the store's auxiliary keys.
 pub fn admit(key: &Key, attempt: &'static str, store: &impl fmt::Display) -> Result<()> {
-    if key.as_str().starts_with(OWN) {
+    if key.as_str().starts_with(AUX_PREFIX) {
         let detail = "keys that start with `leasehold:{` are reserved for the store";
         return Err(Error::new(ErrorKind::Invalid, attempt, detail).at(store).about(key));
     }
@@ -79,7 +79,7 @@ pub fn pattern(kind: &str, prefix: &str) -> String {
 
 /// Returns the lock that `name` belongs to, if it is an auxiliary key of this kind.
 pub fn beside_as(kind: &str, name: &[u8]) -> Option<Key> {
-    let rest = std::str::from_utf8(name).ok()?.strip_prefix(OWN)?;
+    let rest = std::str::from_utf8(name).ok()?.strip_prefix(AUX_PREFIX)?;
     let (found, rest) = rest.split_once("}:")?;
     let key = rest.strip_prefix(kind)?.strip_prefix(':')?;
     (found == tag(key)).then(|| Key::new(key).ok())?
@@ -106,10 +106,10 @@ pub(super) fn write_tail(text: &mut String, channel: &str, owner: &str, note: &N
 pub(super) fn holder(memory: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
     // The second character says whether there may be a queue. The last fencing token follows.
     let is_ours = memory.starts_with(b"1- ") || memory.starts_with(b"1+ ");
-    grant(memory.get(BEFORE_GRANT..).filter(|_| is_ours)?, now, left)
+    grant(memory.get(GRANT_OFFSET..).filter(|_| is_ours)?, now, left)
 }
 
-const BEFORE_GRANT: usize = 20;
+const GRANT_OFFSET: usize = 20;
 
 /// Parses a grant in the format shared with Redlock. `left` is its remaining TTL.
 pub fn grant(text: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {

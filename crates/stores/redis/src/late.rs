@@ -36,9 +36,9 @@ impl Tombstones {
         keys::name_of_tombstone(key, self.next.fetch_add(1, Ordering::Relaxed))
     }
 
-    pub(super) fn begin<'a>(&'a self, key: &'a Key, claims: &'a [Claim]) -> OpenRequest<'a> {
+    pub(super) fn begin<'a>(&'a self, key: &'a Key, claims: &'a [Claim]) -> InFlightRequest<'a> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        OpenRequest { tombstones: self, key, number, claims }
+        InFlightRequest { tombstones: self, key, number, claims }
     }
 
     /// Returns a tombstone to write before the claim's next request.
@@ -62,14 +62,14 @@ impl Tombstones {
 
 /// Dropping this without a response makes the request's tombstone due.
 #[derive(Debug)]
-pub(super) struct OpenRequest<'a> {
+pub(super) struct InFlightRequest<'a> {
     tombstones: &'a Tombstones,
     key: &'a Key,
     pub(super) number: u64,
     claims: &'a [Claim],
 }
 
-impl OpenRequest<'_> {
+impl InFlightRequest<'_> {
     pub(super) fn tombstone(&self) -> String {
         keys::name_of_tombstone(self.key, self.number)
     }
@@ -83,7 +83,7 @@ impl OpenRequest<'_> {
     }
 }
 
-impl Drop for OpenRequest<'_> {
+impl Drop for InFlightRequest<'_> {
     fn drop(&mut self) {
         for claim in self.claims {
             self.tombstones.due.lock().entry(claim.id).or_default().push(self.tombstone());

@@ -8,6 +8,7 @@
     reason = "the hidden modules are no API"
 )]
 
+mod arg_buffer;
 mod batches;
 mod cluster;
 #[doc(hidden)]
@@ -27,7 +28,6 @@ mod servers;
 #[doc(hidden)]
 pub mod session;
 mod store;
-mod texts;
 #[doc(hidden)]
 pub mod wire;
 
@@ -62,7 +62,7 @@ const PROPERTIES: Properties = Properties::of(&[
 
 /// Clients restore their own holds and the server needs no disk, so a power loss is no worse than a
 /// crash.
-const PUT_BACK: Properties =
+const QUARANTINE_PROPERTIES: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 
 const GUARANTEES: Guarantees = {
@@ -98,7 +98,7 @@ pub const DESCRIPTOR: Descriptor = {
         ("redis+sentinel://HOST,HOST/GROUP", "the primary that these sentinels report"),
         ("redis+cluster://HOST,HOST,HOST", "a Redis Cluster"),
     ];
-    kind.options = config::SERVER;
+    kind.options = config::SERVER_OPTIONS;
     kind.examples = &[
         "redis://h",
         "rediss://h",

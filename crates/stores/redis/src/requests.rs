@@ -13,42 +13,43 @@ use leasehold_core::{
 };
 use leasehold_store::clock;
 
+use super::arg_buffer::ArgBuffer;
 use super::session::SessionTerms;
-use super::texts::Texts;
 use super::wire::scripts::{self, Script};
 use super::wire::{Failure, FailureExt as _, answers};
 use super::{Redis, keys};
 
-pub(super) const AT_ONCE: usize = 256;
+pub(super) const MAX_CONCURRENT_REQUESTS: usize = 256;
 
 impl Redis {
     /// Reruns a script while it has more expired claims to remove or claims to grant. Returns the
     /// first response.
-    async fn ask_until_settled(
+    async fn run_to_completion(
         &self,
         script: &Script,
         key: &Key,
         arguments: &[&str],
     ) -> Result<Vec<u8>, Failure> {
-        let (mut texts, mut steps) = (Texts::with_room_for(5), answers::Steps::default());
-        texts.add_names(key);
-        let names = texts.each();
+        let (mut buffer, mut steps) =
+            (ArgBuffer::with_capacity(5), answers::MultiCallResult::default());
+        buffer.add_names(key);
+        let names = buffer.as_strs();
         loop {
-            let answer = self
+            let response = self
                 .servers
-                .request(key.as_str(), async |visit| visit.run(script, &names, arguments).await);
-            if let Some(found) = steps.answered(answer.await)? {
+                .request(key.as_str(), async |route| route.run(script, &names, arguments).await);
+            if let Some(found) = steps.on_response(response.await)? {
                 return Ok(found);
             }
         }
     }
 
-    pub(super) async fn bury_requests(&self, claim: ClaimId) -> Result<(), Failure> {
+    pub(super) async fn write_tombstones(&self, claim: ClaimId) -> Result<(), Failure> {
         while let Some(tombstone) = self.tombstones.due(claim) {
             let names = [tombstone];
             // Boxed to keep the futures of other requests small.
-            let writing = Box::pin(self.servers.request(&names[0], async |visit| {
-                visit.run(&scripts::TOMBSTONE, &names, &[""; 0]).await
+            let writing = Box::pin(self.servers.request(&names[0], async |route| {
+                route.run(&scripts::TOMBSTONE, &names, &[""; 0]).await
             }));
             match writing.await {
                 Err(failure) if failure.is_unavailable() => return Err(failure),
@@ -60,74 +61,79 @@ impl Redis {
     }
 
     /// Releases or withdraws a claim, in a batch if the handle is busy.
-    pub(super) async fn leave_line(&self, claim: &Claim) -> Result<Left, Failure> {
+    pub(super) async fn leave_queue(&self, claim: &Claim) -> Result<Left, Failure> {
         self.batches.entering.outwait(claim.id).await;
-        let under_way = self.batches.leaving.begin();
-        let is_batched = under_way.is_among_many && self.tombstones.due(claim.id).is_none();
+        let in_flight = self.batches.leaving.begin();
+        let is_batched = in_flight.is_among_many && self.tombstones.due(claim.id).is_none();
         if is_batched && self.batches.leave(claim).await? {
             self.forget(claim.id);
             return Ok(Left::Released);
         }
         // Boxed to keep the futures of batched requests small.
-        Box::pin(self.ask_to_leave(claim.id, &claim.key)).await
+        Box::pin(self.send_leave(claim.id, &claim.key)).await
     }
 
-    pub(super) async fn ask_to_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
+    pub(super) async fn send_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
         let _hurry = (!self.inbox.is_waiting(claim)).then(|| self.inbox.pace.hurry());
-        self.bury_requests(claim).await?;
-        let found = self.ask_until_settled(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
+        self.write_tombstones(claim).await?;
+        let found = self.run_to_completion(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
         let left = answers::left(&found)?;
         self.forget(claim);
         Ok(left)
     }
 
-    pub(super) async fn ask_to_amend(
+    pub(super) async fn send_amend(
         &self,
         terms: &SessionTerms,
         claim: &Claim,
     ) -> Result<bool, Failure> {
-        let told_by = self.servers.told_by(terms, &claim.key);
-        let tail = keys::tail(&told_by, terms.owner(), &claim.note);
+        let wake_channel = self.servers.wake_channel(terms, &claim.key);
+        let tail = keys::tail(&wake_channel, terms.owner(), &claim.note);
         let (token, units) = (claim.id.to_hex(), claim.units().to_string());
         let arguments = [&*token, &units, &tail];
-        let found = self.ask_until_settled(&scripts::AMEND, &claim.key, &arguments).await?;
+        let found = self.run_to_completion(&scripts::AMEND, &claim.key, &arguments).await?;
         Ok(found == b"held")
     }
 
-    pub(super) async fn ask_to_reserve(
+    pub(super) async fn send_reserve(
         &self,
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>, Failure> {
         let names = keys::names(&claim.key);
-        let grace = self.servers.config().quarantine.unwrap_or_default().as_millis();
-        let answer = self.servers.request(claim.key.as_str(), async |visit| {
-            let quarantine = visit.live.wire.quarantine();
-            let (end, grace) = quarantine.map_or((0, 0), |it| (it.ends_there, grace));
-            let arguments =
-                [claim.id.to_hex(), count.to_string(), end.to_string(), grace.to_string()];
+        let quarantine_length = self.servers.config().quarantine.unwrap_or_default().as_millis();
+        let response = self.servers.request(claim.key.as_str(), async |route| {
+            let quarantine = route.live.wire.quarantine();
+            let (end, quarantine_length) =
+                quarantine.map_or((0, 0), |it| (it.server_end_ms, quarantine_length));
+            let arguments = [
+                claim.id.to_hex(),
+                count.to_string(),
+                end.to_string(),
+                quarantine_length.to_string(),
+            ];
             let reserve = (&*scripts::RESERVE, &names[..], &arguments[..]);
-            visit.run_for_certain(reserve, answers::reserved, Option::is_some).await
+            route.run_replicated(reserve, answers::reserved, Option::is_some).await
         });
-        answer.await
+        response.await
     }
 
-    pub(super) async fn ask_to_read(&self, key: &Key) -> Result<Reading, Failure> {
+    pub(super) async fn send_read(&self, key: &Key) -> Result<Reading, Failure> {
         let (names, nothing): (_, [&str; 0]) = (keys::names_of_record(key), []);
-        let answer = self.servers.request(key.as_str(), async |visit| {
-            visit.run(&scripts::READ, &names[..1], &nothing).await
+        let response = self.servers.request(key.as_str(), async |route| {
+            route.run(&scripts::READ, &names[..1], &nothing).await
         });
-        answers::read(answer.await?)
+        answers::read(response.await?)
     }
 
-    pub(super) async fn ask_to_write(
+    pub(super) async fn send_write(
         &self,
         key: &Key,
         provided: Provided<'_>,
         record: &Record,
     ) -> Result<bool, Failure> {
         let names = [&keys::names(key)[..], &keys::names_of_record(key)[..]].concat();
-        let keep = keep_of(record);
+        let keep = retention_millis(record);
         let (what, which) = match provided {
             Provided::Unchanged(version) => {
                 let version = version.map(|version| format!("{:016}", version.get()));
@@ -136,42 +142,39 @@ impl Redis {
             Provided::Held(_, claim) => ("held", claim.id.to_hex()),
         };
         let arguments = [record.value(), keep.as_bytes(), what.as_bytes(), which.as_bytes()];
-        let answer = self.servers.request(key.as_str(), async |visit| {
+        let response = self.servers.request(key.as_str(), async |route| {
             let write = (&*scripts::WRITE, &names[..], &arguments[..]);
-            visit.run_for_certain(write, answers::written, |written| *written).await
+            route.run_replicated(write, answers::written, |written| *written).await
         });
-        answer.await
+        response.await
     }
 
-    pub(super) async fn ask_to_seal(
-        &self,
-        claim: &Claim,
-        record: &Record,
-    ) -> Result<bool, Failure> {
-        self.bury_requests(claim.id).await?;
-        let under_way = self.batches.sealing.begin();
-        if self.batches.seal(claim, record, keep_of(record), under_way.is_among_many).await? {
+    pub(super) async fn send_seal(&self, claim: &Claim, record: &Record) -> Result<bool, Failure> {
+        self.write_tombstones(claim.id).await?;
+        let in_flight = self.batches.sealing.begin();
+        if self
+            .batches
+            .seal(claim, record, retention_millis(record), in_flight.is_among_many)
+            .await?
+        {
             self.forget(claim.id);
             return Ok(true);
         }
         let key = &claim.key;
         let names = [&keys::names(key)[..], &keys::names_of_record(key)[..]].concat();
-        let (keep, token) = (keep_of(record), claim.id.to_hex());
+        let (keep, token) = (retention_millis(record), claim.id.to_hex());
         let arguments = [record.value(), keep.as_bytes(), token.as_bytes()];
-        let answer = self.servers.request(key.as_str(), async |visit| {
+        let response = self.servers.request(key.as_str(), async |route| {
             let seal = (&*scripts::SEAL, &names[..], &arguments[..]);
-            visit.run_for_certain(seal, answers::sealed, |sealed| *sealed).await
+            route.run_replicated(seal, answers::sealed, |sealed| *sealed).await
         });
-        let sealed = answer.await?;
+        let sealed = response.await?;
         self.forget(claim.id);
         Ok(sealed)
     }
 
     /// Returns each key with its record's remaining TTL.
-    pub(super) async fn ask_for_records(
-        &self,
-        prefix: &str,
-    ) -> Result<Vec<(Key, Duration)>, Failure> {
+    pub(super) async fn list_records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>, Failure> {
         let (pattern, mut found) = (keys::pattern("record", prefix), BTreeSet::new());
         for server in self.servers.all().await? {
             let mut cursor = 0;
@@ -186,84 +189,84 @@ impl Redis {
             }
         }
         found.retain(|key| key.as_str().starts_with(prefix));
-        let asking = stream::iter(found).map(|key| self.ask_for_time_left(key));
-        asking.buffer_unordered(AT_ONCE).try_collect().await
+        let queries = stream::iter(found).map(|key| self.query_time_left(key));
+        queries.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
     }
 
-    async fn ask_for_time_left(&self, key: Key) -> Result<(Key, Duration), Failure> {
+    async fn query_time_left(&self, key: Key) -> Result<(Key, Duration), Failure> {
         let (names, nothing): (_, [&str; 0]) = ([keys::name_beside(&key, "record")], []);
-        let answer = self
+        let response = self
             .servers
-            .request(key.as_str(), async |visit| visit.run(&scripts::LEFT, &names, &nothing).await);
-        let left = answers::time_left(answer.await?)?;
+            .request(key.as_str(), async |route| route.run(&scripts::LEFT, &names, &nothing).await);
+        let left = answers::time_left(response.await?)?;
         Ok((key, left))
     }
 
-    pub(super) async fn ask_to_take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
+    pub(super) async fn send_take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
         let (names, arguments) = (keys::names_of_record(key), take_arguments(order));
-        let answer = self.servers.request(key.as_str(), async |visit| {
+        let response = self.servers.request(key.as_str(), async |route| {
             let take = (&*scripts::TAKE, &names[..], &arguments[..]);
             let read = |value| answers::taken(value, order);
-            visit.run_for_certain(take, read, |(_, written)| *written).await
+            route.run_replicated(take, read, |(_, written)| *written).await
         });
-        answer.await.map(|(taken, _)| taken)
+        response.await.map(|(taken, _)| taken)
     }
 
-    pub(super) async fn ask_for_head(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {
-        let (names, arguments) = (keys::names(key), [most.to_string()]);
-        let answer = self.servers.request(key.as_str(), async |visit| {
-            let quarantine = visit.live.wire.quarantine().map(|it| it.left());
+    pub(super) async fn query_head(&self, key: &Key, max: usize) -> Result<LineHead, Failure> {
+        let (names, arguments) = (keys::names(key), [max.to_string()]);
+        let response = self.servers.request(key.as_str(), async |route| {
+            let quarantine = route.live.wire.quarantine().map(|it| it.left());
             let mut head =
-                answers::inspected(visit.run(&scripts::INSPECT, &names, &arguments).await?)?;
+                answers::inspected(route.run(&scripts::INSPECT, &names, &arguments).await?)?;
             head.line.quarantine = quarantine;
             Ok(head)
         });
-        answer.await
+        response.await
     }
 
-    pub(super) async fn ask_for_waiters(&self, key: &Key) -> Result<bool, Failure> {
+    pub(super) async fn has_waiters(&self, key: &Key) -> Result<bool, Failure> {
         let [_, _, line, _, holds] = keys::names(key);
         let (names, nothing): (_, [&str; 0]) = ([line, holds], []);
-        let answer = self.servers.request(key.as_str(), async |visit| {
-            visit.run(&scripts::AWAITED, &names, &nothing).await
+        let response = self.servers.request(key.as_str(), async |route| {
+            route.run(&scripts::AWAITED, &names, &nothing).await
         });
-        answers::awaited(answer.await?)
+        answers::awaited(response.await?)
     }
 
     /// `whom` is `any` or `waiter`.
-    pub(super) async fn ask_to_revoke(
+    pub(super) async fn send_revoke(
         &self,
         key: &Key,
         claim: ClaimId,
         whom: &str,
     ) -> Result<bool, Failure> {
         let token = claim.to_hex();
-        let session = self.ask_until_settled(&scripts::REVOKE, key, &[&token, whom]).await?;
+        let session = self.run_to_completion(&scripts::REVOKE, key, &[&token, whom]).await?;
         if session.is_empty() {
             return Ok(false);
         }
         let session = String::from_utf8_lossy(&session);
-        self.servers.tell(&session, &format!("lost {token}")).await;
+        self.servers.notify_owner(&session, &format!("lost {token}")).await;
         Ok(true)
     }
 
-    pub(super) async fn ask_to_shorten(&self, claim: &Claim) -> Result<bool, Failure> {
+    pub(super) async fn send_shorten(&self, claim: &Claim) -> Result<bool, Failure> {
         let (token, lease) = (claim.id.to_hex(), LEASE.as_millis().to_string());
         let waits =
-            self.ask_until_settled(&scripts::SHORTEN, &claim.key, &[&token, &lease]).await?;
+            self.run_to_completion(&scripts::SHORTEN, &claim.key, &[&token, &lease]).await?;
         Ok(waits == b"1")
     }
 
     pub(super) fn forget(&self, claim: ClaimId) {
         self.tombstones.forget(claim);
         if let Some(channel) = self.inbox.forget(claim) {
-            self.servers.unhear(channel);
+            self.servers.unsubscribe(channel);
         }
     }
 
     /// Renews at most [`Guarantees::renew_batch`] claims and returns the lost ones. With
     /// `must_hold`, a claim that is waiting is also reported as lost.
-    pub(super) async fn beat(
+    pub(super) async fn renew_claims(
         &self,
         terms: &SessionTerms,
         roll: &[Claim],
@@ -271,16 +274,16 @@ impl Redis {
     ) -> Result<Vec<ClaimId>, Failure> {
         let has_hold = must_hold || roll.iter().any(|claim| !self.inbox.is_waiting(claim.id));
         let _hurry = has_hold.then(|| self.inbox.pace.hurry());
-        let lost = self.beat_at_once(terms, roll, must_hold).await;
+        let lost = self.renew_in_one_request(terms, roll, must_hold).await;
         if roll.len() == 1 || !lost.as_ref().is_err_and(Failure::is_across_slots) {
             return lost;
         }
         // The server is a cluster proxy.
-        let each = roll.chunks(1).map(|claim| self.beat_at_once(terms, claim, must_hold));
+        let each = roll.chunks(1).map(|claim| self.renew_in_one_request(terms, claim, must_hold));
         Ok(try_join_all(each).await?.concat())
     }
 
-    async fn beat_at_once(
+    async fn renew_in_one_request(
         &self,
         terms: &SessionTerms,
         roll: &[Claim],
@@ -294,35 +297,35 @@ impl Redis {
         // If another process opened the session, this handle cannot tell whether its claims are
         // still waiting. In any other session, an unknown claim must be renewed as a hold: it may
         // have been reported lost, and its owner may be retrying without having seen that.
-        let is_foreign = !self.inbox.hears(terms);
+        let is_foreign = !self.inbox.is_registered(terms);
         for (claim, token) in roll.iter().zip(&tokens) {
             let may_wait = !must_hold && (is_foreign || self.inbox.is_waiting(claim.id));
             arguments.extend([token.as_str(), if may_wait { "waiting" } else { "held" }]);
         }
         let sent = clock::now();
-        let answer = self.servers.request(first.key.as_str(), async |visit| {
-            let beat = (&*scripts::BEAT, &names[..], &arguments[..]);
-            let read = |answer| answers::flags(answer, roll.len());
-            let mut goes_on = visit.run_for_certain(beat, read, |_| true).await?;
-            if !visit.quarantine().is_zero() {
+        let response = self.servers.request(first.key.as_str(), async |route| {
+            let renewal = (&*scripts::BEAT, &names[..], &arguments[..]);
+            let read = |response| answers::flags(response, roll.len());
+            let mut kept = route.run_replicated(renewal, read, |_| true).await?;
+            if !route.quarantine().is_zero() {
                 // The hold may have been restored after its deadline.
-                for (claim, goes_on) in roll.iter().zip(&mut goes_on) {
-                    *goes_on &= self.inbox.is_in_time(claim.id);
+                for (claim, kept) in roll.iter().zip(&mut kept) {
+                    *kept &= self.inbox.is_before_deadline(claim.id);
                 }
             }
-            Ok(goes_on)
+            Ok(kept)
         });
-        let goes_on = answer.await?;
-        for (claim, _) in roll.iter().zip(&goes_on).filter(|(_, goes_on)| **goes_on) {
+        let kept = response.await?;
+        for (claim, _) in roll.iter().zip(&kept).filter(|(_, kept)| **kept) {
             self.inbox.renewed(claim.id, sent);
         }
-        let lost = roll.iter().zip(goes_on).filter(|(_, goes_on)| !goes_on);
+        let lost = roll.iter().zip(kept).filter(|(_, kept)| !kept);
         Ok(lost.map(|(claim, _)| claim.id).collect())
     }
 
     /// Lists the keys that have holders or waiters, and possibly a few that no longer do. With the
     /// kind `line`, lists only keys that have a queue.
-    pub(super) async fn names_beside(
+    pub(super) async fn scan_keys(
         &self,
         kind: &str,
         prefix: &str,
@@ -357,7 +360,7 @@ impl Redis {
 }
 
 /// Rounds up to whole milliseconds.
-fn keep_of(record: &Record) -> String {
+fn retention_millis(record: &Record) -> String {
     record.keep().as_nanos().div_ceil(1_000_000).to_string()
 }
 

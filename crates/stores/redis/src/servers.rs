@@ -11,15 +11,15 @@ use super::config::{Config, Location};
 use super::inbox::{Inbox, channel_name};
 use super::keys;
 use super::session::SessionTerms;
-use super::wire::{Connection, Failure, FailureExt as _, Visit};
+use super::wire::{Connection, Failure, FailureExt as _, Route};
 
 /// Renewing this many claims takes the server about a millisecond.
 pub(super) const RENEW_BATCH: usize = 256;
 
 #[derive(Debug)]
 pub(super) enum Servers {
-    One(Arc<Connection>),
-    Many(Arc<Cluster>),
+    Single(Arc<Connection>),
+    Cluster(Arc<Cluster>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) enum Subscription {
     /// Just subscribed, so earlier messages may have been missed.
     New,
     Open,
-    Deaf,
+    Unavailable,
 }
 
 impl Servers {
@@ -35,16 +35,16 @@ impl Servers {
         match &config.place {
             Location::Cluster(seeds) => {
                 let seeds = seeds.clone();
-                Self::Many(Cluster::new(config, seeds, Arc::clone(inbox)))
+                Self::Cluster(Cluster::new(config, seeds, Arc::clone(inbox)))
             }
-            _ => Self::One(Connection::new(config, inbox.clone())),
+            _ => Self::Single(Connection::new(config, inbox.clone())),
         }
     }
 
     pub(super) fn config(&self) -> &Config {
         match self {
-            Self::One(connection) => connection.config(),
-            Self::Many(cluster) => cluster.config(),
+            Self::Single(connection) => connection.config(),
+            Self::Cluster(cluster) => cluster.config(),
         }
     }
 
@@ -52,17 +52,17 @@ impl Servers {
     pub(super) async fn request<T, F>(
         &self,
         name: &str,
-        request: impl Fn(Visit) -> F,
+        request: impl Fn(Route) -> F,
     ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
     {
         match self {
-            Self::One(connection) => {
-                connection.request(|live| request(Visit { live, asking: false })).await
+            Self::Single(connection) => {
+                connection.request(|live| request(Route { live, asking: false })).await
             }
             // Boxed to keep the futures of single-server requests small.
-            Self::Many(cluster) => {
+            Self::Cluster(cluster) => {
                 Box::pin(cluster.request(Purpose::Requests, slot(name), request)).await
             }
         }
@@ -71,51 +71,55 @@ impl Servers {
     /// All servers that grant locks.
     pub(super) async fn all(&self) -> Result<Vec<Arc<Connection>>, Failure> {
         match self {
-            Self::One(connection) => Ok(vec![Arc::clone(connection)]),
-            Self::Many(cluster) => cluster.primaries().await,
+            Self::Single(connection) => Ok(vec![Arc::clone(connection)]),
+            Self::Cluster(cluster) => cluster.primaries().await,
         }
     }
 
     /// Also subscribes to the session's channel if `listens` is set.
-    pub(super) async fn begin(&self, terms: &SessionTerms, listens: bool) -> Result<(), Failure> {
+    pub(super) async fn start_session(
+        &self,
+        terms: &SessionTerms,
+        listens: bool,
+    ) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
             _ if !listens => self.request(&channel, async |_| Ok(())).await,
-            Self::One(connection) => {
+            Self::Single(connection) => {
                 connection.request(async |live| live.subscribe(&channel).await).await.map(drop)
             }
-            Self::Many(cluster) => cluster.begin(&channel).await,
+            Self::Cluster(cluster) => cluster.start_session(&channel).await,
         }
     }
 
-    pub(super) async fn end(&self, terms: &SessionTerms) -> Result<(), Failure> {
+    pub(super) async fn end_session(&self, terms: &SessionTerms) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
-            Self::One(connection) => {
+            Self::Single(connection) => {
                 connection.request(async |live| live.unsubscribe(&channel).await).await
             }
-            Self::Many(cluster) => cluster.unhear(&channel).await,
+            Self::Cluster(cluster) => cluster.unsubscribe(&channel).await,
         }
     }
 
     /// The channel that is stored with a claim, so that scripts can notify its owner of a grant. In
     /// a cluster, a script can only publish in its key's slot.
-    pub(super) fn told_by(&self, terms: &SessionTerms, key: &Key) -> String {
+    pub(super) fn wake_channel(&self, terms: &SessionTerms, key: &Key) -> String {
         match self {
-            Self::One(_) => terms.channel().to_owned(),
-            Self::Many(_) => keys::in_slot_of(key, terms.channel()),
+            Self::Single(_) => terms.channel().to_owned(),
+            Self::Cluster(_) => keys::in_slot_of(key, terms.channel()),
         }
     }
 
     /// Notifies a claim's owner in a cluster, where a holder only subscribes to its session's
     /// channel, which has its own slot. On a single server, the scripts send the notification.
-    pub(super) async fn tell(&self, told_by: &str, text: &str) {
-        let Self::Many(cluster) = self else { return };
-        let channel = channel_name(told_by.rsplit(':').next().unwrap_or(told_by));
-        let told = cluster.request(Purpose::Requests, slot(&channel), async |visit: Visit| {
-            visit.live.wire.publish(&channel, text).await
+    pub(super) async fn notify_owner(&self, wake_channel: &str, text: &str) {
+        let Self::Cluster(cluster) = self else { return };
+        let channel = channel_name(wake_channel.rsplit(':').next().unwrap_or(wake_channel));
+        let published = cluster.request(Purpose::Requests, slot(&channel), async |route: Route| {
+            route.live.wire.publish(&channel, text).await
         });
-        if let Err(failure) = told.await {
+        if let Err(failure) = published.await {
             tracing::debug!(
                 ?failure,
                 "could not notify the holder, which will find out at its next renewal"
@@ -127,8 +131,8 @@ impl Servers {
     pub(super) fn are_together(&self, claims: &[Claim]) -> bool {
         let slot = |claim: &Claim| slot(claim.key.as_str());
         match self {
-            Self::One(_) => true,
-            Self::Many(_) => claims.windows(2).all(|pair| slot(&pair[0]) == slot(&pair[1])),
+            Self::Single(_) => true,
+            Self::Cluster(_) => claims.windows(2).all(|pair| slot(&pair[0]) == slot(&pair[1])),
         }
     }
 
@@ -136,40 +140,40 @@ impl Servers {
     /// means that an unreachable node only affects its own claims.
     pub(super) fn renew_batch(&self) -> usize {
         match self {
-            Self::One(_) => RENEW_BATCH,
-            Self::Many(_) => 1,
+            Self::Single(_) => RENEW_BATCH,
+            Self::Cluster(_) => 1,
         }
     }
 
-    pub(super) async fn hear(
+    pub(super) async fn subscribe(
         &self,
         terms: &SessionTerms,
         key: &Key,
     ) -> Result<Subscription, Failure> {
-        let channel = channel_name(&self.told_by(terms, key));
-        let heard = match self {
-            Self::One(connection) => {
+        let channel = channel_name(&self.wake_channel(terms, key));
+        let subscribed = match self {
+            Self::Single(connection) => {
                 connection.request(async |live| live.subscribe(&channel).await).await
             }
-            Self::Many(cluster) => match cluster.hear(&channel).await {
+            Self::Cluster(cluster) => match cluster.subscribe(&channel).await {
                 Err(failure) if failure.is_unsupported() || failure.is_unavailable() => {
-                    if !cluster.told_deaf.swap(true, Ordering::Relaxed) {
+                    if !cluster.warned_of_polling.swap(true, Ordering::Relaxed) {
                         let error = failure.into_error("subscribe to wake-up notifications");
                         tracing::warn!(%error, "waiters are polling every 50 ms instead");
                     }
-                    return Ok(Subscription::Deaf);
+                    return Ok(Subscription::Unavailable);
                 }
-                heard => heard,
+                subscribed => subscribed,
             },
         };
-        Ok(if heard? { Subscription::New } else { Subscription::Open })
+        Ok(if subscribed? { Subscription::New } else { Subscription::Open })
     }
 
     /// Runs in the background. A failure only leaves an unused subscription.
-    pub(super) fn unhear(&self, channel: String) {
-        if let Self::Many(cluster) = self {
+    pub(super) fn unsubscribe(&self, channel: String) {
+        if let Self::Cluster(cluster) = self {
             let cluster = Arc::clone(cluster);
-            tokio::spawn(async move { cluster.unhear(&channel).await });
+            tokio::spawn(async move { cluster.unsubscribe(&channel).await });
         }
     }
 }

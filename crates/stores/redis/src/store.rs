@@ -15,15 +15,15 @@ use leasehold_store::property::{Properties, Property};
 use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
-use super::requests::AT_ONCE;
+use super::requests::MAX_CONCURRENT_REQUESTS;
 use super::servers::Servers;
 use super::session::SessionTerms;
 use super::wire::{Failure, FailureExt as _, retry_read};
-use super::{GUARANTEES, PROPERTIES, PUT_BACK, Redis, keys};
+use super::{GUARANTEES, PROPERTIES, QUARANTINE_PROPERTIES, Redis, keys};
 
 /// Covers the last 100 ms of the server's clock, at one token per microsecond. A server with stale
 /// data does not know the previous reservation, so a new one must not reach far back.
-const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
+const MAX_RESERVED_FENCES: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
     /// Subscribes to the session's channel right away if `listens` is set.
@@ -32,14 +32,14 @@ impl Redis {
         self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
         let terms = SessionTerms::new(random::token()?, terms);
         let opening = self.inbox.begin(&terms);
-        let begun = self.servers.begin(&terms, listens).await;
+        let begun = self.servers.start_session(&terms, listens).await;
         begun.map_err(|failure| failure.during("open a session", self, None))?;
         Ok(opening.done())
     }
 
     /// Adds `attempt` to any error. `request` is a closure because its 3 KB future would be copied
     /// twice as an argument.
-    async fn about<T, F: Future<Output = Result<T, Failure>>>(
+    async fn request_for_key<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         key: &Key,
         attempt: &'static str,
@@ -55,12 +55,12 @@ impl Store for Redis {
     fn guarantees(&self) -> Guarantees {
         // Cluster nodes before 7.0 cannot notify waiters, and their versions are not known yet.
         let lacks = match &*self.servers {
-            Servers::Many(_) => Property::Wakes.into(),
-            Servers::One(_) => Properties::NONE,
+            Servers::Cluster(_) => Property::Wakes.into(),
+            Servers::Single(_) => Properties::NONE,
         };
         let (lacks, put_back) = match self.servers.config().quarantine {
             // Holders restore lost locks during the quarantine, but other libraries ignore it.
-            Some(_) => (lacks | Property::ForeignClients, PUT_BACK),
+            Some(_) => (lacks | Property::ForeignClients, QUARANTINE_PROPERTIES),
             None => (lacks, Properties::NONE),
         };
         let properties = (PROPERTIES | put_back) - lacks;
@@ -84,8 +84,10 @@ impl Store for Redis {
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let Some(terms) = self.inbox.terms(session) else { return Ok(Renewed::Ended) };
         let chunks = roll.chunks(self.servers.renew_batch());
-        let beats: Vec<_> = chunks.map(|chunk| self.beat(&terms, chunk, false)).collect();
-        let lost = stream::iter(beats).buffer_unordered(AT_ONCE).try_concat().await;
+        let renewals: Vec<_> =
+            chunks.map(|chunk| self.renew_claims(&terms, chunk, false)).collect();
+        let lost =
+            stream::iter(renewals).buffer_unordered(MAX_CONCURRENT_REQUESTS).try_concat().await;
         let lost = lost.map_err(|failure| failure.during("renew the session", self, None))?;
         for claim in &lost {
             self.forget(*claim);
@@ -94,12 +96,12 @@ impl Store for Redis {
     }
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        if self.inbox.is_waiting(claim.id) || !self.inbox.is_in_time(claim.id) {
+        if self.inbox.is_waiting(claim.id) || !self.inbox.is_before_deadline(claim.id) {
             // Another handle acquired or renewed the hold, so this one does not know its deadline.
             self.forget(claim.id);
         }
         let Some(terms) = self.inbox.terms(session) else { return Ok(false) };
-        let lost = self.beat(&terms, std::slice::from_ref(claim), true).await;
+        let lost = self.renew_claims(&terms, std::slice::from_ref(claim), true).await;
         let lost = lost.map_err(|failure| failure.during("renew the session", self, None))?;
         if !lost.is_empty() {
             self.forget(claim.id);
@@ -108,31 +110,32 @@ impl Store for Redis {
     }
 
     async fn shorten(&self, _session: &SessionId, claim: &Claim) -> Result<bool> {
-        self.about(&claim.key, "wait for", || self.ask_to_shorten(claim)).await
+        self.request_for_key(&claim.key, "wait for", || self.send_shorten(claim)).await
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
         let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
-        let heard = self.inbox.close(session, &terms);
+        let was_registered = self.inbox.close(session, &terms);
         let closed = stream::iter(self.inbox.claims_of(session))
             .map(async |(claim, key)| {
                 self.batches.entering.outwait(claim).await;
-                let Err(failure) = self.ask_to_leave(claim, &key).await else { return Ok(None) };
+                let Err(failure) = self.send_leave(claim, &key).await else { return Ok(None) };
                 // If the only server is unreachable, the other releases would fail too. In a
                 // cluster, they may go to other nodes.
-                let is_over = failure.is_unavailable() && matches!(&*self.servers, Servers::One(_));
+                let is_over =
+                    failure.is_unavailable() && matches!(&*self.servers, Servers::Single(_));
                 let error = failure.during("close the session", self, Some(&key));
                 if is_over { Err(error) } else { Ok(Some(error)) }
             })
-            .buffer_unordered(AT_ONCE)
+            .buffer_unordered(MAX_CONCURRENT_REQUESTS)
             .try_fold(None, async |first: Option<Error>, error| Ok(first.or(error)))
             .await;
-        if heard {
+        if was_registered {
             // Unsubscribe in the background, because the session is closed either way. A failure
             // only leaves an unused subscription until the connection closes.
             let servers = Arc::clone(&self.servers);
             tokio::spawn(async move {
-                if let Err(failure) = servers.end(&terms).await {
+                if let Err(failure) = servers.end_session(&terms).await {
                     tracing::debug!(?failure, store = %servers.config(), "could not unsubscribe");
                 }
             });
@@ -141,7 +144,7 @@ impl Store for Redis {
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        self.enter_line(session, claim, enter).await
+        self.enter_queue(session, claim, enter).await
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
@@ -156,7 +159,7 @@ impl Store for Redis {
             return Ok(None);
         }
         if let Some(Place::Held(fence)) = place {
-            self.inbox.holds(claim.id, fence);
+            self.inbox.record_grant(claim.id, fence);
         }
         Ok(place)
     }
@@ -166,7 +169,7 @@ impl Store for Redis {
     }
 
     async fn leave(&self, _session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.about(&claim.key, "release", || self.leave_line(claim)).await
+        self.request_for_key(&claim.key, "release", || self.leave_queue(claim)).await
     }
 
     /// Sends no request. After a restart, another handle may restore the hold at any moment.
@@ -180,8 +183,8 @@ impl Store for Redis {
         // Record this before the response arrives. Others may hold the returned units by then, and
         // they must not be restored after a crash.
         self.inbox.amended(claim);
-        let amending = || self.ask_to_amend(&terms, claim);
-        self.about(&claim.key, "modify the hold on", amending).await
+        let amending = || self.send_amend(&terms, claim);
+        self.request_for_key(&claim.key, "modify the hold on", amending).await
     }
 
     async fn reserve(
@@ -193,13 +196,13 @@ impl Store for Redis {
         if self.inbox.terms(session).is_none() {
             return Ok(None);
         }
-        let count = count.min(MOST_RESERVED);
-        let reserving = || self.ask_to_reserve(claim, count);
-        self.about(&claim.key, "reserve fencing tokens for", reserving).await
+        let count = count.min(MAX_RESERVED_FENCES);
+        let reserving = || self.send_reserve(claim, count);
+        self.request_for_key(&claim.key, "reserve fencing tokens for", reserving).await
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        self.about(key, "read the record of", || retry_read(|| self.ask_to_read(key))).await
+        self.request_for_key(key, "read the record of", || retry_read(|| self.send_read(key))).await
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
@@ -208,54 +211,57 @@ impl Store for Redis {
         {
             return Ok(false);
         }
-        let writing = || self.ask_to_write(key, provided, record);
-        self.about(key, "write the record of", writing).await
+        let writing = || self.send_write(key, provided, record);
+        self.request_for_key(key, "write the record of", writing).await
     }
 
     async fn seal(&self, _session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
-        self.about(&claim.key, "write the record of", || self.ask_to_seal(claim, record)).await
+        self.request_for_key(&claim.key, "write the record of", || self.send_seal(claim, record))
+            .await
     }
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
-        self.about(key, "take permits from", || self.ask_to_take(key, order)).await
+        self.request_for_key(key, "take permits from", || self.send_take(key, order)).await
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        let found = retry_read(|| self.ask_for_records(prefix)).await;
+        let found = retry_read(|| self.list_records(prefix)).await;
         found.map_err(|failure| failure.during("list the records", self, None))
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.about(key, "break the lock on", || self.ask_to_revoke(key, *claim, "any")).await
+        self.request_for_key(key, "break the lock on", || self.send_revoke(key, *claim, "any"))
+            .await
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.about(key, "remove a waiter for", || self.ask_to_revoke(key, *claim, "waiter")).await
+        self.request_for_key(key, "remove a waiter for", || self.send_revoke(key, *claim, "waiter"))
+            .await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    /// `most` saves client time: for 10,000 claims, the driver takes longer to parse the response
+    /// `max` saves client time: for 10,000 claims, the driver takes longer to parse the response
     /// than the server takes to build it.
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        self.about(key, "inspect", || retry_read(|| self.ask_for_head(key, most))).await
+    async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
+        self.request_for_key(key, "inspect", || retry_read(|| self.query_head(key, max))).await
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        self.about(key, "inspect", || retry_read(|| self.ask_for_waiters(key))).await
+        self.request_for_key(key, "inspect", || retry_read(|| self.has_waiters(key))).await
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        let found = retry_read(|| self.names_beside("????", prefix)).await;
+        let found = retry_read(|| self.scan_keys("????", prefix)).await;
         let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
         stream::iter(found)
-            .map(async |key| match retry_read(|| self.ask_for_head(&key, 1)).await {
+            .map(async |key| match retry_read(|| self.query_head(&key, 1)).await {
                 Ok(head) => Ok((key, head.line)),
                 Err(failure) => Err(failure.during("inspect", self, Some(&key))),
             })
-            .buffered(AT_ONCE)
+            .buffered(MAX_CONCURRENT_REQUESTS)
             .try_filter_map(async |(key, line)| {
                 let held = line.holders.iter().any(|holder| holder.claim.is_some());
                 Ok((held || !line.waiters.is_empty()).then_some(key))
@@ -265,7 +271,7 @@ impl Store for Redis {
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        let found = retry_read(|| self.names_beside("line", prefix)).await;
+        let found = retry_read(|| self.scan_keys("line", prefix)).await;
         let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
         Ok(found.into_iter().collect())
     }

@@ -9,25 +9,25 @@ use leasehold_store::pace::Pace;
 use leasehold_store::random;
 
 use super::super::inbox::Inbox;
-use super::super::wire::{Failure, FailureExt as _, Listener, Stake, Visit};
-use super::{BackgroundTurn, Cluster, Purpose, RETRY};
+use super::super::wire::{Failure, FailureExt as _, Listener, Route, Stake};
+use super::{BackgroundTaskGuard, Cluster, Purpose, RESUBSCRIBE_BACKOFF};
 
 impl Cluster {
     /// Runs in the background, and retries while sessions exist.
-    pub(super) fn listen_again(self: &Arc<Self>) {
-        let Some(mut turn) = BackgroundTurn::take(&self.listening) else { return };
+    pub(super) fn resubscribe(self: &Arc<Self>) {
+        let Some(mut guard) = BackgroundTaskGuard::take(&self.resubscribing) else { return };
         let cluster = Arc::downgrade(self);
         tokio::spawn(async move {
-            let mut backoff = random::backoff(RETRY);
+            let mut backoff = random::backoff(RESUBSCRIBE_BACKOFF);
             loop {
                 tokio::time::sleep(backoff.next_wait()).await;
                 let Some(cluster) = cluster.upgrade() else { return };
                 // Drop this before reading `channels`, so that a subscription lost from now on
                 // starts another round.
-                drop(turn);
+                drop(guard);
                 let channels = cluster.inbox.channels();
-                let listening = channels.iter().map(|channel| cluster.hear(channel));
-                let heard = futures::future::join_all(listening).await;
+                let resubscribing = channels.iter().map(|channel| cluster.subscribe(channel));
+                let heard = futures::future::join_all(resubscribing).await;
                 // Retrying a rejected subscription would not help.
                 let done = |heard: &Result<bool, Failure>| {
                     heard.as_ref().err().is_none_or(|failure| !failure.is_unavailable())
@@ -35,55 +35,64 @@ impl Cluster {
                 if heard.iter().all(done) {
                     return;
                 }
-                let Some(next) = BackgroundTurn::take(&cluster.listening) else { return };
-                turn = next;
+                let Some(next) = BackgroundTaskGuard::take(&cluster.resubscribing) else { return };
+                guard = next;
             }
         });
     }
 
     /// Discovers the topology and subscribes to a session's channel. If the channel's node is
     /// unreachable, the session can still use keys on other nodes.
-    pub(in super::super) async fn begin(self: &Arc<Self>, channel: &str) -> Result<(), Failure> {
+    pub(in super::super) async fn start_session(
+        self: &Arc<Self>,
+        channel: &str,
+    ) -> Result<(), Failure> {
         let timeout = self.config.timeout;
         self.serving(slot(channel), clock::now() + timeout).await?;
-        match tokio::time::timeout(timeout / 4, self.hear(channel)).await {
+        match tokio::time::timeout(timeout / 4, self.subscribe(channel)).await {
             Ok(Err(failure)) if !failure.is_unavailable() && !failure.is_unsupported() => {
                 return Err(failure);
             }
             Ok(Ok(_)) => {}
             heard => {
                 tracing::debug!(?heard, store = %self.config, "no node to subscribe to yet");
-                self.listen_again();
+                self.resubscribe();
             }
         }
         Ok(())
     }
 
     /// Returns whether the subscription is new.
-    pub(in super::super) async fn hear(self: &Arc<Self>, channel: &str) -> Result<bool, Failure> {
+    pub(in super::super) async fn subscribe(
+        self: &Arc<Self>,
+        channel: &str,
+    ) -> Result<bool, Failure> {
         let slot = slot(channel);
-        let hear = self.request(Purpose::Messages, slot, async |visit: Visit| {
-            visit.live.subscribe(channel).await
+        let subscribe = self.request(Purpose::Messages, slot, async |route: Route| {
+            route.live.subscribe(channel).await
         });
-        hear.await
+        subscribe.await
     }
 
-    pub(in super::super) async fn unhear(self: &Arc<Self>, channel: &str) -> Result<(), Failure> {
+    pub(in super::super) async fn unsubscribe(
+        self: &Arc<Self>,
+        channel: &str,
+    ) -> Result<(), Failure> {
         let slot = slot(channel);
-        let unhear = self.request(Purpose::Messages, slot, async |visit: Visit| {
-            visit.live.unsubscribe(channel).await
+        let unsubscribe = self.request(Purpose::Messages, slot, async |route: Route| {
+            route.live.unsubscribe(channel).await
         });
-        unhear.await
+        unsubscribe.await
     }
 }
 
 #[derive(Debug)]
-pub(super) struct AtNode {
+pub(super) struct NodeListener {
     pub(super) cluster: Weak<Cluster>,
     pub(super) inbox: Arc<Inbox>,
 }
 
-impl Listener for AtNode {
+impl Listener for NodeListener {
     /// Always empty, because the channels' slots may have moved by the time the node is back.
     fn channels(&self) -> HashSet<String> {
         HashSet::new()
@@ -104,7 +113,7 @@ impl Listener for AtNode {
     fn unsubscribed(&self, channel: &[u8]) {
         self.inbox.unsubscribed(channel);
         if let Some(cluster) = self.cluster.upgrade() {
-            cluster.listen_again();
+            cluster.resubscribe();
         }
     }
 
@@ -114,7 +123,7 @@ impl Listener for AtNode {
         self.inbox.reconnected();
         if let Some(cluster) = self.cluster.upgrade() {
             cluster.refresh_soon();
-            cluster.listen_again();
+            cluster.resubscribe();
         }
     }
 

@@ -8,31 +8,31 @@ use leasehold_store::url::Member;
 use super::super::config::Config;
 use super::super::wire::{Failure, Wire, fact, within};
 
-const ALLOW: &str = "ACL SETUSER <user> +cluster|info +cluster|nodes +config|get";
+const REQUIRED_ACL: &str = "ACL SETUSER <user> +cluster|info +cluster|nodes +config|get";
 
 /// One node's view of the cluster. A field is `None` if the node rejected the command.
 #[derive(Debug, Default)]
-pub(super) struct ClusterFacts {
+pub(super) struct ClusterInfo {
     info: Option<String>,
     /// One line per node, with its id, role and slots.
     nodes: Option<String>,
     full_coverage: Option<String>,
 }
 
-pub(super) async fn read(wire: &Wire, patience: Duration) -> Result<ClusterFacts, Failure> {
-    Ok(ClusterFacts {
-        info: within(patience, wire.cluster_says("INFO")).await?,
-        nodes: within(patience, wire.cluster_says("NODES")).await?,
-        full_coverage: within(patience, wire.directive("cluster-require-full-coverage")).await?,
+pub(super) async fn read(wire: &Wire, timeout: Duration) -> Result<ClusterInfo, Failure> {
+    Ok(ClusterInfo {
+        info: within(timeout, wire.cluster_command("INFO")).await?,
+        nodes: within(timeout, wire.cluster_command("NODES")).await?,
+        full_coverage: within(timeout, wire.directive("cluster-require-full-coverage")).await?,
     })
 }
 
-impl ClusterFacts {
-    /// `asked` is the node that provided the facts, and `servers` are the examined nodes.
-    pub(super) fn judge(&self, asked: &Config, servers: &[Examined]) -> Vec<Finding> {
+impl ClusterInfo {
+    /// `queried` is the node that provided the facts, and `servers` are the examined nodes.
+    pub(super) fn evaluate(&self, queried: &Config, servers: &[Examined]) -> Vec<Finding> {
         let version = servers.iter().find_map(|server| server.version.as_deref());
         let mut found = vec![self.state()];
-        found.extend(self.members(|node| node.name(asked, servers)));
+        found.extend(self.members(|node| node.name(queried, servers)));
         found.extend(self.coverage());
         found.push(wake_ups(version));
         found
@@ -49,7 +49,7 @@ impl ClusterFacts {
     fn state(&self) -> Finding {
         let Some(state) = self.fact("cluster_state") else {
             let says = "The node rejects CLUSTER INFO, so the cluster's state is unknown.";
-            return Finding::unknown("cluster", says).change(ALLOW);
+            return Finding::unknown("cluster", says).change(REQUIRED_ACL);
         };
         let served = self.number("cluster_slots_ok").unwrap_or_default();
         let check = "redis-cli --cluster check HOST:PORT\nredis-cli --cluster fix HOST:PORT";
@@ -75,7 +75,7 @@ impl ClusterFacts {
         let Some(nodes) = &self.nodes else {
             let says = "The node rejects CLUSTER NODES, so the cluster's nodes and whether each \
                         primary has a replica are unknown.";
-            return vec![Finding::unknown("members", says).change(ALLOW)];
+            return vec![Finding::unknown("members", says).change(REQUIRED_ACL)];
         };
         let nodes: Vec<NodeLine> = nodes.lines().filter_map(NodeLine::read).collect();
         let mut found = Vec::new();
@@ -115,7 +115,7 @@ impl ClusterFacts {
         let Some(full) = &self.full_coverage else {
             let says = "The node rejects CONFIG GET, so it is unknown whether all locking stops \
                         when some slots are not served.";
-            return Some(Finding::unknown("coverage", says).change(ALLOW));
+            return Some(Finding::unknown("coverage", says).change(REQUIRED_ACL));
         };
         (full != "no").then(|| {
             let says = "The whole cluster stops when any slot is not served \
@@ -152,7 +152,7 @@ fn wake_ups(version: Option<&str>) -> Finding {
 #[derive(Debug)]
 struct NodeLine<'a> {
     id: &'a str,
-    is_asked: bool,
+    is_myself: bool,
     ip: &'a str,
     port: u16,
     host_name: Option<&'a str>,
@@ -172,7 +172,7 @@ impl<'a> NodeLine<'a> {
         let is = |flag: &str| flags.split(',').any(|has| has == flag);
         Some(Self {
             id,
-            is_asked: is("myself"),
+            is_myself: is("myself"),
             ip,
             port: rest.split('@').next()?.parse().ok()?,
             host_name: rest.split(',').nth(1),
@@ -184,14 +184,14 @@ impl<'a> NodeLine<'a> {
 
     /// The node's name in `servers`. The cluster's `cluster-preferred-endpoint-type` determines
     /// whether clients use host names.
-    fn name(&self, asked: &Config, servers: &[Examined]) -> String {
+    fn name(&self, queried: &Config, servers: &[Examined]) -> String {
         // In a single-node cluster, the node never learns its own address.
-        if self.is_asked {
-            return asked.to_string();
+        if self.is_myself {
+            return queried.to_string();
         }
         let at = |host: &str| {
             let node = Member { host: host.to_owned(), port: self.port };
-            asked.at_node(node).to_string()
+            queried.at_node(node).to_string()
         };
         let is_listed = |name: &String| servers.iter().any(|server| server.name == *name);
         self.host_name.map(at).filter(is_listed).unwrap_or_else(|| at(self.ip))
@@ -213,20 +213,20 @@ mod tests {
         f 10.0.0.6:1@2 slave c 0 0 3 connected\n";
 
     /// The configuration of the node `a`.
-    fn asked() -> Config {
+    fn queried() -> Config {
         let node = Member { host: "10.0.0.1".to_owned(), port: 1 };
         Config::parse("redis+cluster://10.0.0.1").unwrap().at_node(node)
     }
 
     fn severities(nodes: &str, info: &str) -> Vec<(&'static str, Severity, Option<String>)> {
-        let facts = ClusterFacts {
+        let facts = ClusterInfo {
             info: Some(info.to_owned()),
             nodes: Some(nodes.to_owned()),
             full_coverage: Some("no".to_owned()),
         };
         let mut examined = Examined::new("redis://name:1/0");
         examined.version = Some("7.0.15".to_owned());
-        let found = facts.judge(&asked(), &[examined]).into_iter();
+        let found = facts.evaluate(&queried(), &[examined]).into_iter();
         found.map(|found| (found.topic, found.severity, found.server)).collect()
     }
 
@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn nothing_is_fine_that_was_not_read() {
-        let found = ClusterFacts::default().judge(&asked(), &[]);
+        let found = ClusterInfo::default().evaluate(&queried(), &[]);
         assert_eq!(found.len(), 4);
         assert!(found.iter().all(|finding| finding.severity == Severity::Unknown), "{found:?}");
     }

@@ -7,10 +7,10 @@ use leasehold_store::findings::Finding;
 
 use super::super::wire::{Failure, Role, Wire, fact, within};
 
-const ALLOW: &str = "ACL SETUSER <user> +info +config|get";
-const NEAR: u64 = 80;
-const TWO: &str = "Two clients may then hold the same lock for up to a TTL, and only their \
-                   fencing tokens distinguish them.";
+const REQUIRED_ACL: &str = "ACL SETUSER <user> +info +config|get";
+const WARN_PERCENT: u64 = 80;
+const TWO_HOLDERS_WARNING: &str = "Two clients may then hold the same lock for up to a TTL, and \
+                   only their fencing tokens distinguish them.";
 
 const DIRECTIVES: [&str; 8] = [
     "appendonly",
@@ -32,16 +32,16 @@ pub struct Facts {
 }
 
 impl Facts {
-    pub(super) async fn read(wire: &Wire, patience: Duration) -> Result<Self, Failure> {
-        let info = within(patience, wire.info()).await?;
+    pub(super) async fn read(wire: &Wire, timeout: Duration) -> Result<Self, Failure> {
+        let info = within(timeout, wire.info()).await?;
         let mut directives = HashMap::new();
         for name in DIRECTIVES {
             // If one `CONFIG GET` is denied, the others will be too.
-            let Some(value) = within(patience, wire.directive(name)).await? else { break };
+            let Some(value) = within(timeout, wire.directive(name)).await? else { break };
             directives.insert(name, value);
         }
         let in_info = || Some(Role::named(fact(info.as_ref()?, "role")?));
-        let role = within(patience, async { Ok(wire.role().await) }).await?.or_else(in_info);
+        let role = within(timeout, async { Ok(wire.role().await) }).await?.or_else(in_info);
         Ok(Self { info, role, directives })
     }
 
@@ -68,7 +68,7 @@ impl Facts {
         self.directives.get(name).map(String::as_str)
     }
 
-    pub(super) fn judge(&self) -> Vec<Finding> {
+    pub(super) fn evaluate(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         if self.info.is_none() {
             found.push(
@@ -77,7 +77,7 @@ impl Facts {
                     "The server rejects the INFO command, so it is unknown whether it has \
                      replicas or is running out of memory.",
                 )
-                .change(ALLOW),
+                .change(REQUIRED_ACL),
             );
         }
         found.extend(self.role());
@@ -117,7 +117,7 @@ impl Facts {
             (None, None) => {
                 let says = "The server rejects INFO and CONFIG GET, so it is unknown whether a \
                             restart loses grants.";
-                return vec![Finding::unknown("durability", says).change(ALLOW)];
+                return vec![Finding::unknown("durability", says).change(REQUIRED_ACL)];
             }
         };
         let mut found = vec![if appends { self.appending() } else { self.not_appending() }];
@@ -147,7 +147,8 @@ impl Facts {
                     "durability",
                     format!(
                         "While the server rewrites its append-only file, it acknowledges grants \
-                         before they are on disk. A machine crash then loses those grants. {TWO}"
+                         before they are on disk. A machine crash then loses those grants. \
+                         {TWO_HOLDERS_WARNING}"
                     ),
                 )
                 .change("CONFIG SET no-appendfsync-on-rewrite no\nCONFIG REWRITE")
@@ -161,7 +162,7 @@ impl Facts {
                 "durability",
                 format!(
                     "A machine crash loses the grants of the last second or two (appendfsync \
-                     everysec). {TWO}"
+                     everysec). {TWO_HOLDERS_WARNING}"
                 ),
             )
             .change(always),
@@ -169,7 +170,7 @@ impl Facts {
                 "durability",
                 format!(
                     "A machine crash loses the grants of up to the last 30 seconds (appendfsync \
-                     {}). {TWO}",
+                     {}). {TWO_HOLDERS_WARNING}",
                     other.escape_debug()
                 ),
             )
@@ -180,7 +181,7 @@ impl Facts {
                  do, so it is unknown how soon a grant reaches the disk. Without `appendfsync \
                  always`, a machine crash may lose the latest grants.",
             )
-            .change(ALLOW),
+            .change(REQUIRED_ACL),
         }
     }
 
@@ -193,8 +194,8 @@ impl Facts {
         Finding::warning(
             "durability",
             format!(
-                "A server crash or restart loses {forgotten}. {TWO} Fencing tokens keep \
-                 increasing."
+                "A server crash or restart loses {forgotten}. {TWO_HOLDERS_WARNING} Fencing tokens \
+                 keep increasing."
             ),
         )
         .change("CONFIG SET appendonly yes\nCONFIG SET appendfsync always\nCONFIG REWRITE")
@@ -207,7 +208,7 @@ impl Facts {
         let Some(policy) = policy else {
             let says = "The server rejects INFO and CONFIG GET, so it is unknown whether it \
                         evicts locks when its memory is full.";
-            return vec![Finding::unknown("eviction", says).change(ALLOW)];
+            return vec![Finding::unknown("eviction", says).change(REQUIRED_ACL)];
         };
         let shown = policy.escape_debug();
         let noeviction = "CONFIG SET maxmemory-policy noeviction\nCONFIG REWRITE";
@@ -244,7 +245,7 @@ impl Facts {
         let used = self.number("used_memory");
         if let (Some(limit), Some(used)) = (limit.filter(|limit| *limit > 0), used)
             && policy == "noeviction"
-            && used.saturating_mul(100) / limit >= NEAR
+            && used.saturating_mul(100) / limit >= WARN_PERCENT
         {
             let says = format!(
                 "The server is using {used} of the {limit} bytes that `maxmemory` allows. Once \
@@ -288,8 +289,8 @@ impl Facts {
             "replication",
             format!(
                 "The server responds before its {replicas} {} a grant ({}), so a failover loses \
-                 the latest grants. {TWO} {cut_off} No setting makes a failover safe. For that, \
-                 use a store that grants locks by majority.",
+                 the latest grants. {TWO_HOLDERS_WARNING} {cut_off} No setting makes a failover \
+                 safe. For that, use a store that grants locks by majority.",
                 if replicas == 1 { "replica has" } else { "replicas have" },
                 if behind.is_empty() { "lag unknown".to_owned() } else { behind.join(", ") },
             ),
@@ -311,7 +312,7 @@ impl Facts {
         let now = self.number("connected_clients")?;
         let limit = self.number("maxclients");
         let limit = limit.or_else(|| self.directive("maxclients")?.parse().ok())?;
-        if limit > 0 && now.saturating_mul(100) / limit < NEAR {
+        if limit > 0 && now.saturating_mul(100) / limit < WARN_PERCENT {
             let says = format!("The server allows {limit} clients, and has {now}.");
             return Some(Finding::fine("clients", says));
         }
@@ -351,7 +352,7 @@ mod tests {
     }
 
     fn severity(facts: &Facts, topic: &str) -> Option<Severity> {
-        let found = facts.judge();
+        let found = facts.evaluate();
         found.iter().filter(|finding| finding.topic == topic).map(|found| found.severity).max()
     }
 
@@ -405,7 +406,7 @@ mod tests {
 
     #[test]
     fn nothing_is_fine_that_was_not_read() {
-        let found = Facts::default().judge();
+        let found = Facts::default().evaluate();
         let topics: Vec<_> = found.iter().map(|finding| finding.topic).collect();
         assert_eq!(topics, ["info", "durability", "eviction"]);
         assert!(found.iter().all(|finding| finding.severity == Severity::Unknown), "{found:?}");

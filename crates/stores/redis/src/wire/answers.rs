@@ -22,9 +22,9 @@ pub(in super::super) enum Entered {
     /// The claim is waiting, or was rejected because others are ahead of it.
     Behind(Behind),
     /// The script hit its limit on removing expired claims, and must be called again.
-    Again,
+    Retry,
     /// The limit of the key's other claims.
-    Disagrees(u32),
+    LimitMismatch(u32),
     /// The claim no longer exists, although the request expected it to.
     Gone,
     /// The session was closed before the request was sent. No script returns this.
@@ -36,9 +36,9 @@ pub(in super::super) enum EnteredAll {
     Held(Vec<Fence>),
     /// The claim at this index was rejected, so none was granted.
     Behind(usize, Behind),
-    Again,
+    Retry,
     /// The index of the claim, and the conflicting limit on its key.
-    Disagrees(usize, u32),
+    LimitMismatch(usize, u32),
 }
 
 /// What is ahead of a claim, and when an expiring lease may let it in.
@@ -66,12 +66,12 @@ pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<En
     }
     let mut fields = Fields::of(value)?;
     match fields.bytes()?.as_slice() {
-        b"again" => return Ok(Entered::Again),
+        b"again" => return Ok(Entered::Retry),
         b"recorded" => return record(&fields.bytes()?).map(Entered::Recorded),
         b"gone" => return Ok(Entered::Gone),
         b"disagrees" => {
             let limit = u32::try_from(fields.number()?).map_err(|_| Failure::strange_answer())?;
-            return Ok(Entered::Disagrees(limit));
+            return Ok(Entered::LimitMismatch(limit));
         }
         b"waiting" | b"refused" => {}
         _ => return Err(Failure::strange_answer()),
@@ -114,16 +114,16 @@ pub(in super::super) fn entered_all(
     claims: usize,
     quarantine: Duration,
 ) -> Result<EnteredAll, Failure> {
-    let (which, answer): (usize, Value) = decode(value)?;
+    let (which, response): (usize, Value) = decode(value)?;
     let Some(at) = which.checked_sub(1) else {
-        let mut fields = Fields::of(answer)?;
+        let mut fields = Fields::of(response)?;
         let fences = (0..claims).map(|_| fields.number().map(Fence::new));
         return Ok(EnteredAll::Held(fences.collect::<Result<_, _>>()?));
     };
-    match entered(answer, quarantine)? {
-        Entered::Again => Ok(EnteredAll::Again),
+    match entered(response, quarantine)? {
+        Entered::Retry => Ok(EnteredAll::Retry),
         Entered::Behind(behind) if at < claims => Ok(EnteredAll::Behind(at, behind)),
-        Entered::Disagrees(limit) if at < claims => Ok(EnteredAll::Disagrees(at, limit)),
+        Entered::LimitMismatch(limit) if at < claims => Ok(EnteredAll::LimitMismatch(at, limit)),
         _ => Err(Failure::strange_answer()),
     }
 }
@@ -137,22 +137,22 @@ pub(super) fn settled(value: Value) -> Result<(Vec<u8>, bool), Failure> {
 }
 
 #[derive(Debug, Default)]
-pub(in super::super) struct Steps {
+pub(in super::super) struct MultiCallResult {
     /// The first call's result.
     found: Option<Vec<u8>>,
 }
 
-impl Steps {
+impl MultiCallResult {
     /// After the last call, returns the first call's result.
     ///
     /// The first call already had an effect, so any later failure makes the outcome unknown.
-    pub(in super::super) fn answered(
+    pub(in super::super) fn on_response(
         &mut self,
-        answer: Result<Value, Failure>,
+        response: Result<Value, Failure>,
     ) -> Result<Option<Vec<u8>>, Failure> {
         let is_first = self.found.is_none();
-        let answer = if is_first { answer } else { answer.map_err(Failure::outcome_unknown) };
-        let (found, again) = settled(answer?)?;
+        let response = if is_first { response } else { response.map_err(Failure::outcome_unknown) };
+        let (found, again) = settled(response?)?;
         let found = self.found.take().unwrap_or(found);
         if !again {
             return Ok(Some(found));
@@ -185,13 +185,13 @@ pub(in super::super) fn entered_each(
     let mut fence = fields.bytes()?;
     let outcomes = fence.split_off(fence.len().saturating_sub(claims));
     let fence = keys::number(&fence).map(Fence::new).ok_or_else(Failure::strange_answer)?;
-    let answer = |outcome| match outcome {
+    let response = |outcome| match outcome {
         b'1' => Ok(Some(BatchEntry::Held(fence))),
         // A claim with a corrupt record is retried individually to get its error.
         b'2' => fields.bytes().map(|bytes| record(&bytes).ok().map(BatchEntry::Recorded)),
         _ => Ok(None),
     };
-    outcomes.into_iter().map(answer).collect()
+    outcomes.into_iter().map(response).collect()
 }
 
 /// Returns whether the script succeeded for each claim, in order.
@@ -362,11 +362,11 @@ mod tests {
     fn a_release_that_fails_after_its_first_step_had_an_effect() {
         let text = |text: &str| Value::BulkString(text.into());
         let refused = || Err(Failure::new(ErrorKind::Unavailable, "a read-only replica"));
-        let mut steps = Steps::default();
-        assert!(steps.answered(refused()).unwrap_err().had_no_effect());
+        let mut steps = MultiCallResult::default();
+        assert!(steps.on_response(refused()).unwrap_err().had_no_effect());
         let first = Value::Array(vec![text("released"), text("again")]);
-        assert_eq!(steps.answered(Ok(first)).unwrap(), None);
-        assert!(!steps.answered(refused()).unwrap_err().had_no_effect());
-        assert_eq!(steps.answered(Ok(text("gone"))).unwrap(), Some(b"released".to_vec()));
+        assert_eq!(steps.on_response(Ok(first)).unwrap(), None);
+        assert!(!steps.on_response(refused()).unwrap_err().had_no_effect());
+        assert_eq!(steps.on_response(Ok(text("gone"))).unwrap(), Some(b"released".to_vec()));
     }
 }

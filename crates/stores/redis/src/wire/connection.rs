@@ -18,9 +18,9 @@ use tokio_util::sync::CancellationToken;
 use super::super::config::Config;
 use super::failure::{Failure, FailureExt as _};
 use super::live::{Listener, Live};
-use super::search::{Found, Search, Seeker};
+use super::search::{Search, SearchFlight, SearchOwner};
 
-const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const RECONNECT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 /// A store handle's connection to one server. Requests wait for it up to the timeout, while
 /// reconnection continues in the background as long as a session may receive messages.
@@ -34,7 +34,7 @@ pub struct Connection {
 struct Current {
     live: Option<Arc<Live>>,
     /// The connection attempt in progress, shared by all callers.
-    search: Option<Found>,
+    search: Option<SearchFlight>,
     /// The connections abandoned since the last successful connect. Callers may still be waiting
     /// for responses on them.
     ended: Vec<CancellationToken>,
@@ -70,25 +70,25 @@ impl Connection {
     {
         let login = &self.config().login;
         login.ready().await?;
-        let mut time_is_up = pin!(tokio::time::sleep(limit));
+        let mut deadline = pin!(tokio::time::sleep(limit));
         let live = tokio::select! {
             biased;
             live = self.live() => live?,
-            () = &mut time_is_up => return Err(self.search.located(login.unanswered(limit))),
+            () = &mut deadline => return Err(self.search.with_address(login.unanswered(limit))),
         };
-        let forsaken = async {
+        let superseded = async {
             live.replaced.cancelled().await;
-            tokio::time::sleep(self.search.patience()).await;
+            tokio::time::sleep(self.search.response_timeout()).await;
         };
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
-            answer = request(Arc::clone(&live)) => answer,
+            response = request(Arc::clone(&live)) => response,
             // The server responds on a newer connection, but not on this one.
-            () = forsaken => Err(Failure::end_of_connection()),
-            () = &mut time_is_up => Err(self.timed_out(limit, &live)),
+            () = superseded => Err(Failure::end_of_connection()),
+            () = &mut deadline => Err(self.timed_out(limit, &live)),
         };
-        let failure = match answer {
-            Ok(answer) => return Ok(answer),
+        let failure = match response {
+            Ok(response) => return Ok(response),
             Err(failure) => failure,
         };
         let (was_denied, used) = (failure.kind == ErrorKind::Denied, &live.wire.account);
@@ -103,10 +103,10 @@ impl Connection {
 
     fn timed_out(self: &Arc<Self>, limit: Duration, live: &Live) -> Failure {
         // The connection is about to be declared dead, so spare the next request the wait.
-        if live.wire.unanswered() >= self.search.patience() * 3 / 4 {
+        if live.wire.pending_for() >= self.search.response_timeout() * 3 / 4 {
             Arc::clone(self).ended(live.number);
         }
-        self.search.located(Failure::unanswered(limit)).outcome_unknown()
+        self.search.with_address(Failure::unanswered(limit)).outcome_unknown()
     }
 
     /// Whether connecting is taking unusually long, or the handle is backing off before it
@@ -120,7 +120,7 @@ impl Connection {
     pub fn seek(self: &Arc<Self>) {
         let mut current = self.current.lock();
         if current.live.is_none() {
-            self.searching(&mut current);
+            self.current_search(&mut current);
         }
     }
 
@@ -132,7 +132,7 @@ impl Connection {
                 if let Some(live) = &current.live {
                     return Ok(Arc::clone(live));
                 }
-                self.searching(&mut current).clone()
+                self.current_search(&mut current).clone()
             };
             if let Some(found) = search.await {
                 return found;
@@ -144,8 +144,8 @@ impl Connection {
     }
 
     /// Starts a search if there is none or its runtime has shut down.
-    fn searching<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a Found {
-        let has_ended = |search: &Found| matches!(search.clone().now_or_never(), Some(None));
+    fn current_search<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a SearchFlight {
+        let has_ended = |search: &SearchFlight| matches!(search.clone().now_or_never(), Some(None));
         if current.search.as_ref().is_some_and(has_ended) {
             current.search = None;
         }
@@ -153,12 +153,12 @@ impl Connection {
     }
 }
 
-impl Seeker for Connection {
-    fn searched(&self, found: &Result<Arc<Live>, Failure>) {
+impl SearchOwner for Connection {
+    fn on_search_finished(&self, found: &Result<Arc<Live>, Failure>) {
         let mut current = self.current.lock();
         current.search = None;
         let Ok(live) = found else { return };
-        if !live.over.load(Ordering::Acquire) {
+        if !live.closed.load(Ordering::Acquire) {
             current.live = Some(Arc::clone(live));
         }
         let ended = std::mem::take(&mut current.ended);
@@ -187,7 +187,7 @@ impl Seeker for Connection {
         tracing::debug!(store = %self.config(), "the connection was closed, reconnecting");
         let connection = Arc::downgrade(&self);
         tokio::spawn(async move {
-            let mut backoff = random::backoff(RETRY);
+            let mut backoff = random::backoff(RECONNECT_BACKOFF);
             loop {
                 let Some(connection) = connection.upgrade() else { return };
                 if connection.search.inbox.channels().is_empty()
@@ -206,7 +206,7 @@ impl Seeker for Connection {
 mod tests {
     use leasehold_testbed::{Memory, Redis};
 
-    use super::super::live::Visit;
+    use super::super::live::Route;
     use super::super::scripts;
     use super::*;
     use crate::inbox::Inbox;
@@ -220,11 +220,11 @@ mod tests {
         let config = Config::parse(&url).unwrap();
         let connection = Connection::new(config, Arc::new(Inbox::default()));
         let live = connection.request(async |live| Ok(live)).await.unwrap();
-        let visit = Visit { live, asking: false };
+        let route = Route { live, asking: false };
         server.restart(Memory::Lost);
         let (keys, nothing): (_, [&str; 0]) = (["k".to_owned()], []);
         let read = (&*scripts::READ, &keys[..], &nothing[..]);
-        let answer = visit.run_for_certain(read, Ok, |_| false).await;
-        assert!(answer.unwrap_err().is_end_of_connection());
+        let response = route.run_replicated(read, Ok, |_| false).await;
+        assert!(response.unwrap_err().is_end_of_connection());
     }
 }

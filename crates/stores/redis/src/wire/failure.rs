@@ -180,8 +180,8 @@ pub(in super::super) async fn within<T>(
     limit: Duration,
     request: impl Future<Output = Result<T, Failure>>,
 ) -> Result<T, Failure> {
-    let answer = tokio::time::timeout(limit, request).await;
-    answer.unwrap_or_else(|_| Err(Failure::unanswered(limit)))
+    let response = tokio::time::timeout(limit, request).await;
+    response.unwrap_or_else(|_| Err(Failure::unanswered(limit)))
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use proptest::sample::select;
 
 use super::answers;
 
-fn answer() -> impl Strategy<Value = Value> {
+fn response() -> impl Strategy<Value = Value> {
     let texts = vec![
         "",
         "held",
@@ -48,22 +48,22 @@ proptest! {
     })]
 
     #[test]
-    fn any_answer_of_a_server_can_be_read(answer in answer()) {
+    fn any_answer_of_a_server_can_be_read(response in response()) {
         for quarantine in [Duration::ZERO, Duration::from_secs(1)] {
-            let _ = answers::entered(answer.clone(), quarantine);
-            let _ = answers::entered_all(answer.clone(), 2, quarantine);
+            let _ = answers::entered(response.clone(), quarantine);
+            let _ = answers::entered_all(response.clone(), 2, quarantine);
         }
-        let _ = answers::settled(answer.clone()).map(|(found, _)| answers::left(&found));
-        let _ = answers::flags(answer.clone(), 2);
-        let _ = answers::entered_each(answer.clone(), 2);
-        let _ = answers::reserved(answer.clone());
-        let _ = answers::written(answer.clone());
-        let _ = answers::awaited(answer.clone());
-        let _ = answers::read(answer.clone());
+        let _ = answers::settled(response.clone()).map(|(found, _)| answers::left(&found));
+        let _ = answers::flags(response.clone(), 2);
+        let _ = answers::entered_each(response.clone(), 2);
+        let _ = answers::reserved(response.clone());
+        let _ = answers::written(response.clone());
+        let _ = answers::awaited(response.clone());
+        let _ = answers::read(response.clone());
         let rate = Rate::new(1, Duration::from_secs(1)).unwrap();
         let (order, _) = Order::new(Quota::new(rate, 5).unwrap(), [1], 0);
-        let _ = answers::taken(answer.clone(), &order);
-        let _ = answers::inspected(answer);
+        let _ = answers::taken(response.clone(), &order);
+        let _ = answers::inspected(response);
     }
 }
 

@@ -12,17 +12,17 @@ use super::dial::dial;
 use crate::config::{Address, Config};
 
 /// Without this limit, a proxy whose server is down would get twice as many connections.
-const REMEMBERED: Duration = Duration::from_secs(10);
+const MIN_PROBE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The addresses that did not disconnect on `HELLO` in a recent probe.
-static CLEARED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
+static RECENTLY_PROBED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
 
 /// Probes twice, because a server can also exit between two commands.
-pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
+pub(super) async fn disconnects_on_hello(config: &Config, address: &Address) -> bool {
     {
-        let (mut cleared, now) = (CLEARED.lock(), clock::now());
-        cleared.retain(|(_, at)| now.since(*at) < REMEMBERED);
-        if cleared.iter().any(|(other, _)| other == address) {
+        let (mut probed, now) = (RECENTLY_PROBED.lock(), clock::now());
+        probed.retain(|(_, at)| now.since(*at) < MIN_PROBE_INTERVAL);
+        if probed.iter().any(|(other, _)| other == address) {
             return false;
         }
     }
@@ -32,7 +32,7 @@ pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
     };
     let is_shown = matches!(tokio::time::timeout(config.timeout / 2, twice).await, Ok(Some(())));
     if !is_shown {
-        CLEARED.lock().push((address.clone(), clock::now()));
+        RECENTLY_PROBED.lock().push((address.clone(), clock::now()));
     }
     is_shown
 }
@@ -44,7 +44,7 @@ async fn hangs_up(config: &Config, address: &Address) -> Option<()> {
     stream.write_all(b"*1\r\n$4\r\nPING\r\n").await.ok()?;
     stream.flush().await.ok()?;
     (&mut stream).take(256).read_line(&mut line).await.ok()?;
-    ["+PONG", "-NOAUTH"].into_iter().find(|answer| line.starts_with(answer))?;
+    ["+PONG", "-NOAUTH"].into_iter().find(|response| line.starts_with(response))?;
     stream.write_all(b"*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\n").await.ok()?;
     stream.flush().await.ok()?;
     stream.read_u8().await.is_err().then_some(())

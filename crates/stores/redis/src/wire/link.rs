@@ -20,19 +20,19 @@ use secrecy::ExposeSecret;
 use tokio::task::AbortHandle;
 
 use super::dial;
+use super::errors::{self, MIN_VERSION, classify_error, classify_handshake_error};
 use super::eviction;
 use super::failure::{Failure, FailureExt as _};
 use super::hangup;
-use super::pulse::{Felt, Pulse, Stake};
+use super::liveness::{ActivityMonitor, MonitoredStream, Stake};
 use super::quarantine::{self, KnownLife};
-use super::refusal::{self, OLDEST, failed, refused};
 use super::role::{Role, RoleCheck};
 use super::scripts::Form;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Named {
+pub(crate) struct ReportedPrimary {
     pub(crate) epoch: u64,
     pub(crate) server: Member,
 }
@@ -54,7 +54,7 @@ pub(crate) enum PushMessage<'a> {
 pub struct Wire {
     pub(super) connection: MultiplexedConnection,
     driver: AbortHandle,
-    pulse: Arc<Pulse>,
+    monitor: Arc<ActivityMonitor>,
     /// Whether to use a cluster's sharded pub/sub.
     sharded: bool,
     /// Whether the server has run a script since the handshake.
@@ -72,12 +72,12 @@ impl Wire {
     /// Connects, performs the handshake and subscribes to `channels`. This takes two round trips,
     /// or three if the scripts are not loaded yet.
     ///
-    /// `heard` is called for each push message. `ended` is called once if the connection closes
+    /// `on_push` is called for each push message. `ended` is called once if the connection closes
     /// without being dropped.
     pub(crate) async fn connect(
         config: &Config,
         channels: &[String],
-        heard: impl Fn(PushMessage<'_>) + Send + Sync + 'static,
+        on_push: impl Fn(PushMessage<'_>) + Send + Sync + 'static,
         ended: impl FnOnce() + Send + 'static,
     ) -> Result<Self, Failure> {
         let address = config.address().ok_or_else(|| {
@@ -87,8 +87,8 @@ impl Wire {
             )
         })?;
         let push = move |push: PushInfo| {
-            if let Some(told) = told(&push) {
-                heard(told);
+            if let Some(message) = parse_push(&push) {
+                on_push(message);
             }
             Ok::<(), ()>(())
         };
@@ -99,9 +99,9 @@ impl Wire {
             .set_response_timeout(None)
             .set_pipeline_buffer_size(1024)
             .set_push_sender(push);
-        let permissions = refusal::permissions(config);
+        let permissions = errors::permissions(config);
         let attempt = |account| handshake(config, address, account, options.clone());
-        let Handshake { connection, driver, pulse, ends, hello, account } =
+        let Handshake { connection, driver, monitor, ends, hello, account } =
             config.login.log_in(attempt).await?;
         check(&config.place, &hello)?;
         let driver = tokio::spawn(async move {
@@ -114,7 +114,7 @@ impl Wire {
         let mut wire = Self {
             connection,
             driver,
-            pulse,
+            monitor,
             sharded,
             served,
             role,
@@ -122,13 +122,13 @@ impl Wire {
             account,
             life: None,
         };
-        if let Err(failure) = wire.greet(config, channels, ends).await {
+        if let Err(failure) = wire.set_up(config, channels, ends).await {
             return Err(config.login.after_denial(&wire.account, failure).await);
         }
         Ok(wire)
     }
 
-    async fn greet(
+    async fn set_up(
         &mut self,
         config: &Config,
         channels: &[String],
@@ -136,7 +136,7 @@ impl Wire {
     ) -> Result<(), Failure> {
         let loading = async {
             // Sentinels run no scripts, and Redlock has its own.
-            if !matches!(config.place, Location::Sentinel(_)) && !config.votes() {
+            if !matches!(config.place, Location::Sentinel(_)) && !config.is_redlock() {
                 let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
                 self.load_scripts(form).await;
             }
@@ -144,12 +144,12 @@ impl Wire {
         let is_local = async {
             let is_fixed = matches!(config.place, Location::At(_));
             let ends = ends.filter(|(_, other)| is_fixed && other.ip().is_loopback())?;
-            let client = self.ask(cmd("CLIENT").arg("INFO").take()).await.ok()??;
+            let client = self.send_optional(cmd("CLIENT").arg("INFO").take()).await.ok()??;
             Some(quarantine::is_local(&decode::<String>(client).ok()?, ends))
         };
         let meeting = async {
-            let grace = config.quarantine?;
-            Some(self.meet_life(grace, is_local.await == Some(true)).await)
+            let quarantine_length = config.quarantine?;
+            Some(self.read_life(quarantine_length, is_local.await == Some(true)).await)
         };
         let subscribing = join_all(channels.iter().map(|channel| self.subscribe(channel)));
         let ((), subscribed, life, _) =
@@ -161,17 +161,20 @@ impl Wire {
 
     /// Logs one warning per store. A failure only skips the warning.
     async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
-        if matches!(config.place, Location::Sentinel(_)) || config.warned.load(Ordering::Relaxed) {
+        if matches!(config.place, Location::Sentinel(_))
+            || config.warned_of_eviction.load(Ordering::Relaxed)
+        {
             return None;
         }
-        let info = match self.ask(cmd("EVAL").arg(eviction::SCRIPT).arg(0).take()).await.ok()? {
-            Some(info) => info,
-            // Some managed services allow `INFO`, but not in a script.
-            None => self.ask(cmd("INFO").arg("memory").take()).await.ok()??,
-        };
+        let info =
+            match self.send_optional(cmd("EVAL").arg(eviction::SCRIPT).arg(0).take()).await.ok()? {
+                Some(info) => info,
+                // Some managed services allow `INFO`, but not in a script.
+                None => self.send_optional(cmd("INFO").arg("memory").take()).await.ok()??,
+            };
         let info: String = decode(info).ok()?;
         let policy = eviction::unsafe_policy(&info)?.escape_debug();
-        (!config.warned.swap(true, Ordering::Relaxed)).then(|| {
+        (!config.warned_of_eviction.swap(true, Ordering::Relaxed)).then(|| {
             tracing::warn!(
                 store = %config,
                 "Redis evicts keys when its memory is full (maxmemory-policy {policy}), and evicting \
@@ -189,38 +192,46 @@ impl Wire {
     }
 
     /// Zero if no request is pending.
-    pub(crate) fn unanswered(&self) -> Duration {
-        self.pulse.unanswered()
+    pub(crate) fn pending_for(&self) -> Duration {
+        self.monitor.pending_for()
     }
 
     /// `stake` determines how quickly an unresponsive server is detected.
-    pub(crate) fn silent(
+    pub(crate) fn until_unresponsive(
         &self,
         timeout: Duration,
         stake: impl Fn() -> Stake + Send + 'static,
     ) -> impl Future<Output = ()> + Send + 'static {
-        let (pulse, connection) = (Arc::clone(&self.pulse), self.connection.clone());
+        let (monitor, connection) = (Arc::clone(&self.monitor), self.connection.clone());
         // Every server responds to `TIME`, if only with an error, and every store user may send it.
         // The driver only fails if the connection has closed.
-        let knock = move || {
+        let probe = move || {
             let mut connection = connection.clone();
             async move { connection.send_packed_command(&cmd("TIME")).await.is_ok() }
         };
-        async move { pulse.stops(timeout, stake, knock).await }
+        async move { monitor.until_unresponsive(timeout, stake, probe).await }
     }
 
     pub(crate) async fn subscribe(&self, channel: &str) -> Result<(), Failure> {
         if self.sharded {
             return self.send(cmd("SSUBSCRIBE").arg(channel).take()).await.map(drop);
         }
-        self.connection.clone().subscribe(channel).await.map_err(|error| self.failed(&error))
+        self.connection
+            .clone()
+            .subscribe(channel)
+            .await
+            .map_err(|error| self.classify_error(&error))
     }
 
     pub(crate) async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
         if self.sharded {
             return self.send(cmd("SUNSUBSCRIBE").arg(channel).take()).await.map(drop);
         }
-        self.connection.clone().unsubscribe(channel).await.map_err(|error| self.failed(&error))
+        self.connection
+            .clone()
+            .unsubscribe(channel)
+            .await
+            .map_err(|error| self.classify_error(&error))
     }
 
     pub(crate) async fn publish(&self, channel: &str, text: &str) -> Result<(), Failure> {
@@ -236,14 +247,14 @@ impl Wire {
     }
 
     /// Returns `None` if the server rejects the subcommand.
-    pub(crate) async fn cluster_says(&self, what: &str) -> Result<Option<String>, Failure> {
-        self.ask(cmd("CLUSTER").arg(what).take()).await?.map(decode).transpose()
+    pub(crate) async fn cluster_command(&self, what: &str) -> Result<Option<String>, Failure> {
+        self.send_optional(cmd("CLUSTER").arg(what).take()).await?.map(decode).transpose()
     }
 
     /// Runs one `SCAN` step, and returns the next cursor and the keys found.
     pub async fn scan(&self, cursor: u64, pattern: &str) -> Result<(u64, Vec<Vec<u8>>), Failure> {
         let scan = cmd("SCAN").arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000).take();
-        decode(self.send_to_primary(scan).await?.map_err(|error| self.failed(&error))?)
+        decode(self.send_to_primary(scan).await?.map_err(|error| self.classify_error(&error))?)
     }
 
     /// Assumes that a key exists if the server rejects the command.
@@ -255,79 +266,79 @@ impl Wire {
         for key in keys {
             all.cmd("EXISTS").arg(key.as_str());
         }
-        let answers = self.connection.clone().send_packed_commands(&all, 0, keys.len()).await;
-        let answers = answers.map_err(|error| self.failed(&error))?;
-        Ok(answers.iter().map(|answer| *answer != Value::Int(0)).collect())
+        let responses = self.connection.clone().send_packed_commands(&all, 0, keys.len()).await;
+        let responses = responses.map_err(|error| self.classify_error(&error))?;
+        Ok(responses.iter().map(|response| *response != Value::Int(0)).collect())
     }
 
-    pub(crate) async fn named(&self, group: &str) -> Result<Named, Failure> {
-        let ask = cmd("SENTINEL").arg("MASTER").arg(group).take();
+    pub(crate) async fn query_primary(&self, group: &str) -> Result<ReportedPrimary, Failure> {
+        let command = cmd("SENTINEL").arg("MASTER").arg(group).take();
         let group = group.escape_debug();
-        let answer = self.driver_send(ask).await.map_err(|error| match error.detail() {
+        let response = self.driver_send(command).await.map_err(|error| match error.detail() {
             Some(detail) if detail.contains("No such master") => {
                 let detail = format!("the sentinels do not know a group called `{group}`");
                 Failure::new(ErrorKind::Invalid, detail)
             }
-            _ => self.failed(&error),
+            _ => self.classify_error(&error),
         })?;
-        let number = |name| field(&answer, name)?.parse().ok();
-        let named = || {
+        let number = |name| field(&response, name)?.parse().ok();
+        let reported = || {
             let port = u16::try_from(number("port")?).ok()?;
-            let server = Member { host: field(&answer, "ip")?, port };
-            Some(Named { epoch: number("config-epoch")?, server })
+            let server = Member { host: field(&response, "ip")?, port };
+            Some(ReportedPrimary { epoch: number("config-epoch")?, server })
         };
-        named().ok_or_else(Failure::strange_answer)
+        reported().ok_or_else(Failure::strange_answer)
     }
 
     /// Waits for `replicas` replicas to acknowledge this connection's writes. Returns how many did.
     pub(crate) async fn replicated(
         &self,
         replicas: u32,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<u32, Failure> {
         // Zero would wait forever.
-        let patience = patience.as_millis().max(1).to_string();
-        decode(self.send(cmd("WAIT").arg(replicas).arg(patience).take()).await?)
+        let timeout = timeout.as_millis().max(1).to_string();
+        decode(self.send(cmd("WAIT").arg(replicas).arg(timeout).take()).await?)
     }
 
     /// Returns the output of `INFO`, or `None` if the server rejects the command.
     pub async fn info(&self) -> Result<Option<String>, Failure> {
-        self.ask(cmd("INFO")).await?.map(decode).transpose()
+        self.send_optional(cmd("INFO")).await?.map(decode).transpose()
     }
 
     /// Returns `None` if the server rejects the command, and an empty string for an unknown
     /// setting.
     pub(crate) async fn directive(&self, name: &str) -> Result<Option<String>, Failure> {
         let get = cmd("CONFIG").arg("GET").arg(name).take();
-        let Some(answer) = self.ask(get).await? else { return Ok(None) };
-        let found: Vec<(String, String)> = decode(answer)?;
+        let Some(response) = self.send_optional(get).await? else { return Ok(None) };
+        let found: Vec<(String, String)> = decode(response)?;
         Ok(Some(found.into_iter().map(|(_, value)| value).next().unwrap_or_default()))
     }
 
     /// The server's Unix time in microseconds, or `None` if it rejects the command.
     pub(crate) async fn time(&self) -> Result<Option<u64>, Failure> {
-        let Some(answer) = self.ask(cmd("TIME")).await? else { return Ok(None) };
-        let (seconds, micros): (u64, u64) = decode(answer)?;
+        let Some(response) = self.send_optional(cmd("TIME")).await? else { return Ok(None) };
+        let (seconds, micros): (u64, u64) = decode(response)?;
         Ok(Some(seconds.saturating_mul(1_000_000).saturating_add(micros)))
     }
 
     /// Returns `None` if the command is rejected, because an ACL or a provider may have disabled
     /// it.
-    async fn ask(&self, command: Cmd) -> Result<Option<Value>, Failure> {
+    async fn send_optional(&self, command: Cmd) -> Result<Option<Value>, Failure> {
         match self.driver_send(command).await {
-            Ok(answer) => Ok(Some(answer)),
+            Ok(response) => Ok(Some(response)),
             Err(error) if error.code().is_some() => Ok(None),
-            Err(error) => Err(self.failed(&error)),
+            Err(error) => Err(self.classify_error(&error)),
         }
     }
 
     pub(super) async fn send(&self, command: Cmd) -> Result<Value, Failure> {
-        self.driver_send(command).await.map_err(|error| self.failed(&error))
+        self.driver_send(command).await.map_err(|error| self.classify_error(&error))
     }
 
     /// The role that `HELLO` reports. `None` in a cluster, or if there is no response.
     pub(crate) async fn role(&self) -> Option<Role> {
-        self.role.as_ref()?.ask(&self.connection).await
+        self.role.as_ref()?.query(&self.connection).await
     }
 
     /// Sends a command that only a primary may execute. The inner result is the server's response.
@@ -335,22 +346,25 @@ impl Wire {
         &self,
         command: Cmd,
     ) -> Result<Result<Value, RedisError>, Failure> {
-        let asked = self.role.as_ref().map(|role| role.ask(&self.connection));
-        if let Some(refusal) = asked.as_ref().and_then(|asked| asked.peek()?.as_ref()?.refusal()) {
-            return Err(refusal);
+        let role_query = self.role.as_ref().map(|role| role.query(&self.connection));
+        if let Some(rejection) =
+            role_query.as_ref().and_then(|role_query| role_query.peek()?.as_ref()?.rejection())
+        {
+            return Err(rejection);
         }
-        let (role, answer) = futures::join!(OptionFuture::from(asked), self.driver_send(command));
-        match role.flatten().and_then(|role| role.refusal()) {
-            Some(refusal) if answer.is_ok() => Err(refusal.outcome_unknown()),
-            _ => Ok(answer),
+        let (role, response) =
+            futures::join!(OptionFuture::from(role_query), self.driver_send(command));
+        match role.flatten().and_then(|role| role.rejection()) {
+            Some(rejection) if response.is_ok() => Err(rejection.outcome_unknown()),
+            _ => Ok(response),
         }
     }
 
-    pub(super) fn failed(&self, error: &RedisError) -> Failure {
-        if self.has_served() && refusal::is_failed_login(error) {
+    pub(super) fn classify_error(&self, error: &RedisError) -> Failure {
+        if self.has_served() && errors::is_failed_login(error) {
             return Failure::login_expired();
         }
-        failed(error).cured_by(&self.permissions)
+        classify_error(error).cured_by(&self.permissions)
     }
 
     pub(super) async fn driver_send(&self, command: Cmd) -> Result<Value, RedisError> {
@@ -370,7 +384,7 @@ impl Drop for Wire {
 struct Handshake {
     connection: MultiplexedConnection,
     driver: BoxFuture<'static, ()>,
-    pulse: Arc<Pulse>,
+    monitor: Arc<ActivityMonitor>,
     ends: Option<Ends>,
     hello: Value,
     account: Account,
@@ -382,24 +396,25 @@ async fn handshake(
     account: Account,
     options: AsyncConnectionConfig,
 ) -> Result<Handshake, Failure> {
-    let introduction = introduction(config, &account);
+    let connection_info = connection_info(config, &account);
     // The driver discards the response to its `HELLO`, so copy the first bytes received.
     let (copies, received) = mpsc::channel();
     let connecting = async {
         let (stream, ends) = dial::dial(address, config.tls.as_ref()).await?;
-        let (stream, pulse) = Felt::new(stream, copies);
-        let made = MultiplexedConnection::new_with_config(&introduction, stream, options).await;
+        let (stream, monitor) = MonitoredStream::new(stream, copies);
+        let made = MultiplexedConnection::new_with_config(&connection_info, stream, options).await;
         match made {
-            Ok(made) => Ok((made, pulse, ends)),
-            Err(error) if error.is_io_error() && hangup::follows_hello(config, address).await => {
-                Err(refusal::lacks_hello())
+            Ok(made) => Ok((made, monitor, ends)),
+            Err(error)
+                if error.is_io_error() && hangup::disconnects_on_hello(config, address).await =>
+            {
+                Err(errors::lacks_hello())
             }
-            Err(error) => {
-                Err(refused(error, &config.place).cured_by(&refusal::permissions(config)))
-            }
+            Err(error) => Err(classify_handshake_error(error, &config.place)
+                .cured_by(&errors::permissions(config))),
         }
     };
-    let ((connection, driver), pulse, ends) = match address {
+    let ((connection, driver), monitor, ends) = match address {
         Address::Tcp(Member { host, port }) => {
             let port = Port { scheme: &config.scheme, secure: config.secure, host, number: *port };
             // Sentinels and cluster nodes only get half the timeout.
@@ -409,10 +424,10 @@ async fn handshake(
     };
     let received: Vec<u8> = { received }.try_iter().flatten().collect();
     let hello = ::redis::parse_redis_value(&received).unwrap_or(Value::Nil);
-    Ok(Handshake { connection, driver: driver.boxed(), pulse, ends, hello, account })
+    Ok(Handshake { connection, driver: driver.boxed(), monitor, ends, hello, account })
 }
 
-fn introduction(config: &Config, account: &Account) -> RedisConnectionInfo {
+fn connection_info(config: &Config, account: &Account) -> RedisConnectionInfo {
     let mut info = RedisConnectionInfo::default()
         .set_protocol(ProtocolVersion::RESP3)
         .set_skip_set_lib_name()
@@ -426,7 +441,7 @@ fn introduction(config: &Config, account: &Account) -> RedisConnectionInfo {
     info
 }
 
-fn told(push: &PushInfo) -> Option<PushMessage<'_>> {
+fn parse_push(push: &PushInfo) -> Option<PushMessage<'_>> {
     Some(match (&push.kind, push.data.as_slice()) {
         (
             PushKind::Message | PushKind::SMessage,
@@ -449,14 +464,14 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
         Failure::new(ErrorKind::Unsupported, detail)
     })?;
     let mut numbers = version.split('.').map_while(|number| number.parse::<u32>().ok());
-    if (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) < OLDEST {
+    if (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) < MIN_VERSION {
         let detail = format!(
             "the server is version {}, but leasehold needs {}.{} or newer. A proxy may report its \
              own version (Envoy reports 6.0.0). If you are using one, connect directly to the \
              server",
             version.escape_debug(),
-            OLDEST.0,
-            OLDEST.1
+            MIN_VERSION.0,
+            MIN_VERSION.1
         );
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
@@ -464,7 +479,7 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
     let detail = match (place, mode.as_deref()) {
         // Requests to a cluster node do not check its role, so check it here.
         (Location::Node(_), Some("cluster")) if role != Role::Replica => {
-            return role.refusal().map_or(Ok(()), Err);
+            return role.rejection().map_or(Ok(()), Err);
         }
         (Location::Node(_), Some("cluster")) | (Location::Sentinel(_), Some("sentinel")) => {
             return Ok(());
@@ -494,8 +509,8 @@ mod tests {
     #[test]
     fn a_server_that_names_no_version_is_unsupported() {
         let hello = Value::Map(vec![(Value::Int(1), Value::Int(2))]);
-        let refusal = check(&Location::Cluster(Vec::new()), &hello).unwrap_err();
-        assert_eq!(refusal.kind, ErrorKind::Unsupported, "{refusal}");
+        let rejection = check(&Location::Cluster(Vec::new()), &hello).unwrap_err();
+        assert_eq!(rejection.kind, ErrorKind::Unsupported, "{rejection}");
     }
 
     #[test]

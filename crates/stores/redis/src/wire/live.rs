@@ -15,9 +15,9 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::Config;
 use super::failure::{Failure, FailureExt as _};
-use super::lanes::{Lane, Lanes};
 use super::link::Wire;
-use super::pulse::Stake;
+use super::liveness::Stake;
+use super::pool::{ConnectionPool, PooledConnection};
 use super::reclaim::ForgottenHold;
 use super::scripts::Script;
 
@@ -60,10 +60,10 @@ pub struct Live {
     pub(super) subscribed: Arc<Mutex<HashSet<Vec<u8>>>>,
     /// The number of unacknowledged subscribe requests.
     pub(super) subscribing: AtomicUsize,
-    pub(super) lanes: Lanes,
+    pub(super) pool: ConnectionPool,
     pub(super) config: Config,
     /// Whether the connection has closed, possibly before its first use.
-    pub(super) over: Arc<AtomicBool>,
+    pub(super) closed: Arc<AtomicBool>,
     /// Cancelled once a replacement connection is working.
     pub(super) replaced: CancellationToken,
     pub(super) _watches: Vec<AbortOnDropHandle<()>>,
@@ -89,21 +89,21 @@ impl Live {
     }
 
     /// Only requests that wait for replicas use the pool.
-    async fn lane(&self) -> Result<Lane<'_>, Failure> {
+    async fn borrow_connection(&self) -> Result<PooledConnection<'_>, Failure> {
         let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
-        self.lanes.take(self.config.timeout / 4, connect).await
+        self.pool.take(self.config.timeout / 4, connect).await
     }
 }
 
 /// The connection that one request was routed to.
 #[derive(Debug)]
-pub(in super::super) struct Visit {
+pub(in super::super) struct Route {
     pub(in super::super) live: Arc<Live>,
     /// The node is still importing the slot, so the request must be preceded by `ASKING`.
     pub(in super::super) asking: bool,
 }
 
-impl Visit {
+impl Route {
     pub(in super::super) fn quarantine(&self) -> Duration {
         self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
     }
@@ -125,7 +125,7 @@ impl Visit {
         arguments: &[impl ToRedisArgs],
     ) -> Result<Value, Failure> {
         if self.asking {
-            wire.run_there(script, keys, arguments).await
+            wire.run_with_asking(script, keys, arguments).await
         } else {
             wire.run(script, keys, arguments).await
         }
@@ -133,7 +133,7 @@ impl Visit {
 
     /// Runs a script and parses its response with `read`. If `wrote` reports a write that must be
     /// durable, waits for the configured number of replicas to acknowledge it.
-    pub(in super::super) async fn run_for_certain<T>(
+    pub(in super::super) async fn run_replicated<T>(
         &self,
         (script, keys, arguments): (&Script, &[impl ToRedisArgs], &[impl ToRedisArgs]),
         read: impl FnOnce(Value) -> Result<T, Failure>,
@@ -144,18 +144,21 @@ impl Visit {
             return read(self.run(script, keys, arguments).await?);
         }
         // Boxed to keep the futures of requests without replicas small.
-        let lane = Box::pin(self.live.lane()).await?;
-        if !lane.wire.continues(&self.live.wire) {
+        let pooled = Box::pin(self.live.borrow_connection()).await?;
+        if !pooled.wire.continues(&self.live.wire) {
             // A different server now has this address, and our holds are not restored there yet.
             return Err(Failure::end_of_connection());
         }
-        let answer = read(self.run_on(&lane.wire, script, keys, arguments).await?)?;
-        lane.served();
-        let had =
-            if wrote(&answer) { lane.wire.replicated(wanted, timeout / 2).await? } else { wanted };
-        lane.give_back();
+        let response = read(self.run_on(&pooled.wire, script, keys, arguments).await?)?;
+        pooled.served();
+        let had = if wrote(&response) {
+            pooled.wire.replicated(wanted, timeout / 2).await?
+        } else {
+            wanted
+        };
+        pooled.return_to_pool();
         if had >= wanted {
-            return Ok(answer);
+            return Ok(response);
         }
         let detail = format!(
             "only {had} of the {wanted} replicas required by `replicas=` acknowledged it. Check \

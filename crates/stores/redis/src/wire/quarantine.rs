@@ -19,7 +19,7 @@ use super::failure::Failure;
 use super::value::decode;
 
 /// The keys of `life.lua`. They cannot collide with any lock's auxiliary keys.
-pub(super) const NAMES: [&str; 2] = ["leasehold:{life}", "leasehold:{life}:promotion"];
+pub(super) const LIFE_KEYS: [&str; 2] = ["leasehold:{life}", "leasehold:{life}:promotion"];
 
 /// A period in which a server loses no data, as observed by one connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,8 +32,8 @@ pub(super) struct Life {
 }
 
 impl Life {
-    pub(super) fn read(answer: Value) -> Result<(Self, Quarantine), Failure> {
-        let (left, end, began, process, history) = decode(answer)?;
+    pub(super) fn read(response: Value) -> Result<(Self, Quarantine), Failure> {
+        let (left, end, began, process, history) = decode(response)?;
         Ok((Self { process, began, history }, Quarantine::new(Duration::from_millis(left), end)))
     }
 
@@ -45,7 +45,7 @@ impl Life {
 
 #[derive(Debug)]
 pub(super) struct KnownLife {
-    pub(super) grace: Duration,
+    pub(super) quarantine_length: Duration,
     pub(super) life: Mutex<Life>,
     pub(super) quarantine: Quarantine,
 }
@@ -68,14 +68,14 @@ pub struct Quarantine {
     /// The end on this machine's clock.
     ends: Moment,
     /// The end as the server's Unix time.
-    pub(in super::super) ends_there: u64,
+    pub(in super::super) server_end_ms: u64,
 }
 
 impl Quarantine {
     /// `left` is the remaining time that the server reported.
-    pub(super) fn new(left: Duration, ends_there: u64) -> Self {
+    pub(super) fn new(left: Duration, server_end_ms: u64) -> Self {
         // Add a tenth for clock drift.
-        Self { ends: clock::now() + left * 11 / 10, ends_there }
+        Self { ends: clock::now() + left * 11 / 10, server_end_ms }
     }
 
     /// Returns the remaining time, or zero once the quarantine is over.

@@ -15,7 +15,7 @@ use super::scripts;
 
 /// All clients restore their holds at once after a crash, and the server must still respond within
 /// the timeout.
-const AT_ONCE: usize = 256;
+const MAX_CONCURRENT_RESTORES: usize = 256;
 
 /// The data needed to restore a hold.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ pub struct ForgottenHold {
 
 /// Each step may take `limit`. Earlier responses for the holds may still be in flight, but holders
 /// only act until their deadlines, which precede the end of the quarantine.
-pub(super) async fn put_back(
+pub(super) async fn restore_holds(
     wire: &Wire,
     quarantine: Quarantine,
     holds: Vec<ForgottenHold>,
@@ -35,7 +35,7 @@ pub(super) async fn put_back(
 ) -> Result<(), Failure> {
     // The first request also loads the script.
     let (first, others) = holds.split_at(holds.len().min(1));
-    for some in iter::once(first).chain(others.chunks(AT_ONCE)) {
+    for some in iter::once(first).chain(others.chunks(MAX_CONCURRENT_RESTORES)) {
         let back = try_join_all(some.iter().map(|hold| reclaim(wire, quarantine, hold)));
         within(limit, back).await?;
     }
@@ -48,7 +48,7 @@ async fn reclaim(wire: &Wire, quarantine: Quarantine, hold: &ForgottenHold) -> R
         claim.id.to_hex(),
         terms.millis(),
         fence.get().to_string(),
-        quarantine.ends_there.to_string(),
+        quarantine.server_end_ms.to_string(),
         keys::tail(terms.channel(), terms.owner(), &claim.note),
         claim.units().to_string(),
         claim.limit().to_string(),
@@ -76,11 +76,11 @@ mod tests {
         let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
         let claim = Claim::exclusive(id, key, Note::default());
         // In 1970, and in 2255.
-        for (ends_there, exists) in [(1, "0"), (9_000_000_000_000, "1")] {
+        for (server_end_ms, exists) in [(1, "0"), (9_000_000_000_000, "1")] {
             let (terms, claim) = (terms.clone(), claim.clone());
             let hold = ForgottenHold { terms, claim, fence: Fence::new(7) };
-            let quarantine = Quarantine::new(Duration::ZERO, ends_there);
-            put_back(&wire, quarantine, vec![hold], ttl).await.unwrap();
+            let quarantine = Quarantine::new(Duration::ZERO, server_end_ms);
+            restore_holds(&wire, quarantine, vec![hold], ttl).await.unwrap();
             assert_eq!(server.cli(&["EXISTS", "k"]), exists);
         }
     }

@@ -19,7 +19,7 @@ use super::value::field;
 
 /// Requests within this interval share one `HELLO`, which keeps the check cheap for a busy client.
 /// A failover loses such recent grants anyway.
-const SHARED_FOR: Duration = Duration::from_millis(10);
+const ROLE_CACHE_TTL: Duration = Duration::from_millis(10);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -43,7 +43,7 @@ impl Role {
     }
 
     /// Why a server with this role must not be used. `None` for a primary.
-    pub(super) fn refusal(&self) -> Option<Failure> {
+    pub(super) fn rejection(&self) -> Option<Failure> {
         match self {
             Self::Primary => None,
             Self::Replica => Some(Failure::of_replica()),
@@ -60,34 +60,34 @@ impl Role {
 }
 
 /// `None` if the server did not report its role.
-type RoleAnswer = Shared<BoxFuture<'static, Option<Role>>>;
+type RoleQuery = Shared<BoxFuture<'static, Option<Role>>>;
 
 /// The latest role query and when it was sent.
 #[derive(Debug)]
-pub(super) struct RoleCheck(Mutex<(Moment, RoleAnswer)>);
+pub(super) struct RoleCheck(Mutex<(Moment, RoleQuery)>);
 
 impl RoleCheck {
     pub(super) fn new(hello: &Value) -> Self {
-        let answer = ready(Some(Role::in_hello(hello))).boxed().shared();
+        let response = ready(Some(Role::in_hello(hello))).boxed().shared();
         // `peek` only returns a result after a poll.
-        answer.clone().now_or_never();
-        Self(Mutex::new((clock::now(), answer)))
+        response.clone().now_or_never();
+        Self(Mutex::new((clock::now(), response)))
     }
 
     /// Poll this together with a request, so that they share a round trip. If the connection fails,
     /// the request reports why.
-    pub(super) fn ask(&self, connection: &MultiplexedConnection) -> RoleAnswer {
+    pub(super) fn query(&self, connection: &MultiplexedConnection) -> RoleQuery {
         let (mut last, now) = (self.0.lock(), clock::now());
         // Never recheck a server with another role, because it would execute the request that
         // accompanies the check.
-        let is_refused = matches!(last.1.peek(), Some(Some(Role::Other(_))));
-        if !is_refused && now.since(last.0) >= SHARED_FOR {
+        let is_rejected = matches!(last.1.peek(), Some(Some(Role::Other(_))));
+        if !is_rejected && now.since(last.0) >= ROLE_CACHE_TTL {
             let mut connection = connection.clone();
-            let asking = async move {
+            let query = async move {
                 let hello = connection.send_packed_command(cmd("HELLO").arg(3)).await;
                 hello.and_then(Value::extract_error).ok().as_ref().map(Role::in_hello)
             };
-            *last = (now, asking.boxed().shared());
+            *last = (now, query.boxed().shared());
         }
         last.1.clone()
     }

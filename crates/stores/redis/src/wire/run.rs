@@ -14,7 +14,7 @@ use super::quarantine::{self, KnownLife, Life, Quarantine};
 use super::scripts::{self, Form, Script};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum By {
+enum EvalBy {
     Hash,
     Text,
 }
@@ -36,16 +36,16 @@ impl Wire {
     }
 
     /// Reads the server's life, and starts a new one if this is its first client.
-    pub(super) async fn meet_life(
+    pub(super) async fn read_life(
         &self,
-        grace: Duration,
+        quarantine_length: Duration,
         is_local: bool,
     ) -> Result<KnownLife, Failure> {
-        let arguments = [grace.as_millis().to_string(), u8::from(is_local).to_string()];
-        let (script, keys) = (&scripts::LIFE.source(Form::Plain).text, &quarantine::NAMES);
-        let answer = self.send(call("EVAL", script, keys, &arguments)).await?;
-        let (life, quarantine) = Life::read(answer)?;
-        Ok(KnownLife { grace, life: Mutex::new(life), quarantine })
+        let arguments = [quarantine_length.as_millis().to_string(), u8::from(is_local).to_string()];
+        let (script, keys) = (&scripts::LIFE.source(Form::Plain).text, &quarantine::LIFE_KEYS);
+        let response = self.send(call("EVAL", script, keys, &arguments)).await?;
+        let (life, quarantine) = Life::read(response)?;
+        Ok(KnownLife { quarantine_length, life: Mutex::new(life), quarantine })
     }
 
     /// Loads all scripts, unless an earlier connection has. Failures are ignored, because a missing
@@ -83,32 +83,34 @@ impl Wire {
         arguments: &[impl ToRedisArgs],
         may: impl Fn() -> Result<(), Failure>,
     ) -> Result<Value, Failure> {
-        let mut by = By::Hash;
+        let mut by = EvalBy::Hash;
         loop {
             may()?;
             let life = self.life();
             let source = script.source(match (&life, self.quarantine()) {
                 (None, _) => Form::Plain,
                 (Some(_), None) => Form::Guarded,
-                (Some(_), Some(_)) => Form::Careful,
+                (Some(_), Some(_)) => Form::Quarantined,
             });
             let mut request = match by {
-                By::Hash => call("EVALSHA", &source.hash, keys, arguments),
-                By::Text => call("EVAL", &source.text, keys, arguments),
+                EvalBy::Hash => call("EVALSHA", &source.hash, keys, arguments),
+                EvalBy::Text => call("EVAL", &source.text, keys, arguments),
             };
             if let Some(life) = &life {
                 request.arg(&life.history).arg(life.began);
             }
             match self.send_to_primary(request).await? {
-                Ok(answer) => {
+                Ok(response) => {
                     self.served.store(true, Ordering::Relaxed);
-                    return Ok(answer);
+                    return Ok(response);
                 }
-                Err(error) if by == By::Hash && error.code() == Some("NOSCRIPT") => by = By::Text,
-                Err(error) => match (self.failed(&error), self.life.as_ref().zip(life)) {
+                Err(error) if by == EvalBy::Hash && error.code() == Some("NOSCRIPT") => {
+                    by = EvalBy::Text
+                }
+                Err(error) => match (self.classify_error(&error), self.life.as_ref().zip(life)) {
                     // Boxed to keep the futures of other requests small.
                     (failure, Some((known, sent))) if failure.is_new_life() => {
-                        Box::pin(self.look_again(known, &sent)).await?;
+                        Box::pin(self.recheck_life(known, &sent)).await?;
                     }
                     (failure, _) => return Err(failure),
                 },
@@ -118,9 +120,12 @@ impl Wire {
 
     /// Called after a script found that the life differs from `sent`. Succeeds on a false alarm,
     /// since the history also changes when a server gets its first replica.
-    async fn look_again(&self, known: &KnownLife, sent: &Life) -> Result<(), Failure> {
+    async fn recheck_life(&self, known: &KnownLife, sent: &Life) -> Result<(), Failure> {
         // The caller's request had no effect, whatever happens to this one.
-        let met = self.meet_life(known.grace, false).await.map_err(|_| Failure::new_life())?;
+        let met = self
+            .read_life(known.quarantine_length, false)
+            .await
+            .map_err(|_| Failure::new_life())?;
         let life = met.life.into_inner();
         if !life.continues(sent) {
             return Err(Failure::new_life());
@@ -135,7 +140,7 @@ impl Wire {
     }
 
     /// Runs a script on the node that is importing the keys' slot.
-    pub(super) async fn run_there(
+    pub(super) async fn run_with_asking(
         &self,
         script: &Script,
         keys: &[impl ToRedisArgs],
@@ -150,10 +155,10 @@ impl Wire {
             keys,
             arguments,
         ));
-        let answers = self.connection.clone().send_packed_commands(&both, 0, 2).await;
-        match answers.map_err(|error| self.failed(&error))?.pop() {
-            Some(Value::ServerError(error)) => Err(self.failed(&error.into())),
-            Some(answer) => Ok(answer),
+        let responses = self.connection.clone().send_packed_commands(&both, 0, 2).await;
+        match responses.map_err(|error| self.classify_error(&error))?.pop() {
+            Some(Value::ServerError(error)) => Err(self.classify_error(&error.into())),
+            Some(response) => Ok(response),
             None => Err(Failure::strange_answer()),
         }
     }

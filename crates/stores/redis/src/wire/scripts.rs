@@ -16,7 +16,7 @@ pub(super) enum Form {
     /// First checks that the server's life is unchanged.
     Guarded,
     /// Like `Guarded`, but grants nothing. Used during a quarantine.
-    Careful,
+    Quarantined,
 }
 
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Script {
             let (guard, grants) = match form {
                 Form::Plain => ("", true),
                 Form::Guarded => (GUARD, true),
-                Form::Careful => (GUARD, false),
+                Form::Quarantined => (GUARD, false),
             };
             Source::new(format!("{guard}local GRANTS = {grants}\n{}", self.body))
         })

@@ -16,16 +16,16 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::{Address, Config, Location};
 use super::failure::{Failure, FailureExt as _};
-use super::lanes::Lanes;
 use super::link::{PushMessage, Wire};
 use super::live::{Listener, Live};
+use super::pool::ConnectionPool;
 use super::reclaim;
 use super::sentinel::SentinelWatch;
 
-pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;
+pub(super) type SearchFlight = Flight<Result<Arc<Live>, Failure>>;
 
-pub(super) trait Seeker: Send + Sync {
-    fn searched(&self, found: &Result<Arc<Live>, Failure>);
+pub(super) trait SearchOwner: Send + Sync {
+    fn on_search_finished(&self, found: &Result<Arc<Live>, Failure>);
 
     /// Called when a connection has closed or must be abandoned.
     fn ended(self: Arc<Self>, number: u64);
@@ -37,7 +37,7 @@ pub(super) struct Search {
     pub(super) inbox: Arc<dyn Listener>,
     pub(super) pace: Pace,
     last_failure: Mutex<Option<Failure>>,
-    made: AtomicU64,
+    next_number: AtomicU64,
     /// Whether connecting is taking unusually long.
     silent: AtomicBool,
     last_primary: Mutex<Option<Address>>,
@@ -52,7 +52,7 @@ impl Search {
             pace: inbox.pace(),
             last_failure: Mutex::default(),
             inbox,
-            made: AtomicU64::new(0),
+            next_number: AtomicU64::new(0),
             silent: AtomicBool::new(false),
             last_primary: Mutex::default(),
             epoch: Arc::default(),
@@ -62,17 +62,17 @@ impl Search {
         self.silent.load(Ordering::Acquire)
     }
 
-    pub(super) fn patience(&self) -> Duration {
-        self.inbox.stake().patience(self.config.timeout)
+    pub(super) fn response_timeout(&self) -> Duration {
+        self.inbox.stake().response_timeout(self.config.timeout)
     }
 
     /// The search is cancelled once nothing refers to its result.
-    pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn Seeker>) -> Found {
+    pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn SearchOwner>) -> SearchFlight {
         let search = Arc::clone(self);
         flight::begin(async move {
-            let found = search.find_in_turn(&connection).await;
+            let found = search.find_after_backoff(&connection).await;
             if let Some(connection) = connection.upgrade() {
-                connection.searched(&found);
+                connection.on_search_finished(&found);
             }
             found
         })
@@ -80,8 +80,11 @@ impl Search {
 
     /// If the backoff is long, returns the previous failure instead, so that callers get it before
     /// they time out.
-    async fn find_in_turn(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
-        if !self.pace.turn(self.patience() / 2).await {
+    async fn find_after_backoff(
+        &self,
+        connection: &Weak<dyn SearchOwner>,
+    ) -> Result<Arc<Live>, Failure> {
+        if !self.pace.turn(self.response_timeout() / 2).await {
             return Err(self.last_failure.lock().clone().unwrap_or_else(Failure::paused));
         }
         let found = self.find(connection).await;
@@ -95,22 +98,22 @@ impl Search {
     }
 
     /// Connects within the timeout, and then restores any holds that the server lost.
-    async fn find(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
+    async fn find(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
         let limit = self.config.timeout;
         let raced = tokio::time::timeout(limit, self.race(connection)).await;
-        let live =
-            raced.unwrap_or_else(|_| Err(self.located(self.config.login.unanswered(limit))))?;
+        let live = raced
+            .unwrap_or_else(|_| Err(self.with_address(self.config.login.unanswered(limit))))?;
         if let Some(quarantine) = live.wire.quarantine() {
             metrics::quarantined(quarantine.left());
             // A client may have 100,000 holds, so the timeout applies per step.
-            reclaim::put_back(&live.wire, quarantine, self.inbox.held(), limit).await?;
+            reclaim::restore_holds(&live.wire, quarantine, self.inbox.held(), limit).await?;
         }
         Ok(live)
     }
 
     /// In containers, sentinels and nodes often announce addresses that the client cannot reach, so
     /// the error names the address if the URL may not contain it.
-    pub(super) fn located(&self, failure: Failure) -> Failure {
+    pub(super) fn with_address(&self, failure: Failure) -> Failure {
         match &self.config.place {
             Location::Sentinels(_) => match &*self.last_primary.lock() {
                 Some(primary) => failure.of(&format!("the sentinels report {primary}")),
@@ -123,10 +126,10 @@ impl Search {
 
     /// Returns the result of the first attempt to finish. An attempt can stall because of lost
     /// packets or a slow server, so more attempts are started alongside it.
-    async fn race(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
+    async fn race(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
         let mut attempts = FuturesUnordered::new();
-        let patience = self.patience();
-        let mut pause = patience;
+        let response_timeout = self.response_timeout();
+        let mut pause = response_timeout;
         loop {
             attempts.push(self.attempt(connection));
             if let Ok(Some(found)) = tokio::time::timeout(pause, attempts.next()).await {
@@ -135,7 +138,7 @@ impl Search {
             }
             self.silent.store(true, Ordering::Release);
             // Back off, to avoid flooding a hung server with connections.
-            pause = (pause * 2).min(patience * 4);
+            pause = (pause * 2).min(response_timeout * 4);
         }
     }
 
@@ -155,13 +158,13 @@ impl Search {
         }
     }
 
-    async fn attempt(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
-        let patience = self.patience().min(self.config.timeout / 2);
-        let number = self.made.fetch_add(1, Ordering::Relaxed);
+    async fn attempt(&self, connection: &Weak<dyn SearchOwner>) -> Result<Arc<Live>, Failure> {
+        let response_timeout = self.response_timeout().min(self.config.timeout / 2);
+        let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let mut config = self.config.clone();
         let mut sentinels = match &self.config.place {
             Location::Sentinels(each) => {
-                Some(SentinelWatch::new(each.clone(), patience, Arc::clone(&self.epoch)))
+                Some(SentinelWatch::new(each.clone(), response_timeout, Arc::clone(&self.epoch)))
             }
             _ => None,
         };
@@ -170,10 +173,13 @@ impl Search {
         }
         let channels: Vec<String> = self.inbox.channels().into_iter().collect();
         let subscribed = Arc::new(Mutex::new(HashSet::new()));
-        let over = Arc::new(AtomicBool::new(false));
+        let closed = Arc::new(AtomicBool::new(false));
         let (inbox, confirmed) = (Arc::clone(&self.inbox), Arc::clone(&subscribed));
-        let end =
-            ConnectionEnd { number, over: Arc::clone(&over), connection: Weak::clone(connection) };
+        let end = ConnectionEnd {
+            number,
+            closed: Arc::clone(&closed),
+            connection: Weak::clone(connection),
+        };
         let heard = move |heard: PushMessage<'_>| match heard {
             PushMessage::Message { channel, text } => inbox.message(channel, text),
             PushMessage::Subscribed(channel) => {
@@ -186,11 +192,11 @@ impl Search {
         };
         let ended = {
             let end = end.clone();
-            move || end.comes()
+            move || end.trigger()
         };
         let wire = Wire::connect(&config, &channels, heard, ended).await;
-        let wire = wire.map_err(|failure| self.located(failure))?;
-        let silent = end.clone().after(wire.silent(self.config.timeout, {
+        let wire = wire.map_err(|failure| self.with_address(failure))?;
+        let silent = end.clone().after(wire.until_unresponsive(self.config.timeout, {
             let inbox = Arc::clone(&self.inbox);
             move || inbox.stake()
         }));
@@ -198,8 +204,8 @@ impl Search {
         if let (Location::Primary(primary), Some(sentinels)) = (&config.place, sentinels) {
             // After a failover, the old primary may still be running, cut off from the sentinels,
             // and granting the same locks as the new one. This task disconnects from it.
-            let look_again = self.inbox.stake().look_again();
-            watches.push(end.after(sentinels.moved(primary.clone(), look_again)));
+            let poll_interval = self.inbox.stake().poll_interval();
+            watches.push(end.after(sentinels.moved(primary.clone(), poll_interval)));
         }
         let replaced = CancellationToken::new();
         Ok(Arc::new(Live {
@@ -207,9 +213,9 @@ impl Search {
             number,
             subscribed,
             subscribing: 0.into(),
-            lanes: Lanes::new(self.inbox.pace()),
+            pool: ConnectionPool::new(self.inbox.pace()),
             config,
-            over,
+            closed,
             replaced,
             _watches: watches,
         }))
@@ -220,13 +226,13 @@ impl Search {
 #[derive(Debug, Clone)]
 struct ConnectionEnd {
     number: u64,
-    over: Arc<AtomicBool>,
-    connection: Weak<dyn Seeker>,
+    closed: Arc<AtomicBool>,
+    connection: Weak<dyn SearchOwner>,
 }
 
 impl ConnectionEnd {
-    fn comes(&self) {
-        self.over.store(true, Ordering::Release);
+    fn trigger(&self) {
+        self.closed.store(true, Ordering::Release);
         if let Some(connection) = self.connection.upgrade() {
             connection.ended(self.number);
         }
@@ -235,7 +241,7 @@ impl ConnectionEnd {
     fn after(self, sign: impl Future<Output = ()> + Send + 'static) -> AbortOnDropHandle<()> {
         AbortOnDropHandle::new(tokio::spawn(async move {
             sign.await;
-            self.comes();
+            self.trigger();
         }))
     }
 }

@@ -18,91 +18,101 @@ use tokio::sync::Notify;
 
 use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
-use super::link::{Named, PushMessage, Wire};
+use super::link::{PushMessage, ReportedPrimary, Wire};
 
-const SWITCHED: &str = "+switch-master";
+const FAILOVER_CHANNEL: &str = "+switch-master";
 
-const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 /// A client's connections to the sentinels, each subscribed to failover announcements.
 #[derive(Debug)]
 pub(super) struct SentinelWatch {
     sentinels: Sentinels,
-    patience: Duration,
+    response_timeout: Duration,
     /// Each sentinel's connection is opened lazily.
-    kept: Vec<Option<Wire>>,
-    told: Arc<Notify>,
+    cached: Vec<Option<Wire>>,
+    announced: Arc<Notify>,
     /// The last accepted epoch, shared by all of the store handle's connections.
     epoch: Arc<AtomicU64>,
 }
 
 impl SentinelWatch {
-    pub(super) fn new(sentinels: Sentinels, patience: Duration, epoch: Arc<AtomicU64>) -> Self {
-        let kept = sentinels.each.iter().map(|_| None).collect();
-        Self { sentinels, patience, kept, told: Arc::default(), epoch }
+    pub(super) fn new(
+        sentinels: Sentinels,
+        response_timeout: Duration,
+        epoch: Arc<AtomicU64>,
+    ) -> Self {
+        let cached = sentinels.each.iter().map(|_| None).collect();
+        Self { sentinels, response_timeout, cached, announced: Arc::default(), epoch }
     }
 
-    /// An unresponsive sentinel delays this by `patience`, unless a majority responds.
+    /// An unresponsive sentinel delays this by `response_timeout`, unless a majority responds.
     pub(super) async fn primary(&mut self) -> Result<Address, Failure> {
         let epoch = Arc::clone(&self.epoch);
-        newest(&mut self.ask(), &epoch).await
+        newest(&mut self.query_all(), &epoch).await
     }
 
     /// Resolves when `primary` is no longer the primary. Announcements can be lost with their
-    /// connection, so the sentinels are also polled every `look_again`.
-    pub(super) async fn moved(mut self, primary: Address, look_again: Duration) {
-        let (told, epoch) = (Arc::clone(&self.told), Arc::clone(&self.epoch));
-        let mut backoff = random::backoff(RETRY);
+    /// connection, so the sentinels are also polled every `poll_interval`.
+    pub(super) async fn moved(mut self, primary: Address, poll_interval: Duration) {
+        let (announced, epoch) = (Arc::clone(&self.announced), Arc::clone(&self.epoch));
+        let mut backoff = random::backoff(RETRY_BACKOFF);
         loop {
-            let mut asked = self.ask();
-            let pause = match newest(&mut asked, &epoch).await {
+            let mut queries = self.query_all();
+            let pause = match newest(&mut queries, &epoch).await {
                 Ok(now) if now != primary => return,
                 Ok(_) => {
                     backoff.reset();
-                    look_again
+                    poll_interval
                 }
                 Err(_) => backoff.next_wait(),
             };
             // Let slower sentinels finish connecting, so that their connections are kept too.
             let others = async {
-                while asked.next().await.is_some() {}
+                while queries.next().await.is_some() {}
                 std::future::pending::<()>().await;
             };
             tokio::select! {
-                () = told.notified() => {}
+                () = announced.notified() => {}
                 () = tokio::time::sleep(pause) => {}
                 () = others => {}
             }
         }
     }
 
-    fn ask(&mut self) -> FuturesUnordered<impl Future<Output = Result<Named, Failure>>> {
-        let (group, told, patience) = (&self.sentinels.group, &self.told, self.patience);
-        let each = self.sentinels.each.iter().zip(&mut self.kept);
-        let asked = each.map(move |(sentinel, kept)| {
-            within(patience, async move {
-                let wire = match kept.take() {
-                    Some(wire) if !wire.has_ended() && wire.unanswered() < patience => wire,
-                    _ => connect(sentinel, told).await?,
+    fn query_all(
+        &mut self,
+    ) -> FuturesUnordered<impl Future<Output = Result<ReportedPrimary, Failure>>> {
+        let (group, announced, response_timeout) =
+            (&self.sentinels.group, &self.announced, self.response_timeout);
+        let each = self.sentinels.each.iter().zip(&mut self.cached);
+        let queries = each.map(move |(sentinel, cached)| {
+            within(response_timeout, async move {
+                let wire = match cached.take() {
+                    Some(wire) if !wire.has_ended() && wire.pending_for() < response_timeout => {
+                        wire
+                    }
+                    _ => connect(sentinel, announced).await?,
                 };
-                let wire = kept.insert(wire);
+                let wire = cached.insert(wire);
                 // Subscribing again is harmless, and the query works even if subscribing is denied.
-                let (_, named) = futures::join!(wire.subscribe(SWITCHED), wire.named(group));
-                named
+                let (_, reported) =
+                    futures::join!(wire.subscribe(FAILOVER_CHANNEL), wire.query_primary(group));
+                reported
             })
         });
-        asked.collect()
+        queries.collect()
     }
 }
 
-async fn connect(sentinel: &Config, told: &Arc<Notify>) -> Result<Wire, Failure> {
-    let told = Arc::clone(told);
-    let heard = move |message: PushMessage<'_>| {
+async fn connect(sentinel: &Config, announced: &Arc<Notify>) -> Result<Wire, Failure> {
+    let announced = Arc::clone(announced);
+    let on_push = move |message: PushMessage<'_>| {
         if matches!(message, PushMessage::Message { .. }) {
-            told.notify_one();
+            announced.notify_one();
         }
     };
-    Wire::connect(sentinel, &[], heard, || {}).await
+    Wire::connect(sentinel, &[], on_push, || {}).await
 }
 
 /// Returns the newest primary that a majority reports. `epoch` is the last accepted epoch.
@@ -111,34 +121,35 @@ async fn connect(sentinel: &Config, told: &Arc<Notify>) -> Result<Wire, Failure>
 /// than the last one is therefore accepted only if a majority responds and no response is newer. It
 /// must be accepted then, because epochs restart at 0 when an operator recreates the sentinels.
 async fn newest(
-    asked: &mut FuturesUnordered<impl Future<Output = Result<Named, Failure>>>,
+    queries: &mut FuturesUnordered<impl Future<Output = Result<ReportedPrimary, Failure>>>,
     epoch: &AtomicU64,
 ) -> Result<Address, Failure> {
-    let (sentinels, last) = (asked.len(), epoch.load(Ordering::Relaxed));
-    let (mut newest, mut answers, mut failures) = (None::<Named>, 0, Vec::new());
-    while (answers < majority(sentinels)
+    let (sentinels, last) = (queries.len(), epoch.load(Ordering::Relaxed));
+    let (mut newest, mut responses, mut failures) = (None::<ReportedPrimary>, 0, Vec::new());
+    while (responses < majority(sentinels)
         || newest.as_ref().is_some_and(|newest| newest.epoch < last))
-        && let Some(answer) = asked.next().await
+        && let Some(response) = queries.next().await
     {
-        match answer {
-            Ok(named) => {
-                answers += 1;
-                if newest.as_ref().is_none_or(|newest| named.epoch > newest.epoch) {
-                    newest = Some(named);
+        match response {
+            Ok(reported) => {
+                responses += 1;
+                if newest.as_ref().is_none_or(|newest| reported.epoch > newest.epoch) {
+                    newest = Some(reported);
                 }
             }
             Err(why) => failures.push(why),
         }
     }
     match (newest, Failure::of_several(failures, sentinels)) {
-        (Some(named), _) if named.epoch < last && answers < majority(sentinels) => {
+        (Some(reported), _) if reported.epoch < last && responses < majority(sentinels) => {
             let detail = "the reachable sentinels do not know about the latest failover";
             Err(Failure::new(ErrorKind::Unavailable, detail))
         }
-        (Some(named), _) => {
+        (Some(reported), _) => {
             // Do not overwrite a newer epoch from another connection.
-            let _ = epoch.compare_exchange(last, named.epoch, Ordering::Relaxed, Ordering::Relaxed);
-            Ok(Address::Tcp(named.server))
+            let _ =
+                epoch.compare_exchange(last, reported.epoch, Ordering::Relaxed, Ordering::Relaxed);
+            Ok(Address::Tcp(reported.server))
         }
         (None, Some(failure)) => Err(failure.of("no sentinel could identify the primary")),
         (None, None) => Err(Failure::new(ErrorKind::Invalid, "the URL lists no sentinel")),
@@ -158,19 +169,31 @@ mod tests {
     async fn a_minority_does_not_lead_back_to_an_old_primary() {
         let last = AtomicU64::new(0);
         let server = |port| Member { host: "localhost".to_owned(), port };
-        let named = |epoch, port| Ok(Named { epoch, server: server(port) });
+        let reported = |epoch, port| Ok(ReportedPrimary { epoch, server: server(port) });
         let away = || Err(Failure::unanswered(Duration::ZERO));
-        let ask = async |answers: [Result<Named, Failure>; 3]| {
-            let answers = answers.map(std::future::ready);
-            let mut asked: FuturesUnordered<_> = answers.into_iter().collect();
-            newest(&mut asked, &last).await.ok()
+        let query_all = async |responses: [Result<ReportedPrimary, Failure>; 3]| {
+            let responses = responses.map(std::future::ready);
+            let mut queries: FuturesUnordered<_> = responses.into_iter().collect();
+            newest(&mut queries, &last).await.ok()
         };
         let [old, new] = [1, 2].map(|port| Some(Address::Tcp(server(port))));
-        assert_eq!(ask([named(7, 1), named(8, 2), away()]).await, new);
-        assert_eq!(ask([named(7, 1), away(), away()]).await, None, "it was away");
-        assert_eq!(ask([named(7, 1), named(7, 1), named(8, 2)]).await, new, "two were away");
-        assert_eq!(ask([named(7, 1), named(7, 1), away()]).await, old, "a majority decides");
-        assert_eq!(ask([named(7, 1), away(), away()]).await, old, "it agrees with the majority");
+        assert_eq!(query_all([reported(7, 1), reported(8, 2), away()]).await, new);
+        assert_eq!(query_all([reported(7, 1), away(), away()]).await, None, "it was away");
+        assert_eq!(
+            query_all([reported(7, 1), reported(7, 1), reported(8, 2)]).await,
+            new,
+            "two were away"
+        );
+        assert_eq!(
+            query_all([reported(7, 1), reported(7, 1), away()]).await,
+            old,
+            "a majority decides"
+        );
+        assert_eq!(
+            query_all([reported(7, 1), away(), away()]).await,
+            old,
+            "it agrees with the majority"
+        );
     }
 
     /// Clients must not reconnect to every sentinel on each poll.
@@ -184,9 +207,9 @@ mod tests {
         let connections = || servers.counted("total_connections_received");
         let before = connections();
         for _ in 0..ROUNDS {
-            let mut asked = watch.ask();
-            while let Some(answer) = asked.next().await {
-                answer.unwrap();
+            let mut queries = watch.query_all();
+            while let Some(response) = queries.next().await {
+                response.unwrap();
             }
         }
         // Reading the counter also opens connections.

@@ -10,7 +10,7 @@ use super::value::{decode, fact};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in super::super) struct Topology {
     /// A node considers the cluster down if it is cut off from most primaries.
-    works: bool,
+    is_up: bool,
     /// The highest configuration epoch that the node has seen. Taking over slots starts a new
     /// epoch.
     epoch: u64,
@@ -20,15 +20,15 @@ pub(in super::super) struct Topology {
 
 impl Topology {
     pub(in super::super) fn read(info: &str, slots: Value) -> Option<Self> {
-        let works = fact(info, "cluster_state") == Some("ok");
+        let is_up = fact(info, "cluster_state") == Some("ok");
         let epoch = fact(info, "cluster_current_epoch")?.parse().ok()?;
         let Value::Array(slots) = slots else { return None };
         let ranges = slots.into_iter().map(range).collect::<Option<_>>()?;
-        Some(Self { works, epoch, ranges })
+        Some(Self { is_up, epoch, ranges })
     }
 
     pub(in super::super) fn is_newer_than(&self, other: &Self) -> bool {
-        (self.works, self.epoch) > (other.works, other.epoch)
+        (self.is_up, self.epoch) > (other.is_up, other.epoch)
     }
 
     pub(in super::super) fn serving(&self, slot: u16) -> Option<&Member> {
@@ -62,16 +62,16 @@ impl Topology {
     }
 
     /// `host` is the queried node's host.
-    pub(in super::super) fn asked_at(mut self, host: &str) -> Self {
+    pub(in super::super) fn with_default_host(mut self, host: &str) -> Self {
         for (_, node) in self.ranges.values_mut() {
-            *node = named_at(host, node);
+            *node = resolve_host(host, node);
         }
         self
     }
 }
 
 /// A node that does not know its own address reports an empty host, which stands for `host`.
-pub(in super::super) fn named_at(host: &str, node: &Member) -> Member {
+pub(in super::super) fn resolve_host(host: &str, node: &Member) -> Member {
     let host = if node.host.is_empty() { host } else { &node.host };
     Member { host: host.to_owned(), port: node.port }
 }
@@ -80,7 +80,7 @@ pub(in super::super) fn named_at(host: &str, node: &Member) -> Member {
 fn range(value: Value) -> Option<(u16, (u16, Member))> {
     let Value::Array(fields) = value else { return None };
     let mut fields = fields.into_iter();
-    let (first, last) = (small(&fields.next()?)?, small(&fields.next()?)?);
+    let (first, last) = (to_u16(&fields.next()?)?, to_u16(&fields.next()?)?);
     let Value::Array(node) = fields.next()? else { return None };
     let mut node = node.into_iter();
     let host = match node.next()? {
@@ -88,11 +88,11 @@ fn range(value: Value) -> Option<(u16, (u16, Member))> {
         // "?" means that the node should announce a host name but has none.
         host => decode::<String>(host).ok().filter(|host| host != "?").unwrap_or_default(),
     };
-    Some((last, (first, Member { host, port: small(&node.next()?)? })))
+    Some((last, (first, Member { host, port: to_u16(&node.next()?)? })))
 }
 
 /// The driver's own conversion would silently truncate.
-fn small(value: &Value) -> Option<u16> {
+fn to_u16(value: &Value) -> Option<u16> {
     match value {
         Value::Int(number) => u16::try_from(*number).ok(),
         _ => None,
@@ -119,7 +119,7 @@ mod tests {
     fn two() -> Topology {
         let slots = vec![served(0, 8191, text("a"), 1), served(8193, 16383, Value::Nil, 2)];
         let info = "cluster_state:ok\r\ncluster_current_epoch:7\r\n";
-        Topology::read(info, Value::Array(slots)).unwrap().asked_at("b")
+        Topology::read(info, Value::Array(slots)).unwrap().with_default_host("b")
     }
 
     #[test]
@@ -153,7 +153,7 @@ mod tests {
     #[test]
     fn a_working_node_counts_first_and_then_the_newest() {
         let [old, mut cut_off, mut newer] = [two(), two(), two()];
-        (cut_off.works, cut_off.epoch) = (false, 9);
+        (cut_off.is_up, cut_off.epoch) = (false, 9);
         newer.epoch = 8;
         assert!(newer.is_newer_than(&old) && !old.is_newer_than(&newer));
         assert!(old.is_newer_than(&cut_off) && !old.is_newer_than(&old));

@@ -9,10 +9,10 @@ use super::super::config::{Config, Location};
 use super::failure::{Failure, FailureExt as _, Redirect};
 
 /// The scripts need `SET … PXAT`.
-pub(super) const OLDEST: (u32, u32) = (6, 2);
+pub(super) const MIN_VERSION: (u32, u32) = (6, 2);
 
 /// The server's message may echo the password, so it is not passed on.
-pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
+pub(super) fn classify_handshake_error(error: RedisError, place: &Location) -> Failure {
     match (error.code(), error.kind()) {
         (Some("NOPERM"), _) => Failure::forbidden("the server's ACL forbids part of the login"),
         // The driver keeps only the message of a SELECT error, not its code.
@@ -34,7 +34,7 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
             "the server is in protected mode and only accepts local connections. Set a password \
              on it",
         ),
-        (Some("LOADING" | "MASTERDOWN"), _) => failed(&error),
+        (Some("LOADING" | "MASTERDOWN"), _) => classify_error(&error),
         (Some(_), _) if error.detail().is_some_and(|detail| detail.contains("DB index")) => {
             Failure::new(ErrorKind::Invalid, "the server has no database with that number")
         }
@@ -45,7 +45,9 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
                           maxclients";
             Failure::new(ErrorKind::Unavailable, detail)
         }
-        (Some(_), _) if is_unknown_command(&error) || is_missing(&error) => lacks_hello(),
+        (Some(_), _) if is_unknown_command(&error) || is_unsupported_command(&error) => {
+            lacks_hello()
+        }
         (Some(code), _) => Failure::new(
             ErrorKind::Unavailable,
             format!("the server rejected the connection with {}", code.escape_debug()),
@@ -76,7 +78,7 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
 /// Managed services and proxies often use the generic code, as in Azure's `ERR WRONGPASS …`. Only
 /// the start of the message is compared, because the rest may quote a key.
 pub(super) fn is_failed_login(error: &RedisError) -> bool {
-    const SIGNS: [&str; 9] = [
+    const PATTERNS: [&str; 9] = [
         "wrongpass",
         "auth failed",
         "token expired",
@@ -93,7 +95,7 @@ pub(super) fn is_failed_login(error: &RedisError) -> bool {
     };
     let text = text.unwrap_or_default().trim_start_matches('-').to_ascii_lowercase();
     error.kind() == DriverErrorKind::AuthenticationFailed
-        || SIGNS.into_iter().any(|sign| text.starts_with(sign))
+        || PATTERNS.into_iter().any(|sign| text.starts_with(sign))
 }
 
 /// The server or a proxy rejected the first command. The response does not say which.
@@ -102,15 +104,15 @@ pub(super) fn lacks_hello() -> Failure {
         "the server rejected `HELLO 3`, which starts the RESP3 protocol. If it is a proxy such as \
          Envoy or twemproxy, connect directly to the server. Otherwise it is older than {}.{}, or \
          the command was disabled",
-        OLDEST.0, OLDEST.1
+        MIN_VERSION.0, MIN_VERSION.1
     );
     Failure::new(ErrorKind::Unsupported, detail)
 }
 
-pub(super) fn failed(error: &RedisError) -> Failure {
+pub(super) fn classify_error(error: &RedisError) -> Failure {
     let detail = error.detail().unwrap_or_default();
     let code = match error.code() {
-        Some("ERR") => wrapped(detail),
+        Some("ERR") => wrapped_code(detail),
         code => code.unwrap_or_default(),
     };
     // These errors are raised before any write, because a script that has started writing is
@@ -181,36 +183,36 @@ pub(super) fn failed(error: &RedisError) -> Failure {
 
 fn unrecognized(code: &str, error: &RedisError) -> Failure {
     let detail = error.detail().unwrap_or_default();
-    let said = harmless(code, detail);
-    let cure = if code == "ERR" && is_fault_of_script(detail) {
+    let said = sanitize(code, detail);
+    let advice = if code == "ERR" && is_permanent_script_error(detail) {
         "leasehold's script cannot run there: either the server is not fully compatible \
          with Redis, or another program wrote under `leasehold:`. Use Redis or Valkey, \
          and stop any such program"
-    } else if is_missing(error) {
+    } else if is_unsupported_command(error) {
         "it lacks a command that leasehold needs. If it is a proxy, connect directly to \
          the server"
     } else {
         let detail = format!("the server returned the error {said}");
         return Failure::new(ErrorKind::Unavailable, detail).outcome_unknown();
     };
-    let detail = format!("the server returned the error {said}, so {cure}");
+    let detail = format!("the server returned the error {said}, so {advice}");
     Failure::new(ErrorKind::Unsupported, detail).outcome_unknown()
 }
 
-fn is_fault_of_script(detail: &str) -> bool {
+fn is_permanent_script_error(detail: &str) -> bool {
     const SCRIPT: [&str; 3] = ["user_script", "error running script", "error compiling script"];
     // The causes are SCRIPT KILL, a migrating or unserved slot, and exhausted resources.
-    const PASSING: &str = "killed,cluster,non local key,memory,busy,loading,limit,time out,\
-        timeout,timed out,try again";
+    const TRANSIENT_PATTERNS: &str = "killed,cluster,non local key,memory,busy,loading,limit,\
+        time out,timeout,timed out,try again";
     let detail = detail.to_ascii_lowercase();
     let says = |sign: &str| detail.contains(sign);
-    SCRIPT.into_iter().any(says) && !PASSING.split(',').any(says)
+    SCRIPT.into_iter().any(says) && !TRANSIENT_PATTERNS.split(',').any(says)
 }
 
 /// Detects a proxy or another kind of server that lacks the command or its syntax. The driver
 /// treats the message's first word as the code, so both are searched.
-fn is_missing(error: &RedisError) -> bool {
-    const SIGNS: [&str; 5] = [
+fn is_unsupported_command(error: &RedisError) -> bool {
+    const PATTERNS: [&str; 5] = [
         "unknown command",
         "unknown subcommand",
         "is not allowed",
@@ -219,12 +221,12 @@ fn is_missing(error: &RedisError) -> bool {
     ];
     let parts = [error.code(), error.detail()].map(Option::unwrap_or_default);
     let text = parts.join(" ").to_ascii_lowercase();
-    names_missing_feature(&text) || SIGNS.into_iter().any(|sign| text.contains(sign))
+    names_missing_feature(&text) || PATTERNS.into_iter().any(|sign| text.contains(sign))
 }
 
 /// An unknown error may echo arguments that contain secret tokens. The message is therefore cut at
 /// the first quote, and words with long hexadecimal numbers are removed.
-fn harmless(code: &str, detail: &str) -> String {
+fn sanitize(code: &str, detail: &str) -> String {
     let words = std::iter::once(code).chain(detail.split_whitespace());
     let words = words.take_while(|word| !word.starts_with(['\'', '"', '`'])).filter(|word| {
         word.bytes().all(|byte| byte.is_ascii_graphic())
@@ -235,7 +237,7 @@ fn harmless(code: &str, detail: &str) -> String {
 
 /// Extracts the code of the error that aborted a script. Older servers wrap it, as in "ERR Error
 /// running script … -OOM command not allowed …".
-fn wrapped(detail: &str) -> &'static str {
+fn wrapped_code(detail: &str) -> &'static str {
     let known = [
         ("WRONGTYPE", "WRONGTYPE"),
         ("OOM command", "OOM"),
@@ -290,13 +292,13 @@ fn wrong_login() -> Failure {
 /// Describes the permissions that this URL needs, as listed in the README.
 pub(super) fn permissions(config: &Config) -> String {
     if matches!(config.place, Location::Sentinel(_)) {
-        return format!("Grant the sentinel user these rules with ACL SETUSER: `{SENTINEL}`");
+        return format!("Grant the sentinel user these rules with ACL SETUSER: `{SENTINEL_ACL}`");
     }
     let rules = [
         (true, "~leasehold:* &leasehold:wake:*"),
-        (!config.votes(), SERVER),
-        (config.votes(), VOTER),
-        (matches!(config.place, Location::Node(_)), NODE),
+        (!config.is_redlock(), SERVER_ACL),
+        (config.is_redlock(), REDLOCK_ACL),
+        (matches!(config.place, Location::Node(_)), CLUSTER_NODE_ACL),
         (config.replicas > 0, "+wait"),
         (config.quarantine.is_some(), "+info"),
     ];
@@ -309,12 +311,14 @@ pub(super) fn permissions(config: &Config) -> String {
     )
 }
 
-const SERVER: &str = "+script|load +evalsha +eval +scan +subscribe +unsubscribe +publish +select +get +mget +set +del \
-     +exists +type +pexpire +pexpireat +pttl +time +hget +hset +hdel +zadd +zrem +zrange +zrevrange +zrangebyscore +zrank +zscore +zcard";
-const NODE: &str = "+cluster|slots +cluster|info +ssubscribe +sunsubscribe +spublish +asking";
-const SENTINEL: &str = "+sentinel|master +subscribe &+switch-master";
-const VOTER: &str = "+evalsha +eval +subscribe +unsubscribe +publish +select +get +mget +set +del \
-     +exists +pexpire +pttl +time +zadd +zrem +zrank +zpopmin +scan";
+const SERVER_ACL: &str = "+script|load +evalsha +eval +scan +subscribe +unsubscribe +publish \
+     +select +get +mget +set +del +exists +type +pexpire +pexpireat +pttl +time +hget +hset +hdel \
+     +zadd +zrem +zrange +zrevrange +zrangebyscore +zrank +zscore +zcard";
+const CLUSTER_NODE_ACL: &str =
+    "+cluster|slots +cluster|info +ssubscribe +sunsubscribe +spublish +asking";
+const SENTINEL_ACL: &str = "+sentinel|master +subscribe &+switch-master";
+const REDLOCK_ACL: &str = "+evalsha +eval +subscribe +unsubscribe +publish +select +get +mget +set \
+     +del +exists +pexpire +pttl +time +zadd +zrem +zrank +zpopmin +scan";
 
 #[cfg(test)]
 mod tests {
@@ -330,7 +334,7 @@ mod tests {
     }
 
     fn answered(line: &str) -> Failure {
-        failed(&error(line))
+        classify_error(&error(line))
     }
 
     #[test]
@@ -358,7 +362,11 @@ mod tests {
             "ERR invalid password",
             "ERR MicrosoftEntraTokenExpired",
         ] {
-            assert_eq!(refused(error(line), &place).kind, ErrorKind::Denied, "{line}");
+            assert_eq!(
+                classify_handshake_error(error(line), &place).kind,
+                ErrorKind::Denied,
+                "{line}"
+            );
             assert_eq!(answered(line).kind, ErrorKind::Denied, "{line}");
         }
         assert_eq!(answered("ERR odd key noauth").kind, ErrorKind::Unavailable);
@@ -380,7 +388,7 @@ mod tests {
     #[test]
     fn the_refusals_of_proxies_end_a_wait() {
         let place = Location::Cluster(Vec::new());
-        let hello = refused(error("unsupported command 'HELLO'"), &place);
+        let hello = classify_handshake_error(error("unsupported command 'HELLO'"), &place);
         assert_eq!(hello.kind, ErrorKind::Unsupported);
         let checked = "ERR bad lua script for redis cluster, all the keys that the script uses \
                        should be passed using the KEYS array";

@@ -7,14 +7,14 @@ use leasehold_core::slot::tag;
 
 use super::keys;
 
-pub(super) struct Texts {
+pub(super) struct ArgBuffer {
     all: String,
     ends: Vec<usize>,
 }
 
-impl Texts {
-    pub(super) fn with_room_for(texts: usize) -> Self {
-        Self { all: String::with_capacity(48 * texts), ends: Vec::with_capacity(texts) }
+impl ArgBuffer {
+    pub(super) fn with_capacity(capacity: usize) -> Self {
+        Self { all: String::with_capacity(48 * capacity), ends: Vec::with_capacity(capacity) }
     }
 
     pub(super) const fn count(&self) -> usize {
@@ -35,7 +35,7 @@ impl Texts {
     pub(super) fn add_each<'a>(&mut self, keys: impl Iterator<Item = &'a Key>, kind: Option<&str>) {
         for key in keys.map(Key::as_str) {
             self.add(|text| match kind {
-                Some(kind) => keys::write_beside(text, tag(key), kind, key),
+                Some(kind) => keys::write_aux_name(text, tag(key), kind, key),
                 None => text.push_str(key),
             });
         }
@@ -45,11 +45,11 @@ impl Texts {
         let (key, tag) = (key.as_str(), tag(key.as_str()));
         self.add(|text| text.push_str(key));
         for kind in keys::KINDS {
-            self.add(|text| keys::write_beside(text, tag, kind, key));
+            self.add(|text| keys::write_aux_name(text, tag, kind, key));
         }
     }
 
-    pub(super) fn each(&self) -> Vec<&str> {
+    pub(super) fn as_strs(&self) -> Vec<&str> {
         let mut start = 0;
         self.ends.iter().map(|end| &self.all[std::mem::replace(&mut start, *end)..*end]).collect()
     }

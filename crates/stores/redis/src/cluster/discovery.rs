@@ -8,49 +8,52 @@ use leasehold_core::quorum::majority;
 use leasehold_store::url::Member;
 
 use super::super::wire::{Failure, FailureExt as _, Listener as _, Topology};
-use super::{BackgroundTurn, Cluster, Purpose, RETRY};
+use super::{BackgroundTaskGuard, Cluster, Purpose, RESUBSCRIBE_BACKOFF};
+
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold_redis::cluster::look";
 
 impl Cluster {
     /// Refreshes the topology, or joins a refresh in progress. The refresh outlives a caller that
     /// gives up, whose deadline may be shorter than the timeout for an unreachable node.
     pub(super) async fn refresh(self: &Arc<Self>) -> Result<(), Failure> {
-        let look = || {
+        let start = || {
             let cluster = Arc::clone(self);
-            let looking = async move {
-                let looked = cluster.look().await;
+            let query = async move {
+                let result = cluster.query_topology().await;
                 // Later callers need a fresh result.
-                cluster.looks.forget(&());
-                looked
+                cluster.refreshes.forget(&());
+                result
             };
-            looking.boxed()
+            query.boxed()
         };
-        self.looks.join(&(), look).await
+        self.refreshes.join(&(), start).await
     }
 
     /// Queries all known nodes concurrently, and adopts the newest topology once a majority of the
     /// primaries has responded. A failover needs the same majority. Without a majority, it uses the
     /// responses that arrived in time.
-    async fn look(self: &Arc<Self>) -> Result<(), Failure> {
+    async fn query_topology(self: &Arc<Self>) -> Result<(), Failure> {
         let timeout = self.config.timeout;
-        let patience = self.inbox.stake().patience(timeout).min(timeout / 2);
+        let response_timeout = self.inbox.stake().response_timeout(timeout).min(timeout / 2);
         let known = self.known_nodes();
         let voters = self.voters();
-        let asked = known.iter().map(async |at| {
+        let queries = known.iter().map(async |at| {
             let node = self.connection(at, Purpose::Requests);
-            let topology = node.request_within(patience, async |live| {
+            let topology = node.request_within(response_timeout, async |live| {
                 let (info, slots) = live.wire.cluster().await?;
                 Topology::read(&info, slots).ok_or_else(Failure::strange_answer)
             });
-            (at, topology.await.map(|topology| topology.asked_at(&at.host)))
+            (at, topology.await.map(|topology| topology.with_default_host(&at.host)))
         });
-        let mut asked: FuturesUnordered<_> = asked.collect();
-        let (mut newest, mut answers, mut failures) = (None::<Topology>, 0, Vec::new());
-        while answers < majority(voters.len())
-            && let Some((at, answer)) = asked.next().await
+        let mut queries: FuturesUnordered<_> = queries.collect();
+        let (mut newest, mut responses, mut failures) = (None::<Topology>, 0, Vec::new());
+        while responses < majority(voters.len())
+            && let Some((at, response)) = queries.next().await
         {
-            match answer {
+            match response {
                 Ok(topology) => {
-                    answers += usize::from(voters.contains(at));
+                    responses += usize::from(voters.contains(at));
                     if newest.as_ref().is_none_or(|newest| topology.is_newer_than(newest)) {
                         newest = Some(topology);
                     }
@@ -99,21 +102,26 @@ impl Cluster {
         if !left.is_empty() {
             // Messages from these nodes may be lost, and their connections close silently.
             self.inbox.reconnected();
-            self.listen_again();
+            self.resubscribe();
         }
     }
 
     /// Refreshes the topology in the background.
     pub(super) fn refresh_soon(self: &Arc<Self>) {
-        let Some(turn) = BackgroundTurn::take(&self.refreshing) else { return };
+        let Some(guard) = BackgroundTaskGuard::take(&self.refreshing) else { return };
         let cluster = Arc::clone(self);
         tokio::spawn(async move {
             if let Err(failure) = cluster.refresh().await {
-                tracing::debug!(?failure, store = %cluster.config, "the slot map is unknown");
+                tracing::debug!(
+                    target: LOG_TARGET,
+                    ?failure,
+                    store = %cluster.config,
+                    "the slot map is unknown"
+                );
             }
             // One refresh serves all the requests that fail together, as when a node is down.
-            tokio::time::sleep(RETRY.0).await;
-            drop(turn);
+            tokio::time::sleep(RESUBSCRIBE_BACKOFF.0).await;
+            drop(guard);
         });
     }
 }
@@ -147,7 +155,10 @@ mod tests {
         let node = Member { host: "127.0.0.1".to_owned(), port: 2 };
         drop(cluster.connection(&node, Purpose::Messages));
         cluster.adopt(Topology::default());
-        assert!(BackgroundTurn::take(&cluster.listening).is_none(), "no task listens again");
+        assert!(
+            BackgroundTaskGuard::take(&cluster.resubscribing).is_none(),
+            "no task listens again"
+        );
     }
 
     /// Otherwise the topology would never be refreshed in the background again.
@@ -157,8 +168,8 @@ mod tests {
         let cluster = Cluster::new(config, Vec::new(), Arc::default());
         let runtime = Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async { cluster.refresh_soon() });
-        assert!(BackgroundTurn::take(&cluster.refreshing).is_none());
+        assert!(BackgroundTaskGuard::take(&cluster.refreshing).is_none());
         drop(runtime);
-        assert!(BackgroundTurn::take(&cluster.refreshing).is_some());
+        assert!(BackgroundTaskGuard::take(&cluster.refreshing).is_some());
     }
 }

@@ -18,14 +18,14 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::Notify;
 
-const ANSWER: u32 = 6;
+const RESPONSE_TTL_DIVISOR: u32 = 6;
 /// The idle time before a probe and the wait for its response add up to less than a third of the
 /// TTL.
-const SILENCE: u32 = 8;
+const IDLE_TTL_DIVISOR: u32 = 8;
 /// Shorter silences are ignored, because a busy machine can cause them.
-pub(in super::super) const LEAST: Duration = Duration::from_millis(200);
+pub(in super::super) const MIN_SILENCE: Duration = Duration::from_millis(200);
 /// Time to read any bytes that arrived while this process was paused.
-const SECOND_LOOK: Duration = Duration::from_millis(10);
+const RECHECK_DELAY: Duration = Duration::from_millis(10);
 
 /// What depends on a connection, which determines how closely it is monitored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -38,79 +38,79 @@ pub struct Stake {
 
 impl Stake {
     /// How long a response may take before the connection is considered dead.
-    pub(in super::super) fn patience(&self, timeout: Duration) -> Duration {
-        self.ttl.map_or(timeout, |ttl| (ttl / ANSWER).max(LEAST).min(timeout))
+    pub(in super::super) fn response_timeout(&self, timeout: Duration) -> Duration {
+        self.ttl.map_or(timeout, |ttl| (ttl / RESPONSE_TTL_DIVISOR).max(MIN_SILENCE).min(timeout))
     }
 
     /// The sentinels are polled even if they announce nothing.
-    pub(super) fn look_again(&self) -> Duration {
-        const MOST: Duration = Duration::from_secs(5);
-        self.ttl.map_or(MOST, |ttl| MOST.min(ttl / 3))
+    pub(super) fn poll_interval(&self) -> Duration {
+        const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
+        self.ttl.map_or(MAX_POLL_INTERVAL, |ttl| MAX_POLL_INTERVAL.min(ttl / 3))
     }
 
     /// How long the connection may be idle before it is probed.
-    fn silence(&self) -> Option<Duration> {
-        self.ttl.filter(|_| self.listens).map(|ttl| (ttl / SILENCE).max(LEAST))
+    fn idle_timeout(&self) -> Option<Duration> {
+        self.ttl.filter(|_| self.listens).map(|ttl| (ttl / IDLE_TTL_DIVISOR).max(MIN_SILENCE))
     }
 }
 
 #[derive(Debug)]
-pub(super) struct Pulse {
+pub(super) struct ActivityMonitor {
     last: Mutex<LastActivity>,
-    asked: Notify,
+    request_sent: Notify,
 }
 
 #[derive(Debug, Clone, Copy)]
 struct LastActivity {
-    heard: Moment,
-    /// When the first bytes after `heard` were sent.
-    asked: Option<Moment>,
+    received: Moment,
+    /// When the first bytes after `received` were sent.
+    pending_since: Option<Moment>,
 }
 
-impl Pulse {
+impl ActivityMonitor {
     fn new() -> Arc<Self> {
-        let last = LastActivity { heard: clock::now(), asked: None };
-        Arc::new(Self { last: Mutex::new(last), asked: Notify::new() })
+        let last = LastActivity { received: clock::now(), pending_since: None };
+        Arc::new(Self { last: Mutex::new(last), request_sent: Notify::new() })
     }
 
     /// Zero if no request is pending.
-    pub(super) fn unanswered(&self) -> Duration {
-        let asked = self.last.lock().asked;
-        asked.map_or(Duration::ZERO, |asked| clock::now().since(asked))
+    pub(super) fn pending_for(&self) -> Duration {
+        let pending_since = self.last.lock().pending_since;
+        pending_since.map_or(Duration::ZERO, |pending_since| clock::now().since(pending_since))
     }
 
-    /// `knock` returns whether the connection is still open.
-    pub(super) async fn stops<F: Future<Output = bool>>(
+    /// `probe` returns whether the connection is still open.
+    pub(super) async fn until_unresponsive<F: Future<Output = bool>>(
         &self,
         timeout: Duration,
         stake: impl Fn() -> Stake,
-        knock: impl Fn() -> F,
+        probe: impl Fn() -> F,
     ) {
         loop {
             let stake = stake();
-            let patience = stake.patience(timeout);
+            let response_timeout = stake.response_timeout(timeout);
             let last = *self.last.lock();
             let now = clock::now();
-            if let Some(asked) = last.asked {
-                let left = patience.saturating_sub(now.since(asked));
-                tokio::time::sleep(left.max(SECOND_LOOK)).await;
-                if left.is_zero() && self.last.lock().asked == Some(asked) {
+            if let Some(pending_since) = last.pending_since {
+                let left = response_timeout.saturating_sub(now.since(pending_since));
+                tokio::time::sleep(left.max(RECHECK_DELAY)).await;
+                if left.is_zero() && self.last.lock().pending_since == Some(pending_since) {
                     return;
                 }
                 continue;
             }
-            let quiet = now.since(last.heard);
-            match stake.silence().map(|silence| silence.saturating_sub(quiet)) {
+            let quiet = now.since(last.received);
+            match stake.idle_timeout().map(|idle_timeout| idle_timeout.saturating_sub(quiet)) {
                 // The next iteration handles a slow response. On a closed connection, every probe
                 // fails immediately, so return instead of looping without ever yielding.
                 Some(Duration::ZERO) => {
-                    if tokio::time::timeout(patience, knock()).await == Ok(false) {
+                    if tokio::time::timeout(response_timeout, probe()).await == Ok(false) {
                         return;
                     }
                 }
                 left => {
-                    let look = left.unwrap_or(timeout);
-                    let _ = tokio::time::timeout(look, self.asked.notified()).await;
+                    let wait = left.unwrap_or(timeout);
+                    let _ = tokio::time::timeout(wait, self.request_sent.notified()).await;
                 }
             }
         }
@@ -118,34 +118,37 @@ impl Pulse {
 
     fn sent(&self) {
         let mut last = self.last.lock();
-        if last.asked.is_none() {
-            last.asked = Some(clock::now());
+        if last.pending_since.is_none() {
+            last.pending_since = Some(clock::now());
             drop(last);
-            self.asked.notify_one();
+            self.request_sent.notify_one();
         }
     }
 
-    fn heard(&self) {
-        *self.last.lock() = LastActivity { heard: clock::now(), asked: None };
+    fn received(&self) {
+        *self.last.lock() = LastActivity { received: clock::now(), pending_since: None };
     }
 }
 
 /// Records when bytes are sent and received.
-pub(super) struct Felt {
+pub(super) struct MonitoredStream {
     stream: Box<dyn Stream>,
-    pulse: Arc<Pulse>,
+    monitor: Arc<ActivityMonitor>,
     /// Gets a copy of all received bytes, until the receiver is dropped.
     copies: Option<Sender<Vec<u8>>>,
 }
 
-impl Felt {
-    pub(super) fn new(stream: Box<dyn Stream>, copies: Sender<Vec<u8>>) -> (Self, Arc<Pulse>) {
-        let pulse = Pulse::new();
-        (Self { stream, pulse: Arc::clone(&pulse), copies: Some(copies) }, pulse)
+impl MonitoredStream {
+    pub(super) fn new(
+        stream: Box<dyn Stream>,
+        copies: Sender<Vec<u8>>,
+    ) -> (Self, Arc<ActivityMonitor>) {
+        let monitor = ActivityMonitor::new();
+        (Self { stream, monitor: Arc::clone(&monitor), copies: Some(copies) }, monitor)
     }
 }
 
-impl AsyncRead for Felt {
+impl AsyncRead for MonitoredStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -154,14 +157,14 @@ impl AsyncRead for Felt {
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, buffer);
         if buffer.filled().len() > before {
-            self.pulse.heard();
+            self.monitor.received();
             self.copies.take_if(|copies| copies.send(buffer.filled()[before..].to_vec()).is_err());
         }
         read
     }
 }
 
-impl AsyncWrite for Felt {
+impl AsyncWrite for MonitoredStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -169,7 +172,7 @@ impl AsyncWrite for Felt {
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write(context, bytes);
         if written.is_ready() {
-            self.pulse.sent();
+            self.monitor.sent();
         }
         written
     }
@@ -198,10 +201,10 @@ mod tests {
         thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
             runtime.unwrap().block_on(async {
-                let pulse = Pulse::new();
-                pulse.last.lock().heard = Moment::ORIGIN;
+                let monitor = ActivityMonitor::new();
+                monitor.last.lock().received = Moment::ORIGIN;
                 let stake = || Stake { ttl: Some(Duration::from_secs(1)), listens: true };
-                pulse.stops(Duration::from_secs(1), stake, async || false).await;
+                monitor.until_unresponsive(Duration::from_secs(1), stake, async || false).await;
             });
             done.send(()).unwrap();
         });
