@@ -4,7 +4,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use leasehold_core::quorum::{Attempt, Step, Vote as Told, proposal};
+use leasehold_core::quorum::{Attempt, Step, Vote as CoreVote, proposal};
 use leasehold_core::{Claim, Enter, Fence, Timing};
 use leasehold_redis::session::SessionTerms;
 use leasehold_redis::wire::Failure;
@@ -15,8 +15,8 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use super::inbox::{QuorumHold, SPLIT};
-use super::quorum::{Answers, Quorum, end_at};
+use super::inbox::{QuorumHold, SPLIT_VOTE_BACKOFF};
+use super::quorum::{Quorum, Responses, release_on};
 use super::view::View;
 use super::votes::Vote;
 use super::wire::{self, Server, Tenure};
@@ -37,10 +37,10 @@ enum Reply {
     Raised { to: u64, at: Option<u64> },
 }
 
-type ServerAnswer = (usize, Result<Reply, Failure>);
+type ServerResponse = (usize, Result<Reply, Failure>);
 
 /// Whether an attempt keeps its votes. Dropping the sender without a decision releases them.
-type Keep = watch::Receiver<Option<bool>>;
+type KeepVotes = watch::Receiver<Option<bool>>;
 
 /// Tries to get a majority for a claim. Fails only if too few servers responded or the majority
 /// granted the lock too late.
@@ -56,7 +56,7 @@ pub(super) async fn attempt(
     claim: &Claim,
     enter: Enter,
 ) -> Result<AttemptOutcome> {
-    let until = clock::now() + quorum.patience(terms.ttl(), 4);
+    let until = clock::now() + quorum.server_timeout(terms.ttl(), 4);
     let mut splits = None;
     loop {
         let outcome = attempt_once(quorum, terms, claim, enter).await?;
@@ -65,7 +65,7 @@ pub(super) async fn attempt(
         if !is_split {
             return Ok(outcome);
         }
-        let pause = splits.get_or_insert_with(|| random::backoff(SPLIT)).next_wait();
+        let pause = splits.get_or_insert_with(|| random::backoff(SPLIT_VOTE_BACKOFF)).next_wait();
         if clock::now() + pause >= until {
             return Ok(outcome);
         }
@@ -80,60 +80,60 @@ async fn attempt_once(
     enter: Enter,
 ) -> Result<AttemptOutcome> {
     let (sent, number) = (clock::now(), quorum.next_attempt());
-    let ticket = (enter == Enter::Wait).then(|| quorum.inbox.asks(claim.id, number));
+    let ticket = (enter == Enter::Wait).then(|| quorum.inbox.begin_request(claim.id, number));
     let (proposal, tombstone) =
         (proposal(clock::wall_micros()), quorum.tombstones.name(&claim.key));
     let tenure = Tenure::new(terms, claim, number, proposal, ticket, tombstone);
     let (keep, kept) = watch::channel(None);
-    let mut running = Try::begin(quorum, terms, &Arc::new(tenure), claim, &kept);
+    let mut running = RunningAttempt::begin(quorum, terms, &Arc::new(tenure), claim, &kept);
     let fence = running.decide().await;
     let late = clock::now().since(sent) >= Timing::trusted(terms.ttl());
     if let Some(fence) = fence.filter(|_| !late) {
-        quorum.inbox.holds(claim.id, QuorumHold::new(quorum.servers.len(), fence, number));
+        quorum.inbox.record_grant(claim.id, QuorumHold::new(quorum.servers.len(), fence, number));
         let _ = keep.send(Some(true));
         return Ok(AttemptOutcome::Granted(fence));
     }
     let _ = keep.send(Some(false));
-    running.hear_out().await;
-    running.given_back().await;
+    running.await_failure_cause().await;
+    running.await_releases().await;
     if fence.is_some() {
         let detail = "a majority granted the lock too late, so it was released. The servers are \
                       too slow for this TTL";
         let error = Error::new(ErrorKind::Unavailable, ENTER, detail).at(&quorum.config);
         return Err(error.outcome_unknown());
     }
-    running.answers.are_enough(ENTER, quorum)?;
-    Ok(AttemptOutcome::Contended(running.seen, running.before))
+    running.responses.require_majority(ENTER, quorum)?;
+    Ok(AttemptOutcome::Contended(running.seen, running.waiters_ahead))
 }
 
-struct Try<'a> {
+struct RunningAttempt<'a> {
     quorum: &'a Quorum,
     claim: &'a Claim,
     /// Applies to each round of requests.
-    patience: Duration,
+    timeout: Duration,
     attempt: Attempt,
     /// The tasks for the servers that may have granted a vote.
-    asked: Vec<Option<JoinHandle<()>>>,
-    tell: UnboundedSender<ServerAnswer>,
-    answers: Answers<Reply>,
+    tasks: Vec<Option<JoinHandle<()>>>,
+    sender: UnboundedSender<ServerResponse>,
+    responses: Responses<Reply>,
     seen: View,
-    before: u32,
+    waiters_ahead: u32,
 }
 
-impl<'a> Try<'a> {
+impl<'a> RunningAttempt<'a> {
     fn begin(
         quorum: &'a Quorum,
         terms: &SessionTerms,
         tenure: &Arc<Tenure>,
         claim: &'a Claim,
-        kept: &Keep,
+        kept: &KeepVotes,
     ) -> Self {
-        let (tell, told) = unbounded_channel();
-        let unsettled = quorum.unsettled.counter(terms);
+        let (sender, receiver) = unbounded_channel();
+        let in_flight = quorum.in_flight.counter(terms);
         let servers = quorum.servers.iter().cloned().enumerate();
-        let asked = servers.map(|(index, server)| {
-            let (tell, tenure, kept) = (tell.clone(), Arc::clone(tenure), kept.clone());
-            let (id, inbox, unsettled) = (claim.id, Arc::clone(&quorum.inbox), unsettled.clone());
+        let tasks = servers.map(|(index, server)| {
+            let (sender, tenure, kept) = (sender.clone(), Arc::clone(tenure), kept.clone());
+            let (id, inbox, in_flight) = (claim.id, Arc::clone(&quorum.inbox), in_flight.clone());
             Some(tokio::spawn(async move {
                 // Count the request only once it has a connection, so that closing the session does
                 // not wait for a server that is down.
@@ -144,31 +144,31 @@ impl<'a> Try<'a> {
                 let (decided, waits) = (kept.clone(), tenure.has_ticket());
                 let is_over = move || {
                     let closed =
-                        counted.get_or_init(|| unsettled.as_ref().map(watch::Sender::subscribe));
+                        counted.get_or_init(|| in_flight.as_ref().map(watch::Sender::subscribe));
                     let is_closed = closed.as_ref().is_some_and(|closed| *closed.borrow());
                     (waits || is_closed || *decided.borrow() == Some(true)) && !inbox.wants(id)
                 };
                 let vote = server.acquire(&tenure, is_over).await;
                 let has = matches!(vote, Ok(wire::ClaimVote::Granted(_)));
                 let may_be_late = vote.as_ref().is_err_and(|failure| !failure.had_no_effect());
-                let _ = tell.send((index, vote.map(Reply::Acquired)));
+                let _ = sender.send((index, vote.map(Reply::Acquired)));
                 if has || may_be_late {
-                    give_back_unless(kept, &server, &tenure, may_be_late).await;
+                    release_unless_kept(kept, &server, &tenure, may_be_late).await;
                 }
             }))
         });
-        let asked: Vec<_> = asked.collect();
-        let patience = quorum.patience(terms.ttl(), 4);
+        let tasks: Vec<_> = tasks.collect();
+        let timeout = quorum.server_timeout(terms.ttl(), 4);
         Self {
-            attempt: Attempt::new(asked.len()),
-            answers: Answers::new(quorum, told, patience),
-            seen: View::new(asked.len()),
-            before: 0,
+            attempt: Attempt::new(tasks.len()),
+            responses: Responses::new(quorum, receiver, timeout),
+            seen: View::new(tasks.len()),
+            waiters_ahead: 0,
             quorum,
             claim,
-            patience,
-            asked,
-            tell,
+            timeout,
+            tasks,
+            sender,
         }
     }
 
@@ -179,31 +179,31 @@ impl<'a> Try<'a> {
                 Step::Granted(fence) => return Some(fence),
                 Step::Failed => return None,
                 Step::Raise { servers, fence } => self.raise(&servers, fence),
-                Step::Wait => match self.answers.next().await {
-                    Some((server, Ok(reply))) => self.hears(server, reply),
+                Step::Wait => match self.responses.next().await {
+                    Some((server, Ok(reply))) => self.record_reply(server, reply),
                     Some((server, Err(_))) => self.attempt.gave_up(server),
-                    None => (0..self.asked.len()).for_each(|server| self.attempt.gave_up(server)),
+                    None => (0..self.tasks.len()).for_each(|server| self.attempt.gave_up(server)),
                 },
             }
         }
     }
 
-    fn hears(&mut self, server: usize, reply: Reply) {
+    fn record_reply(&mut self, server: usize, reply: Reply) {
         match reply {
             Reply::Acquired(wire::ClaimVote::Granted(counter)) => {
-                self.attempt.answered(server, Told::Granted(counter));
+                self.attempt.answered(server, CoreVote::Granted(counter));
             }
-            Reply::Acquired(wire::ClaimVote::Denied(party, before)) => {
-                self.answers.says(server, Vote::Denied);
-                self.before = self.before.max(before);
-                self.seen.add_refusal(party);
-                self.attempt.answered(server, Told::Denied);
+            Reply::Acquired(wire::ClaimVote::Denied(party, waiters_ahead)) => {
+                self.responses.set_vote(server, Vote::Denied);
+                self.waiters_ahead = self.waiters_ahead.max(waiters_ahead);
+                self.seen.add_rejection(party);
+                self.attempt.answered(server, CoreVote::Denied);
             }
             Reply::Raised { to, at } => {
                 if at.is_none() {
-                    self.answers.says(server, Vote::Denied);
+                    self.responses.set_vote(server, Vote::Denied);
                 }
-                self.attempt.raised(server, to, at.map_or(Told::Denied, Told::Granted));
+                self.attempt.raised(server, to, at.map_or(CoreVote::Denied, CoreVote::Granted));
             }
         }
     }
@@ -211,23 +211,23 @@ impl<'a> Try<'a> {
     /// Raises the servers' counters to `fence`, with a new timeout.
     fn raise(&mut self, servers: &[usize], fence: u64) {
         for &index in servers {
-            let (server, tell) = (Arc::clone(&self.quorum.servers[index]), self.tell.clone());
+            let (server, sender) = (Arc::clone(&self.quorum.servers[index]), self.sender.clone());
             let (key, claim) = (self.claim.key.clone(), self.claim.id);
             tokio::spawn(async move {
                 let raised = server.raise(&key, claim, fence).await;
-                let _ = tell.send((index, raised.map(|at| Reply::Raised { to: fence, at })));
+                let _ = sender.send((index, raised.map(|at| Reply::Raised { to: fence, at })));
             });
         }
-        self.answers.wait_longer(self.patience);
+        self.responses.reset_timeout(self.timeout);
     }
 
     /// An attempt can fail before it is known whether the cause is contention or too few responses.
-    async fn hear_out(&mut self) {
-        while self.answers.answered() < self.quorum.majority()
-            && self.answers.heard().contains(&false)
+    async fn await_failure_cause(&mut self) {
+        while self.responses.response_count() < self.quorum.majority()
+            && self.responses.finished_servers().contains(&false)
         {
-            match self.answers.next().await {
-                Some((server, Ok(reply))) => self.hears(server, reply),
+            match self.responses.next().await {
+                Some((server, Ok(reply))) => self.record_reply(server, reply),
                 Some((_, Err(_))) => {}
                 None => return,
             }
@@ -235,24 +235,25 @@ impl<'a> Try<'a> {
     }
 
     /// Only waits for the servers that responded. The others release their votes when they respond.
-    async fn given_back(&mut self) {
-        let answered = self.answers.heard();
-        let asked = self.asked.iter_mut().zip(answered).filter(|(_, answered)| *answered);
-        let ended = asked.filter_map(|(task, _)| task.take());
-        let _ = tokio::time::timeout(self.patience, futures::future::join_all(ended)).await;
+    async fn await_releases(&mut self) {
+        let answered = self.responses.finished_servers();
+        let tasks = self.tasks.iter_mut().zip(answered).filter(|(_, answered)| *answered);
+        let ended = tasks.filter_map(|(task, _)| task.take());
+        let _ = tokio::time::timeout(self.timeout, futures::future::join_all(ended)).await;
     }
 }
 
 /// A request that `may_be_late` gets a tombstone, even if the attempt won.
-async fn give_back_unless(
-    mut kept: Keep,
+async fn release_unless_kept(
+    mut kept: KeepVotes,
     server: &Arc<Server>,
     tenure: &Tenure,
     may_be_late: bool,
 ) {
     let is_kept = kept.wait_for(Option::is_some).await.is_ok_and(|kept| *kept == Some(true));
     if may_be_late || !is_kept {
-        let ending = if is_kept { tenure.bury() } else { tenure.give_back(may_be_late) };
-        let _ = end_at(server, Arc::new(ending)).await;
+        let request =
+            if is_kept { tenure.tombstone_request() } else { tenure.release_request(may_be_late) };
+        let _ = release_on(server, Arc::new(request)).await;
     }
 }

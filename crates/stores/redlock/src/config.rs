@@ -10,13 +10,13 @@ use leasehold_store::url::{self, StoreUrl, invalid};
 
 const PORT: u16 = 6379;
 /// More servers would slow down each attempt without making a lock safer.
-const MOST: usize = 15;
+const MAX_SERVERS: usize = 15;
 /// The Redis options without `replicas`, because a quorum does not rely on replication.
 pub(crate) const OPTIONS: &[&str] =
     &["timeout", "quarantine", "ca", "cert", "key", "password_file", "credentials_file"];
 /// A server's counter may be 10 s ahead of its clock. A server that lost the counter must not vote
 /// until its clock has passed it.
-const LEAST_QUARANTINE: Duration = Duration::from_secs(20);
+const MIN_QUARANTINE: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
 pub(super) struct Config {
@@ -40,9 +40,9 @@ impl Config {
         let mut options = url.options_or_former(OPTIONS, FORMER)?;
         let servers = Server::each(&url, PORT, &url.path, &mut options, provider)?;
         check(&servers)?;
-        if servers[0].quarantine.is_some_and(|time| time < LEAST_QUARANTINE) {
+        if servers[0].quarantine.is_some_and(|time| time < MIN_QUARANTINE) {
             return Err(invalid(format!(
-                "`quarantine` must be at least {LEAST_QUARANTINE:?} for a quorum"
+                "`quarantine` must be at least {MIN_QUARANTINE:?} for a quorum"
             )));
         }
         Ok(Self { servers })
@@ -67,8 +67,8 @@ fn check(servers: &[Server]) -> Result<()> {
             count - 1
         )));
     }
-    if count > MOST {
-        return Err(invalid(format!("{count} servers are too many. Use at most {MOST}")));
+    if count > MAX_SERVERS {
+        return Err(invalid(format!("{count} servers are too many. Use at most {MAX_SERVERS}")));
     }
     for (index, server) in servers.iter().enumerate() {
         let name = name_of(server);

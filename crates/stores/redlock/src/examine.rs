@@ -30,8 +30,8 @@ impl Examine for Redlock {
 
 async fn examine(quorum: &Quorum) -> Result<Examination> {
     // Each server gets a few dozen sequential requests.
-    let patience = quorum.config.common().timeout * 4;
-    let mut answers = quorum.ask(patience, |server| async move {
+    let timeout = quorum.config.common().timeout * 4;
+    let mut responses = quorum.broadcast(timeout, |server| async move {
         let (live, config) = (server.live().await?, server.config());
         let (server, findings, facts) = one::server(&live.wire, &server.name, config).await?;
         let run_id = facts.fact("run_id").map(str::to_owned);
@@ -39,13 +39,13 @@ async fn examine(quorum: &Quorum) -> Result<Examination> {
     });
     let mut found: Vec<Option<ServerFindings>> = quorum.servers.iter().map(|_| None).collect();
     let mut reasons = vec!["no response".to_owned(); found.len()];
-    while let Some((server, examined)) = answers.next().await {
+    while let Some((server, examined)) = responses.next().await {
         match examined {
             Ok(one) => found[server] = Some(one),
             Err(failure) => reasons[server] = failure.in_full(),
         }
     }
-    answers.are_enough("check the store", quorum)?;
+    responses.require_majority("check the store", quorum)?;
     let mut all = Examination::default();
     all.add(margin(quorum, &found));
     all.findings.extend(independence(quorum, &found));

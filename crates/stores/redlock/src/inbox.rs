@@ -20,17 +20,17 @@ use parking_lot::Mutex;
 use super::view::View;
 
 /// If no claim won the vote, no release will be announced.
-pub(super) const SPLIT: (Duration, Duration) =
+pub(super) const SPLIT_VOTE_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(10), Duration::from_millis(500));
 
-fn asks_in(recheck: Duration) -> Place {
+fn retry_in(recheck: Duration) -> Place {
     Place::Waiting(Waiting { ahead: Ahead::default(), recheck })
 }
 
 #[derive(Debug)]
 pub(super) struct Inbox {
     pub(super) sessions: Sessions,
-    pub(super) deaf: Mutex<HashSet<SessionId>>,
+    pub(super) unsubscribed: Mutex<HashSet<SessionId>>,
     servers: usize,
     state: Mutex<InboxState>,
 }
@@ -47,12 +47,12 @@ struct QuorumWait {
     /// The time of the claim's first request, which orders it identically on all servers.
     ticket: u64,
     /// The count from the last rejection.
-    before: u32,
-    asks: bool,
+    waiters_ahead: u32,
+    in_flight: bool,
     splits: Backoff,
     /// The hold whose release is being announced.
-    freed: Vec<u8>,
-    told: HashSet<usize>,
+    released_hold: Vec<u8>,
+    announced_by: HashSet<usize>,
 }
 
 #[derive(Debug, Clone)]
@@ -80,7 +80,7 @@ impl Inbox {
     pub(super) fn new(servers: usize) -> Self {
         Self {
             sessions: Sessions::default(),
-            deaf: Mutex::default(),
+            unsubscribed: Mutex::default(),
             servers,
             state: Mutex::default(),
         }
@@ -95,31 +95,36 @@ impl Inbox {
     }
 
     /// Returns the waiting claim's ticket.
-    pub(super) fn asks(&self, claim: ClaimId, attempt: u64) -> u64 {
+    pub(super) fn begin_request(&self, claim: ClaimId, attempt: u64) -> u64 {
         let mut state = self.state.lock();
         let waiting = state.waits.entry(claim).or_insert_with(|| QuorumWait {
             ticket: attempt,
-            before: 0,
-            asks: true,
-            splits: random::backoff(SPLIT),
-            freed: Vec::new(),
-            told: HashSet::new(),
+            waiters_ahead: 0,
+            in_flight: true,
+            splits: random::backoff(SPLIT_VOTE_BACKOFF),
+            released_hold: Vec::new(),
+            announced_by: HashSet::new(),
         });
-        waiting.asks = true;
+        waiting.in_flight = true;
         waiting.ticket
     }
 
     /// Returns how long the waiter waits for a notification before retrying.
-    pub(super) fn waits(&self, claim: ClaimId, view: &View, before: u32) -> Duration {
+    pub(super) fn record_rejection(
+        &self,
+        claim: ClaimId,
+        view: &View,
+        waiters_ahead: u32,
+    ) -> Duration {
         let mut state = self.state.lock();
         let Some(waiting) = state.waits.get_mut(&claim) else { return Duration::ZERO };
-        (waiting.before, waiting.asks) = (before, false);
+        (waiting.waiters_ahead, waiting.in_flight) = (waiters_ahead, false);
         match view.holder() {
             None => waiting.splits.next_wait(),
             Some(holder) => {
                 waiting.splits.reset();
-                let is_told = holder.claim.is_some() && holder.left.is_some();
-                recheck(holder.left, before, 1, is_told)
+                let is_notified = holder.claim.is_some() && holder.left.is_some();
+                recheck(holder.left, waiters_ahead, 1, is_notified)
             }
         }
     }
@@ -127,34 +132,36 @@ impl Inbox {
     /// Handles one server's announcement that the hold ahead of `claim` was released. Once a
     /// majority has announced it, the key is free. With fewer, the servers may disagree about the
     /// next waiter, so this one retries after a short delay.
-    fn freed(&self, server: usize, claim: ClaimId, hold: &[u8]) {
+    fn on_release(&self, server: usize, claim: ClaimId, hold: &[u8]) {
         let mut state = self.state.lock();
         let Some(waiting) = state.waits.get_mut(&claim) else { return };
-        if waiting.freed != hold {
-            hold.clone_into(&mut waiting.freed);
-            waiting.told.clear();
+        if waiting.released_hold != hold {
+            hold.clone_into(&mut waiting.released_hold);
+            waiting.announced_by.clear();
         }
-        if !waiting.told.insert(server) || waiting.told.len() > majority(self.servers) {
+        if !waiting.announced_by.insert(server)
+            || waiting.announced_by.len() > majority(self.servers)
+        {
             return;
         }
-        let is_free = waiting.told.len() == majority(self.servers);
+        let is_free = waiting.announced_by.len() == majority(self.servers);
         drop(state);
-        self.sessions.mailbox.tell(claim, (!is_free).then(|| asks_in(STAGGER)));
+        self.sessions.mailbox.tell(claim, (!is_free).then(|| retry_in(STAGGER)));
     }
 
     /// Makes all waiters retry soon, because notifications may have been lost. The retries are
     /// staggered to avoid splitting the vote.
     fn wake_each(&self) {
         let state = self.state.lock();
-        for (claim, waiting) in state.waits.iter().filter(|(_, waiting)| !waiting.asks) {
-            let soon = asks_in(STAGGER.saturating_mul(waiting.before).min(RECHECK));
+        for (claim, waiting) in state.waits.iter().filter(|(_, waiting)| !waiting.in_flight) {
+            let soon = retry_in(STAGGER.saturating_mul(waiting.waiters_ahead).min(RECHECK));
             self.sessions.mailbox.tell(*claim, Some(soon));
         }
         drop(state);
         self.sessions.mailbox.disturb_all();
     }
 
-    pub(super) fn holds(&self, claim: ClaimId, hold: QuorumHold) {
+    pub(super) fn record_grant(&self, claim: ClaimId, hold: QuorumHold) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);
         state.holds.insert(claim, hold);
@@ -166,7 +173,7 @@ impl Inbox {
 
     /// Returns `None` if this handle has no such hold, or if the tokens are too far ahead of the
     /// clock.
-    pub(super) fn block(&self, claim: ClaimId, count: NonZeroU32) -> Option<Fences> {
+    pub(super) fn next_fence_block(&self, claim: ClaimId, count: NonZeroU32) -> Option<Fences> {
         let mut state = self.state.lock();
         let hold = state.holds.get_mut(&claim)?;
         let fences = quorum::block(hold.last, count, clock::wall_micros())?;
@@ -174,7 +181,7 @@ impl Inbox {
         Some(fences)
     }
 
-    pub(super) fn goes_on(&self, claim: ClaimId, renewal: &Renewal, sent: Moment) {
+    pub(super) fn record_renewal(&self, claim: ClaimId, renewal: &Renewal, sent: Moment) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal = renewal.clone();
         }
@@ -182,20 +189,20 @@ impl Inbox {
     }
 
     /// Called for a server that responded after the decision.
-    pub(super) fn given(&self, claim: ClaimId, server: usize, counter: u64) {
+    pub(super) fn record_counter(&self, claim: ClaimId, server: usize, counter: u64) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal.given(server, counter);
         }
     }
 
     /// Keeps requests in flight from starting a new tenure.
-    pub(super) fn holds_no_more(&self, claim: ClaimId) {
+    pub(super) fn mark_lost(&self, claim: ClaimId) {
         self.state.lock().holds.remove(&claim);
     }
 
     /// Keeps requests in flight from starting a new tenure or registering the claim as a waiter
     /// again.
-    pub(super) fn leaves(&self, claim: ClaimId) {
+    pub(super) fn mark_releasing(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);
         state.holds.remove(&claim);
@@ -208,7 +215,7 @@ impl Inbox {
     }
 
     pub(super) fn forget(&self, claim: ClaimId) {
-        self.leaves(claim);
+        self.mark_releasing(claim);
         self.sessions.forget(claim);
     }
 }
@@ -230,7 +237,7 @@ impl Listener for ServerInbox {
         let mut words = text.split(|byte| *byte == b' ');
         match (words.next(), words.next().and_then(keys::claim)) {
             (Some(b"free"), Some(claim)) => {
-                self.inbox.freed(self.server, claim, words.next().unwrap_or_default());
+                self.inbox.on_release(self.server, claim, words.next().unwrap_or_default());
             }
             _ => self.inbox.sessions.message(channel, text),
         }
@@ -258,30 +265,34 @@ mod tests {
         let inbox = Arc::new(Inbox::new(5));
         let claim = ClaimId::from_random([1; 16]);
         inbox.sessions.mailbox.expect(claim);
-        assert_eq!([7, 8].map(|attempt| inbox.asks(claim, attempt)), [7, 7], "it keeps its place");
+        assert_eq!(
+            [7, 8].map(|attempt| inbox.begin_request(claim, attempt)),
+            [7, 7],
+            "it keeps its place"
+        );
         let tell = |server: usize, hold: &str| {
             let receiver = ServerInbox { server, inbox: Arc::clone(&inbox) };
             receiver.message(b"", format!("free {} {hold}", claim.to_hex()).as_bytes());
         };
         let news = || inbox.sessions.mailbox.told(claim).now_or_never();
-        assert!(inbox.waits(claim, &held_for_long(), 0) > STAGGER);
+        assert!(inbox.record_rejection(claim, &held_for_long(), 0) > STAGGER);
         for server in [0, 1, 1, 0] {
             tell(server, "1");
         }
-        assert_eq!(news(), Some(Some(asks_in(STAGGER))), "two of five");
+        assert_eq!(news(), Some(Some(retry_in(STAGGER))), "two of five");
         tell(4, "1");
         assert_eq!(news(), Some(None), "it asks at once");
-        inbox.asks(claim, 9);
+        inbox.begin_request(claim, 9);
         for server in [2, 3] {
             tell(server, "1");
         }
         assert_eq!(news(), None, "late ones of a hold are not early ones of the next");
         // The next release is announced before the claim's rejections are read.
-        inbox.asks(claim, 10);
+        inbox.begin_request(claim, 10);
         for server in 0..3 {
             tell(server, "2");
         }
-        inbox.waits(claim, &held_for_long(), 0);
+        inbox.record_rejection(claim, &held_for_long(), 0);
         assert_eq!(news(), Some(None));
     }
 
@@ -323,15 +334,15 @@ mod tests {
     #[test]
     fn after_an_interruption_waiting_claims_ask_in_turn() {
         let inbox = Arc::new(Inbox::new(5));
-        let [waits, asks] = [1, 3].map(|n| ClaimId::from_random([n; 16]));
-        for claim in [waits, asks] {
+        let [waits, in_flight] = [1, 3].map(|n| ClaimId::from_random([n; 16]));
+        for claim in [waits, in_flight] {
             inbox.sessions.mailbox.expect(claim);
-            inbox.asks(claim, 7);
+            inbox.begin_request(claim, 7);
         }
-        inbox.waits(waits, &held_for_long(), 4);
+        inbox.record_rejection(waits, &held_for_long(), 4);
         ServerInbox { server: 0, inbox: Arc::clone(&inbox) }.reconnected();
         let news = |claim| inbox.sessions.mailbox.told(claim).now_or_never();
-        assert_eq!([waits, asks].map(news), [Some(Some(asks_in(STAGGER * 4))), None]);
+        assert_eq!([waits, in_flight].map(news), [Some(Some(retry_in(STAGGER * 4))), None]);
     }
 
     /// Another library's release is not announced.
@@ -342,10 +353,10 @@ mod tests {
         for _ in 0..3 {
             let mut stranger = Party::new(1, 1);
             stranger.left = Some(Duration::from_mins(1));
-            view.add_refusal(stranger);
+            view.add_rejection(stranger);
         }
-        inbox.asks(claim, 7);
-        assert!(inbox.waits(claim, &view, 0) < RECHECK);
+        inbox.begin_request(claim, 7);
+        assert!(inbox.record_rejection(claim, &view, 0) < RECHECK);
     }
 
     fn held_for_long() -> View {
@@ -354,7 +365,7 @@ mod tests {
             let mut holder = Party::new(1, 1);
             holder.claim = Some(ClaimId::from_random([2; 16]));
             holder.left = Some(Duration::from_mins(1));
-            view.add_refusal(holder);
+            view.add_rejection(holder);
         }
         view
     }

@@ -3,11 +3,11 @@
 mod attempt;
 mod config;
 mod examine;
+mod in_flight;
 mod inbox;
 mod quorum;
 mod renew;
 mod store;
-mod unsettled;
 mod view;
 mod votes;
 mod wire;

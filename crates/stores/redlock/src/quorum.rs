@@ -17,18 +17,18 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, channel, unbounded_channel};
 
 use super::config::Config;
+use super::in_flight::InFlightVotes;
 use super::inbox::{Inbox, ServerInbox};
-use super::unsettled::Unsettled;
-use super::view::{Testimony, View};
+use super::view::{ServerReport, View};
 use super::votes::{NoVoteFor, Vote, Votes};
-use super::wire::{Ending, MissedRelease, Server};
+use super::wire::{MissedRelease, ReleaseRequest, Server};
 
-const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 /// This is long enough for a restart. Without the release, a server that comes back with its data
 /// keeps the vote until the TTL expires.
-const REPEATED_FOR: Duration = Duration::from_mins(1);
+const RELEASE_RETRY_PERIOD: Duration = Duration::from_mins(1);
 /// Applies per server, and bounds a busy client's memory while a server is down.
-const MOST_REPEATED: usize = 10_000;
+const MAX_QUEUED_RELEASES: usize = 10_000;
 
 #[derive(Debug)]
 pub(super) struct Quorum {
@@ -36,7 +36,7 @@ pub(super) struct Quorum {
     pub(super) servers: Vec<Arc<Server>>,
     pub(super) inbox: Arc<Inbox>,
     pub(super) tombstones: Tombstones,
-    pub(super) unsettled: Unsettled,
+    pub(super) in_flight: InFlightVotes,
     attempts: AtomicU64,
 }
 
@@ -49,7 +49,7 @@ impl Quorum {
             servers,
             inbox,
             tombstones: Tombstones::default(),
-            unsettled: Unsettled::default(),
+            in_flight: InFlightVotes::default(),
             attempts: AtomicU64::new(0),
             config,
         }
@@ -69,29 +69,29 @@ impl Quorum {
     }
 
     /// The result is capped at the TTL divided by `part`.
-    pub(super) fn patience(&self, ttl: Duration, part: u32) -> Duration {
+    pub(super) fn server_timeout(&self, ttl: Duration, part: u32) -> Duration {
         self.config.common().timeout.min(ttl / part)
     }
 
     /// Dropping the result does not cancel the requests, so none is interrupted halfway.
-    pub(super) fn ask<T, F>(
+    pub(super) fn broadcast<T, F>(
         &self,
-        patience: Duration,
+        timeout: Duration,
         request: impl Fn(Arc<Server>) -> F,
-    ) -> Answers<T>
+    ) -> Responses<T>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, Failure>> + Send + 'static,
     {
-        let (told, answers) = unbounded_channel();
+        let (sender, responses) = unbounded_channel();
         for (index, server) in self.servers.iter().enumerate() {
-            let (told, request) = (told.clone(), request(Arc::clone(server)));
+            let (sender, request) = (sender.clone(), request(Arc::clone(server)));
             // An async block would reserve space for two copies of the request.
-            tokio::spawn(request.map(move |answer| {
-                let _ = told.send((index, answer));
+            tokio::spawn(request.map(move |response| {
+                let _ = sender.send((index, response));
             }));
         }
-        Answers::new(self, answers, patience)
+        Responses::new(self, responses, timeout)
     }
 
     /// Returns whether a majority had the claim, and fails if too few servers responded to tell.
@@ -99,29 +99,29 @@ impl Quorum {
     ///
     /// A quarantined server may have lost the claim. An operator must not be told that it was
     /// already gone, but its owner is told that it was lost, because the hold cannot be proven.
-    pub(super) async fn end(
+    pub(super) async fn release(
         &self,
         attempt: &'static str,
-        ending: Ending,
-        patience: Duration,
+        request: ReleaseRequest,
+        timeout: Duration,
     ) -> Result<bool> {
         // A failed minority must not make a busy client reconnect aggressively all the time.
-        let speak = self.servers.iter().filter(|server| !server.is_silent()).count();
-        let _hurry = (speak < self.majority()).then(|| self.inbox.sessions.pace.hurry());
-        let ending = Arc::new(ending);
-        let answers = self.ask(patience, |server| {
-            let ending = Arc::clone(&ending);
+        let responsive = self.servers.iter().filter(|server| !server.is_silent()).count();
+        let _hurry = (responsive < self.majority()).then(|| self.inbox.sessions.pace.hurry());
+        let request = Arc::new(request);
+        let responses = self.broadcast(timeout, |server| {
+            let request = Arc::clone(&request);
             async move {
-                let is_forced = ending.is_forced();
-                match end_at(&server, ending).await? {
-                    Testimony { says: false, quarantine: Some(left) } if is_forced => {
+                let is_forced = request.is_forced();
+                match release_on(&server, request).await? {
+                    ServerReport { value: false, quarantine: Some(left) } if is_forced => {
                         Err(NoVoteFor(left).into_failure())
                     }
-                    Testimony { says, .. } => Ok(says),
+                    ServerReport { value, .. } => Ok(value),
                 }
             }
         });
-        self.decide(attempt, answers).await
+        self.decide(attempt, responses).await
     }
 
     /// Returns whether a majority agreed, and fails if too few servers responded to tell.
@@ -129,72 +129,72 @@ impl Quorum {
         &self,
         (key, claim): (&Key, ClaimId),
         fences: Fences,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<bool> {
-        let answers = self.ask(patience, |server| {
+        let responses = self.broadcast(timeout, |server| {
             let key = key.clone();
             async move { server.reserve(&key, claim, fences).await }
         });
-        self.decide("reserve fencing tokens for", answers).await
+        self.decide("reserve fencing tokens for", responses).await
     }
 
     /// Whether any server knows of a waiter for the key. A majority cannot rule one out, because
     /// only the servers that rejected a claim remember it.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        let mut answers = self.ask(self.config.common().timeout, |server| {
+        let mut responses = self.broadcast(self.config.common().timeout, |server| {
             let key = key.clone();
             async move { server.is_awaited(&key).await }
         });
-        while let Some((_, answer)) = answers.next().await {
-            if matches!(answer, Ok(true)) {
+        while let Some((_, response)) = responses.next().await {
+            if matches!(response, Ok(true)) {
                 return Ok(true);
             }
         }
-        answers.are_enough("inspect", self).map(|()| false)
+        responses.require_majority("inspect", self).map(|()| false)
     }
 
-    async fn decide(&self, attempt: &'static str, mut answers: Answers<bool>) -> Result<bool> {
+    async fn decide(&self, attempt: &'static str, mut responses: Responses<bool>) -> Result<bool> {
         let mut ballot = Ballot::new(self.servers.len());
-        while let Some((server, answer)) = answers.next().await {
-            let Ok(says_yes) = answer else { continue };
+        while let Some((server, response)) = responses.next().await {
+            let Ok(says_yes) = response else { continue };
             if !says_yes {
-                answers.says(server, Vote::Denied);
+                responses.set_vote(server, Vote::Denied);
             }
             ballot.told(server, says_yes);
             if let Some(result) = ballot.result() {
                 return Ok(result);
             }
         }
-        Err(answers.too_few(attempt, self))
+        Err(responses.no_majority_error(attempt, self))
     }
 
     /// Reads each key's holder from the servers that respond in time.
-    pub(super) async fn look(
+    pub(super) async fn inspect_keys(
         &self,
         attempt: &'static str,
         keys: Vec<Key>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<View>> {
         let keys = Arc::new(keys);
         let mut views = vec![View::new(self.servers.len()); keys.len()];
-        let mut answers = self.ask(patience, |server| {
+        let mut responses = self.broadcast(timeout, |server| {
             let keys = Arc::clone(&keys);
             async move { server.inspect(&keys).await }
         });
         while !views.iter().all(View::is_certain)
-            && let Some((_, seen)) = answers.next().await
+            && let Some((_, seen)) = responses.next().await
         {
-            for (view, sighting) in views.iter_mut().zip(seen.unwrap_or_default()) {
-                view.add(sighting);
+            for (view, report) in views.iter_mut().zip(seen.unwrap_or_default()) {
+                view.add(report);
             }
         }
-        answers.are_enough(attempt, self)?;
+        responses.require_majority(attempt, self)?;
         Ok(views)
     }
 
-    pub(super) fn listen_no_more(&self, channel: &str) {
+    pub(super) fn unsubscribe(&self, channel: &str) {
         let channel: Arc<str> = channel.into();
-        let _ = self.ask(Duration::ZERO, |server| {
+        let _ = self.broadcast(Duration::ZERO, |server| {
             let channel = Arc::clone(&channel);
             async move { server.unsubscribe(&channel).await }
         });
@@ -202,38 +202,38 @@ impl Quorum {
 }
 
 /// Retries in the background after a transient failure.
-pub(super) async fn end_at(
+pub(super) async fn release_on(
     server: &Arc<Server>,
-    ending: Arc<Ending>,
-) -> Result<Testimony<bool>, Failure> {
-    let ended = server.release(&ending).await;
+    request: Arc<ReleaseRequest>,
+) -> Result<ServerReport<bool>, Failure> {
+    let ended = server.release(&request).await;
     if ended.as_ref().is_err_and(|failure| failure.kind.is_transient()) {
-        repeat(server, ending);
+        queue_release_retry(server, request);
     }
     ended
 }
 
 /// Each server has a single retry task, because a busy client releases thousands of claims while a
 /// server is down.
-fn repeat(server: &Arc<Server>, ending: Arc<Ending>) {
-    let release = MissedRelease { ending, until: clock::now() + REPEATED_FOR };
+fn queue_release_retry(server: &Arc<Server>, request: Arc<ReleaseRequest>) {
+    let release = MissedRelease { request, until: clock::now() + RELEASE_RETRY_PERIOD };
     let mut missed = server.missed.lock();
     if let Err(TrySendError::Closed(first)) = missed.try_send(release) {
-        let (later, others) = channel(MOST_REPEATED);
+        let (later, others) = channel(MAX_QUEUED_RELEASES);
         *missed = later;
-        tokio::spawn(repeat_each(Arc::clone(server), first, others));
+        tokio::spawn(retry_releases(Arc::clone(server), first, others));
     }
 }
 
-async fn repeat_each(
+async fn retry_releases(
     server: Arc<Server>,
     first: MissedRelease,
     mut others: Receiver<MissedRelease>,
 ) {
-    let (mut next, mut backoff) = (Some(first), random::backoff(RETRY));
-    while let Some(MissedRelease { ending, until }) = next {
+    let (mut next, mut backoff) = (Some(first), random::backoff(RETRY_BACKOFF));
+    while let Some(MissedRelease { request, until }) = next {
         while clock::now() < until
-            && server.release(&ending).await.is_err_and(|failure| failure.kind.is_transient())
+            && server.release(&request).await.is_err_and(|failure| failure.kind.is_transient())
         {
             tokio::time::sleep(backoff.next_wait()).await;
         }
@@ -249,8 +249,8 @@ async fn repeat_each(
 
 /// The servers' responses to one request, in arrival order.
 #[derive(Debug)]
-pub(super) struct Answers<T> {
-    told: UnboundedReceiver<(usize, Result<T, Failure>)>,
+pub(super) struct Responses<T> {
+    receiver: UnboundedReceiver<(usize, Result<T, Failure>)>,
     until: Moment,
     /// Before the first login, the timeout only starts once the credentials are available.
     starting: Option<Box<(Authenticator, Duration)>>,
@@ -258,85 +258,85 @@ pub(super) struct Answers<T> {
     failures: Vec<Failure>,
 }
 
-impl<T> Answers<T> {
+impl<T> Responses<T> {
     pub(super) fn new(
         quorum: &Quorum,
-        told: UnboundedReceiver<(usize, Result<T, Failure>)>,
-        patience: Duration,
+        receiver: UnboundedReceiver<(usize, Result<T, Failure>)>,
+        timeout: Duration,
     ) -> Self {
         let login = &quorum.config.common().login;
         Self {
-            told,
-            starting: login.is_starting().then(|| Box::new((login.clone(), patience))),
-            until: clock::now() + patience,
-            votes: vec![Vote::Silent(patience); quorum.servers.len()],
+            receiver,
+            starting: login.is_starting().then(|| Box::new((login.clone(), timeout))),
+            until: clock::now() + timeout,
+            votes: vec![Vote::Silent(timeout); quorum.servers.len()],
             failures: Vec::new(),
         }
     }
 
     /// Returns the next response, or `None` once all have arrived or the timeout has passed.
     pub(super) async fn next(&mut self) -> Option<(usize, Result<T, Failure>)> {
-        if let Some((login, patience)) = self.starting.as_deref() {
+        if let Some((login, timeout)) = self.starting.as_deref() {
             // If the credential source fails, each request reports that itself.
             let _ = login.ready().await;
-            (self.until, self.starting) = (clock::now() + *patience, None);
+            (self.until, self.starting) = (clock::now() + *timeout, None);
         }
         let left = self.until.since(clock::now());
-        let (server, answer) = tokio::time::timeout(left, self.told.recv()).await.ok()??;
-        match &answer {
-            Ok(_) => self.says(server, Vote::Granted),
+        let (server, response) = tokio::time::timeout(left, self.receiver.recv()).await.ok()??;
+        match &response {
+            Ok(_) => self.set_vote(server, Vote::Granted),
             Err(failure) => {
-                self.says(server, Vote::from(failure));
+                self.set_vote(server, Vote::from(failure));
                 self.failures.push(failure.clone());
             }
         }
-        Some((server, answer))
+        Some((server, response))
     }
 
-    pub(super) fn says(&mut self, server: usize, vote: Vote) {
+    pub(super) fn set_vote(&mut self, server: usize, vote: Vote) {
         self.votes[server] = vote;
     }
 
-    pub(super) fn answered(&self) -> usize {
+    pub(super) fn response_count(&self) -> usize {
         self.votes.iter().filter(|vote| matches!(vote, Vote::Granted | Vote::Denied)).count()
     }
 
-    pub(super) async fn of_majority(
+    pub(super) async fn await_majority(
         &mut self,
         attempt: &'static str,
         quorum: &Quorum,
     ) -> Result<()> {
-        while self.answered() < quorum.majority() && self.next().await.is_some() {}
-        self.are_enough(attempt, quorum)
+        while self.response_count() < quorum.majority() && self.next().await.is_some() {}
+        self.require_majority(attempt, quorum)
     }
 
-    pub(super) fn are_enough(&self, attempt: &'static str, quorum: &Quorum) -> Result<()> {
-        if self.answered() < quorum.majority() {
-            return Err(self.too_few(attempt, quorum));
+    pub(super) fn require_majority(&self, attempt: &'static str, quorum: &Quorum) -> Result<()> {
+        if self.response_count() < quorum.majority() {
+            return Err(self.no_majority_error(attempt, quorum));
         }
         Ok(())
     }
 
     /// Includes the servers that failed.
-    pub(super) fn heard(&self) -> Vec<bool> {
+    pub(super) fn finished_servers(&self) -> Vec<bool> {
         self.votes.iter().map(|vote| !matches!(vote, Vote::Silent(_))).collect()
     }
 
-    pub(super) fn wait_longer(&mut self, patience: Duration) {
-        self.until = clock::now() + patience;
+    pub(super) fn reset_timeout(&mut self, timeout: Duration) {
+        self.until = clock::now() + timeout;
     }
 
-    pub(super) fn too_few(&self, attempt: &'static str, quorum: &Quorum) -> Error {
+    pub(super) fn no_majority_error(&self, attempt: &'static str, quorum: &Quorum) -> Error {
         let names = quorum.servers.iter().map(|server| server.name.clone());
         let votes = Votes::new(names.zip(self.votes.iter().cloned()));
-        let asked = self.votes.len();
+        let server_count = self.votes.len();
         let silent = votes.each().filter(|(_, vote)| matches!(vote, Vote::Silent(_))).count();
         let no_effect = self.failures.iter().all(Failure::had_no_effect);
         let mut failures = self.failures.clone();
         failures.resize(failures.len() + silent, Failure::new(ErrorKind::Unavailable, "silent"));
-        let kind = Failure::of_several(failures, asked).map(|why| why.kind);
+        let kind = Failure::of_several(failures, server_count).map(|why| why.kind);
         let detail = format!(
-            "{} of {asked} servers responded, but {} must agree",
+            "{} of {server_count} servers responded, but {} must agree",
             votes.answered(),
             quorum.majority()
         );
@@ -361,8 +361,8 @@ mod tests {
     async fn releases_that_servers_miss_need_few_tasks() {
         let (quorum, key) = (nobody(), Key::new("k").unwrap());
         for number in 0..100 {
-            let ending = Ending::leave(&key, ClaimId::from_random([number; 16]), "");
-            quorum.end("release", ending, Duration::from_mins(1)).await.unwrap_err();
+            let request = ReleaseRequest::leave(&key, ClaimId::from_random([number; 16]), "");
+            quorum.release("release", request, Duration::from_mins(1)).await.unwrap_err();
         }
         let tasks = tokio::runtime::Handle::current().metrics().num_alive_tasks();
         assert!(tasks < 100, "{tasks}");
@@ -373,10 +373,11 @@ mod tests {
     async fn a_release_that_was_answered_is_not_repeated() {
         let servers = leasehold_testbed::Redis::options().append_only().start_quorum(3);
         let quorum = Quorum::new(Config::parse(&servers.url()).unwrap());
-        let ending = Ending::leave(&Key::new("k").unwrap(), ClaimId::from_random([1; 16]), "");
+        let request =
+            ReleaseRequest::leave(&Key::new("k").unwrap(), ClaimId::from_random([1; 16]), "");
         let until = clock::now() + Duration::from_hours(1);
-        let missed = MissedRelease { ending: Arc::new(ending), until };
-        let repeating = repeat_each(Arc::clone(&quorum.servers[0]), missed, channel(1).1);
+        let missed = MissedRelease { request: Arc::new(request), until };
+        let repeating = retry_releases(Arc::clone(&quorum.servers[0]), missed, channel(1).1);
         tokio::time::timeout(Duration::from_mins(1), repeating).await.expect("it was answered");
     }
 
@@ -393,28 +394,28 @@ mod tests {
     /// There must be time for another request before the TTL expires.
     #[test]
     fn a_silent_server_costs_a_part_of_the_ttl() {
-        assert_eq!(nobody().patience(Duration::from_secs(4), 4), Duration::from_secs(1));
+        assert_eq!(nobody().server_timeout(Duration::from_secs(4), 4), Duration::from_secs(1));
     }
 
     /// One server's wrong password does not fail a waiter while the silent server may still vote.
     #[tokio::test]
     async fn a_refusal_is_not_final_while_a_server_is_silent() {
-        let (quorum, (tell, told)) = (nobody(), unbounded_channel());
-        let mut answers = Answers::new(&quorum, told, Duration::from_mins(1));
+        let (quorum, (tell, receiver)) = (nobody(), unbounded_channel());
+        let mut responses = Responses::new(&quorum, receiver, Duration::from_mins(1));
         tell.send((0, Ok(()))).unwrap();
         tell.send((1, Err(Failure::new(ErrorKind::Denied, "a wrong password")))).unwrap();
-        assert!(answers.next().await.is_some() && answers.next().await.is_some());
-        assert_eq!(answers.heard(), [true, true, false]);
-        assert_eq!(answers.too_few("ask", &quorum).kind(), ErrorKind::Unavailable);
+        assert!(responses.next().await.is_some() && responses.next().await.is_some());
+        assert_eq!(responses.finished_servers(), [true, true, false]);
+        assert_eq!(responses.no_majority_error("ask", &quorum).kind(), ErrorKind::Unavailable);
     }
 
     /// A slow first round must not use up the second round's time.
     #[test]
     fn a_second_round_has_its_own_time_limit() {
-        let (_tell, told) = unbounded_channel::<(usize, Result<(), Failure>)>();
-        let mut answers = Answers::new(&nobody(), told, Duration::ZERO);
-        let first = answers.until;
-        answers.wait_longer(Duration::from_mins(1));
-        assert!(answers.until > first);
+        let (_tell, receiver) = unbounded_channel::<(usize, Result<(), Failure>)>();
+        let mut responses = Responses::new(&nobody(), receiver, Duration::ZERO);
+        let first = responses.until;
+        responses.reset_timeout(Duration::from_mins(1));
+        assert!(responses.until > first);
     }
 }

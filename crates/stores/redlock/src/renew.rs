@@ -11,19 +11,19 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
 use super::inbox::{Inbox, QuorumHold};
-use super::quorum::{Answers, Quorum, end_at};
+use super::quorum::{Quorum, Responses, release_on};
 use super::wire::{ClaimVote, Server, Tenure};
 
 /// Applies between rounds that leave claims undecided.
-const RETRY: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
+const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
 
 #[derive(Debug)]
-struct Going {
+struct RenewingHold {
     claim: Claim,
     hold: QuorumHold,
 }
 
-impl Going {
+impl RenewingHold {
     fn verdict(&self) -> Verdict {
         self.hold.renewal.step()
     }
@@ -37,48 +37,48 @@ pub(super) async fn renew(
     quorum: &Arc<Quorum>,
     terms: &SessionTerms,
     roll: &[Claim],
-    doing: &'static str,
+    operation: &'static str,
 ) -> Result<Vec<ClaimId>> {
     // The session waits a sixth of the TTL for this call. The requests get an eighth, so that the
     // result arrives in time.
-    let patience = quorum.patience(terms.ttl(), 8);
+    let timeout = quorum.server_timeout(terms.ttl(), 8);
     let _hurry = quorum.inbox.sessions.pace.hurry();
     let sent = clock::now();
-    let until = sent + patience;
-    let (mut undecided, mut lost) = find(quorum, terms, roll, doing, patience).await?;
-    let mut backoff = random::backoff(RETRY);
+    let until = sent + timeout;
+    let (mut undecided, mut lost) = find(quorum, terms, roll, operation, timeout).await?;
+    let mut backoff = random::backoff(RETRY_BACKOFF);
     let mut is_any_kept = false;
     while !undecided.is_empty() {
-        let answers = round(quorum, terms, &mut undecided, until).await;
+        let responses = round(quorum, terms, &mut undecided, until).await;
         let mut kept = Vec::new();
-        for (index, going) in std::mem::take(&mut undecided).into_iter().enumerate() {
-            match going.verdict() {
+        for (index, renewing) in std::mem::take(&mut undecided).into_iter().enumerate() {
+            match renewing.verdict() {
                 Verdict::Kept => {
-                    quorum.inbox.goes_on(going.claim.id, &going.hold.renewal, sent);
-                    kept.push((index, going));
+                    quorum.inbox.record_renewal(renewing.claim.id, &renewing.hold.renewal, sent);
+                    kept.push((index, renewing));
                 }
                 // A minority may still have the vote. It stays until the holder learns of the loss
                 // and releases it.
                 Verdict::Lost => {
-                    quorum.inbox.holds_no_more(going.claim.id);
-                    lost.push(going.claim.id);
+                    quorum.inbox.mark_lost(renewing.claim.id);
+                    lost.push(renewing.claim.id);
                 }
-                Verdict::Wait | Verdict::Unknown => undecided.push(going),
+                Verdict::Wait | Verdict::Unknown => undecided.push(renewing),
             }
         }
         is_any_kept |= !kept.is_empty();
         let pause = backoff.next_wait();
         let is_over = !undecided.is_empty() && clock::now() + pause >= until;
         if is_over && !is_any_kept {
-            return Err(answers.too_few(doing, quorum));
+            return Err(responses.no_majority_error(operation, quorum));
         }
-        tokio::spawn(afterwards(Arc::clone(quorum), terms.clone(), kept, answers));
+        tokio::spawn(process_late_responses(Arc::clone(quorum), terms.clone(), kept, responses));
         if is_over {
             // Other claims were renewed, so enough servers are responding, but the majority for
             // *these* claims is broken. An error would cost the other holds too, so report only
             // these as lost. Their votes also stay.
-            for Going { claim, .. } in std::mem::take(&mut undecided) {
-                quorum.inbox.holds_no_more(claim.id);
+            for RenewingHold { claim, .. } in std::mem::take(&mut undecided) {
+                quorum.inbox.mark_lost(claim.id);
                 lost.push(claim.id);
             }
         }
@@ -95,13 +95,13 @@ async fn find(
     quorum: &Quorum,
     terms: &SessionTerms,
     roll: &[Claim],
-    doing: &'static str,
-    patience: Duration,
-) -> Result<(Vec<Going>, Vec<ClaimId>)> {
+    operation: &'static str,
+    timeout: Duration,
+) -> Result<(Vec<RenewingHold>, Vec<ClaimId>)> {
     let (mut found, mut unknown, mut lost) = (Vec::new(), Vec::new(), Vec::new());
     for claim in roll {
         match quorum.inbox.hold(claim.id) {
-            Some(hold) => found.push(Going { claim: claim.clone(), hold }),
+            Some(hold) => found.push(RenewingHold { claim: claim.clone(), hold }),
             None => unknown.push(claim),
         }
     }
@@ -109,7 +109,7 @@ async fn find(
         return Ok((found, lost));
     }
     let keys = unknown.iter().map(|claim| claim.key.clone()).collect();
-    let views = quorum.look(doing, keys, patience).await?;
+    let views = quorum.inspect_keys(operation, keys, timeout).await?;
     for (claim, view) in unknown.into_iter().zip(views) {
         let fence = view.holder().and_then(|holder| holder.fence);
         match (view.has(claim.id), fence) {
@@ -117,13 +117,13 @@ async fn find(
             (Some(true), Some(fence)) => {
                 let hold = QuorumHold::new(quorum.servers.len(), fence, quorum.next_attempt());
                 quorum.inbox.expect(&terms.id(), claim);
-                quorum.inbox.holds(claim.id, hold.clone());
-                found.push(Going { claim: claim.clone(), hold });
+                quorum.inbox.record_grant(claim.id, hold.clone());
+                found.push(RenewingHold { claim: claim.clone(), hold });
             }
             _ => {
                 let detail = "too few of the servers that granted it are available to tell \
                               whether it is still held";
-                let error = Error::new(ErrorKind::Unavailable, doing, detail);
+                let error = Error::new(ErrorKind::Unavailable, operation, detail);
                 return Err(error.at(&quorum.config).about(&claim.key).outcome_unknown());
             }
         }
@@ -136,75 +136,75 @@ async fn find(
 async fn round(
     quorum: &Quorum,
     terms: &SessionTerms,
-    roll: &mut [Going],
+    roll: &mut [RenewingHold],
     until: Moment,
-) -> Answers<Vec<Beat>> {
-    for going in &mut *roll {
-        going.hold.renewal.again();
+) -> Responses<Vec<Beat>> {
+    for renewing in &mut *roll {
+        renewing.hold.renewal.again();
     }
-    let asked = roll
-        .iter()
-        .map(|going| (going.claim.clone(), going.hold.renewal.fence(), going.hold.attempt));
-    let asked: Arc<Vec<_>> = Arc::new(asked.collect());
-    let terms = Arc::new(terms.clone());
-    let mut answers = quorum.ask(until.since(clock::now()), |server| {
-        let (terms, asked) = (Arc::clone(&terms), Arc::clone(&asked));
-        async move { server.extend(&terms, &asked).await }
+    let batch = roll.iter().map(|renewing| {
+        (renewing.claim.clone(), renewing.hold.renewal.fence(), renewing.hold.attempt)
     });
-    while roll.iter().any(|going| going.verdict() == Verdict::Wait) {
-        match answers.next().await {
+    let batch: Arc<Vec<_>> = Arc::new(batch.collect());
+    let terms = Arc::new(terms.clone());
+    let mut responses = quorum.broadcast(until.since(clock::now()), |server| {
+        let (terms, batch) = (Arc::clone(&terms), Arc::clone(&batch));
+        async move { server.extend(&terms, &batch).await }
+    });
+    while roll.iter().any(|renewing| renewing.verdict() == Verdict::Wait) {
+        match responses.next().await {
             Some((server, Ok(beats))) => {
-                for (going, beat) in roll.iter_mut().zip(beats) {
-                    going.hold.renewal.told(server, beat);
+                for (renewing, beat) in roll.iter_mut().zip(beats) {
+                    renewing.hold.renewal.told(server, beat);
                 }
             }
             Some((server, Err(_))) => {
-                for going in &mut *roll {
-                    going.hold.renewal.gave_up(server);
+                for renewing in &mut *roll {
+                    renewing.hold.renewal.gave_up(server);
                 }
             }
             None => {
-                for going in &mut *roll {
-                    (0..quorum.servers.len()).for_each(|it| going.hold.renewal.gave_up(it));
+                for renewing in &mut *roll {
+                    (0..quorum.servers.len()).for_each(|it| renewing.hold.renewal.gave_up(it));
                 }
             }
         }
     }
-    answers
+    responses
 }
 
 /// Also restores the claims' votes on servers that lost them. `kept` includes each claim's index in
 /// the batch.
-async fn afterwards(
+async fn process_late_responses(
     quorum: Arc<Quorum>,
     terms: SessionTerms,
-    kept: Vec<(usize, Going)>,
-    mut answers: Answers<Vec<Beat>>,
+    kept: Vec<(usize, RenewingHold)>,
+    mut responses: Responses<Vec<Beat>>,
 ) {
-    let give = |going: &Going, server: usize| {
+    let restore = |renewing: &RenewingHold, server: usize| {
         let (inbox, at) = (Arc::clone(&quorum.inbox), Arc::clone(&quorum.servers[server]));
-        let Going { claim, hold } = going;
+        let RenewingHold { claim, hold } = renewing;
         let number = hold.renewal.proposal(clock::wall_micros());
         let tombstone = quorum.tombstones.name(&claim.key);
         let tenure = Tenure::new(&terms, claim, hold.attempt, number, None, tombstone);
         let claim = claim.id;
         tokio::spawn(async move {
-            if let Some(counter) = top_up(&inbox, &at, claim, &tenure).await {
-                inbox.given(claim, server, counter);
+            if let Some(counter) = restore_vote(&inbox, &at, claim, &tenure).await {
+                inbox.record_counter(claim, server, counter);
             }
         });
     };
-    for (_, going) in &kept {
-        going.hold.renewal.without().for_each(|server| give(going, server));
+    for (_, renewing) in &kept {
+        renewing.hold.renewal.without().for_each(|server| restore(renewing, server));
     }
-    while let Some((server, answer)) = answers.next().await {
-        let beats = answer.unwrap_or_default();
-        for (index, going) in &kept {
+    while let Some((server, response)) = responses.next().await {
+        let beats = response.unwrap_or_default();
+        for (index, renewing) in &kept {
             match beats.get(*index) {
                 Some(Beat::Extended(counter)) => {
-                    quorum.inbox.given(going.claim.id, server, *counter);
+                    quorum.inbox.record_counter(renewing.claim.id, server, *counter);
                 }
-                Some(Beat::Gone) => give(going, server),
+                Some(Beat::Gone) => restore(renewing, server),
                 None => {}
             }
         }
@@ -212,7 +212,7 @@ async fn afterwards(
 }
 
 /// Returns the server's counter.
-async fn top_up(
+async fn restore_vote(
     inbox: &Inbox,
     server: &Arc<Server>,
     claim: ClaimId,
@@ -223,13 +223,13 @@ async fn top_up(
         Err(failure) if !failure.had_no_effect() => None,
         Ok(ClaimVote::Denied(..)) | Err(_) => return None,
     };
-    let ending = match (inbox.hold(claim), counter) {
+    let request = match (inbox.hold(claim), counter) {
         (Some(_), Some(_)) => return counter,
-        (Some(_), None) => tenure.bury(),
+        (Some(_), None) => tenure.tombstone_request(),
         // The hold was released in the meantime, so release the new vote too.
-        (None, _) => tenure.give_back(counter.is_none()),
+        (None, _) => tenure.release_request(counter.is_none()),
     };
-    let _ = end_at(server, Arc::new(ending)).await;
+    let _ = release_on(server, Arc::new(request)).await;
     None
 }
 
@@ -267,7 +267,7 @@ mod tests {
         let Ok(ClaimVote::Granted(counter)) = server.restore(&failed).await else { panic!() };
         let roll = [(held.clone(), Fence::new(counter + 1), 2)];
         assert_eq!(server.extend(&terms(), &roll).await.unwrap(), [Beat::Extended(counter + 1)]);
-        server.release(&failed.give_back(true)).await.unwrap();
+        server.release(&failed.release_request(true)).await.unwrap();
         assert_eq!(servers[0].cli(&["GET", "k"]), held.id.to_hex());
     }
 
@@ -282,7 +282,8 @@ mod tests {
         let quorum = Quorum::new(Config::parse(&url).unwrap());
         let (warm, late) = (claim(1), claim(2));
         let gets_again = async |claim: &Claim| {
-            top_up(&quorum.inbox, &quorum.servers[0], claim.id, &first_try(&quorum, claim)).await
+            restore_vote(&quorum.inbox, &quorum.servers[0], claim.id, &first_try(&quorum, claim))
+                .await
         };
         // Load the script, so that the next call takes a single request.
         assert_eq!(gets_again(&warm).await, None);

@@ -22,20 +22,20 @@ use leasehold_store::store::{Guarantees, Store};
 
 use super::attempt::{AttemptOutcome, ENTER, attempt};
 use super::view::View;
-use super::wire::Ending;
+use super::wire::ReleaseRequest;
 use super::{GUARANTEES, PROPERTIES, Redlock, renew};
 
-const AT_ONCE: usize = 64;
+const MAX_CONCURRENT_REQUESTS: usize = 64;
 
-const BATCH: usize = 256;
+const INSPECT_BATCH_SIZE: usize = 256;
 
 /// Listing a server's keys takes many requests, each with the URL's timeout.
-const SCAN: Duration = Duration::from_mins(10);
+const SCAN_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// How long, and at what interval, to retry an inspection while unresponsive or restarted servers
 /// may be hiding the holder. A claim that is being acquired or released is only briefly on a subset
 /// of the servers.
-const PASSING: (Duration, Duration) = (Duration::from_millis(200), Duration::from_millis(20));
+const INSPECT_RETRY: (Duration, Duration) = (Duration::from_millis(200), Duration::from_millis(20));
 
 impl Redlock {
     fn admit_terms(&self, terms: &Terms) -> Result<SessionTerms> {
@@ -47,11 +47,11 @@ impl Redlock {
     /// Subscribes to a session's channel on at least a majority.
     async fn listen(&self, attempt: &'static str, terms: &SessionTerms) -> Result<()> {
         let channel = channel_name(terms.channel());
-        let mut answers = self.quorum.ask(self.quorum.config.common().timeout, |server| {
+        let mut responses = self.quorum.broadcast(self.quorum.config.common().timeout, |server| {
             let channel = channel.clone();
             async move { server.subscribe(channel).await }
         });
-        answers.of_majority(attempt, &self.quorum).await
+        responses.await_majority(attempt, &self.quorum).await
     }
 
     fn admit(&self, claim: &Claim) -> Result<()> {
@@ -66,7 +66,7 @@ impl Redlock {
     }
 
     /// Returns `None` if the claim is unknown or was lost.
-    async fn ask_again(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
+    async fn renew_if_held(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
         let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
         let roll = std::slice::from_ref(claim);
         let lost = renew::renew(&self.quorum, terms, roll, ENTER).await?;
@@ -86,18 +86,18 @@ impl Redlock {
         Err(Error::no_entry(claim, NoEntry::NoClaim).at(self))
     }
 
-    async fn ask_to_leave(
+    async fn send_leave(
         &self,
         key: &Key,
         claim: ClaimId,
         terms: Option<&SessionTerms>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<bool> {
         // Do this first, so that a concurrent renewal does not restore the vote.
-        self.quorum.inbox.leaves(claim);
+        self.quorum.inbox.mark_releasing(claim);
         let channel = terms.map(SessionTerms::channel).unwrap_or_default();
-        let ending = Ending::leave(key, claim, channel);
-        let left = self.quorum.end("release", ending, patience).await;
+        let request = ReleaseRequest::leave(key, claim, channel);
+        let left = self.quorum.release("release", request, timeout).await;
         let held = left.map_err(|error| error.about(key))?;
         self.quorum.inbox.forget(claim);
         Ok(held)
@@ -128,7 +128,7 @@ impl Store for Redlock {
         let terms = self.admit_terms(terms)?;
         let opening = self.quorum.inbox.sessions.begin(&terms);
         self.listen("open a session", &terms).await?;
-        self.quorum.unsettled.open(&terms);
+        self.quorum.in_flight.open(&terms);
         Ok(opening.done())
     }
 
@@ -136,8 +136,8 @@ impl Store for Redlock {
     async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
         let terms = self.admit_terms(terms)?;
         let session = self.quorum.inbox.sessions.begin(&terms).done();
-        self.quorum.inbox.deaf.lock().insert(session.clone());
-        self.quorum.unsettled.open(&terms);
+        self.quorum.inbox.unsubscribed.lock().insert(session.clone());
+        self.quorum.in_flight.open(&terms);
         Ok(session)
     }
 
@@ -161,17 +161,17 @@ impl Store for Redlock {
     async fn close(&self, session: &SessionId) -> Result<()> {
         let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
         let sessions = &self.quorum.inbox.sessions;
-        let heard = sessions.close(session, &terms);
-        self.quorum.inbox.deaf.lock().remove(session);
-        let settled = self.quorum.unsettled.close(&terms);
-        let patience = self.quorum.patience(terms.ttl(), 2);
+        let was_registered = sessions.close(session, &terms);
+        self.quorum.inbox.unsubscribed.lock().remove(session);
+        let settled = self.quorum.in_flight.close(&terms);
+        let timeout = self.quorum.server_timeout(terms.ttl(), 2);
         let left = stream::iter(sessions.claims_of(session))
-            .map(async |(claim, key)| self.ask_to_leave(&key, claim, Some(&terms), patience).await)
-            .buffer_unordered(AT_ONCE)
+            .map(async |(claim, key)| self.send_leave(&key, claim, Some(&terms), timeout).await)
+            .buffer_unordered(MAX_CONCURRENT_REQUESTS)
             .try_for_each(async |_| Ok(()))
             .await;
-        if heard {
-            self.quorum.listen_no_more(&channel_name(terms.channel()));
+        if was_registered {
+            self.quorum.unsubscribe(&channel_name(terms.channel()));
         }
         left?;
         settled.await;
@@ -187,19 +187,19 @@ impl Store for Redlock {
             return self.stay(&terms, claim).await;
         }
         let inbox = &self.quorum.inbox;
-        if let Some(place) = self.ask_again(&terms, claim).await? {
+        if let Some(place) = self.renew_if_held(&terms, claim).await? {
             return Ok(place);
         }
         inbox.expect(session, claim);
         let outcome = attempt(&self.quorum, &terms, claim, enter).await;
         match outcome.map_err(|error| error.about(&claim.key))? {
             AttemptOutcome::Granted(fence) => Ok(Place::Held(fence)),
-            AttemptOutcome::Contended(view, before) if enter == Enter::Wait => {
-                let mut recheck = inbox.waits(claim.id, &view, before);
-                if inbox.deaf.lock().contains(session) {
-                    let heard = self.listen(ENTER, &terms).await;
-                    heard.map_err(|error| error.about(&claim.key).outcome_unknown())?;
-                    inbox.deaf.lock().remove(session);
+            AttemptOutcome::Contended(view, waiters_ahead) if enter == Enter::Wait => {
+                let mut recheck = inbox.record_rejection(claim.id, &view, waiters_ahead);
+                if inbox.unsubscribed.lock().contains(session) {
+                    let subscribed = self.listen(ENTER, &terms).await;
+                    subscribed.map_err(|error| error.about(&claim.key).outcome_unknown())?;
+                    inbox.unsubscribed.lock().remove(session);
                     // A release may have been announced before the subscription.
                     recheck = Duration::ZERO;
                 }
@@ -227,8 +227,8 @@ impl Store for Redlock {
         let terms = SessionTerms::of(session);
         let ttl = terms.as_ref().map_or(Duration::MAX, SessionTerms::ttl);
         // The caller may safely give up earlier, because the release continues in the background.
-        let patience = self.quorum.patience(ttl, 2);
-        let held = self.ask_to_leave(&claim.key, claim.id, terms.as_ref(), patience).await?;
+        let timeout = self.quorum.server_timeout(ttl, 2);
+        let held = self.send_leave(&claim.key, claim.id, terms.as_ref(), timeout).await?;
         Ok(if held { Left::Released } else { Left::Gone })
     }
 
@@ -245,28 +245,31 @@ impl Store for Redlock {
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
         let Some(terms) = self.quorum.inbox.sessions.terms(session) else { return Ok(None) };
-        let Some(fences) = self.quorum.inbox.block(claim.id, count) else { return Ok(None) };
-        let patience = self.quorum.patience(terms.ttl(), 4);
-        let reserved = self.quorum.reserve((&claim.key, claim.id), fences, patience).await;
+        let Some(fences) = self.quorum.inbox.next_fence_block(claim.id, count) else {
+            return Ok(None);
+        };
+        let timeout = self.quorum.server_timeout(terms.ttl(), 4);
+        let reserved = self.quorum.reserve((&claim.key, claim.id), fences, timeout).await;
         Ok(reserved.map_err(|error| error.about(&claim.key))?.then_some(fences))
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         const ATTEMPT: &str = "break the lock on";
         keys::admit(key, ATTEMPT, self)?;
-        let patience = self.quorum.config.common().timeout;
-        let revoked = self.quorum.end(ATTEMPT, Ending::revoke(key, *claim), patience).await;
+        let timeout = self.quorum.config.common().timeout;
+        let revoked =
+            self.quorum.release(ATTEMPT, ReleaseRequest::revoke(key, *claim), timeout).await;
         revoked.map_err(|error| error.about(key))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         const ATTEMPT: &str = "inspect";
         keys::admit(key, ATTEMPT, self)?;
-        let patience = self.quorum.config.common().timeout;
-        let until = clock::now() + PASSING.0;
+        let timeout = self.quorum.config.common().timeout;
+        let until = clock::now() + INSPECT_RETRY.0;
         loop {
             let is_last = clock::now() >= until;
-            let views = self.quorum.look(ATTEMPT, vec![key.clone()], patience).await;
+            let views = self.quorum.inspect_keys(ATTEMPT, vec![key.clone()], timeout).await;
             let views = views.map_err(|error| error.about(key))?;
             if !views.iter().any(View::may_hide_a_holder) {
                 let holders = views.iter().filter_map(View::holder).collect();
@@ -280,7 +283,7 @@ impl Store for Redlock {
                 let error = Error::new(ErrorKind::Unavailable, ATTEMPT, detail);
                 return Err(error.at(self).about(key));
             }
-            tokio::time::sleep(PASSING.1).await;
+            tokio::time::sleep(INSPECT_RETRY.1).await;
         }
     }
 
@@ -290,21 +293,21 @@ impl Store for Redlock {
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         const ATTEMPT: &str = "list the keys";
-        let patience = self.quorum.config.common().timeout;
+        let timeout = self.quorum.config.common().timeout;
         let prefix: Arc<str> = prefix.into();
-        let mut answers = self.quorum.ask(SCAN, |server| {
+        let mut responses = self.quorum.broadcast(SCAN_TIMEOUT, |server| {
             let prefix = Arc::clone(&prefix);
             async move { server.keys(&prefix).await }
         });
         let mut found = BTreeSet::new();
-        while let Some((_, keys)) = answers.next().await {
+        while let Some((_, keys)) = responses.next().await {
             found.extend(keys.unwrap_or_default());
         }
-        answers.are_enough(ATTEMPT, &self.quorum)?;
+        responses.require_majority(ATTEMPT, &self.quorum)?;
         let found: Vec<Key> = found.into_iter().collect();
         let mut held = Vec::new();
-        for some in found.chunks(BATCH) {
-            let views = self.quorum.look(ATTEMPT, some.to_vec(), patience).await?;
+        for some in found.chunks(INSPECT_BATCH_SIZE) {
+            let views = self.quorum.inspect_keys(ATTEMPT, some.to_vec(), timeout).await?;
             let ours = some.iter().zip(views).filter(|(_, view)| view.may_be_ours());
             held.extend(ours.map(|(key, _)| key.clone()));
         }

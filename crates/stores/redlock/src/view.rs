@@ -6,21 +6,21 @@ use leasehold_core::quorum::{Ballot, majority};
 use leasehold_core::{Ahead, ClaimId, Fence, Party};
 
 #[derive(Debug, Clone)]
-pub(super) struct Testimony<T> {
-    pub(super) says: T,
+pub(super) struct ServerReport<T> {
+    pub(super) value: T,
     /// The time left in the server's quarantine, during which it may be missing other votes.
     pub(super) quarantine: Option<Duration>,
 }
 
 /// The party that has one server's vote, or for which it reserves the key. A reservation has no
 /// age.
-pub(super) type Sighting = Testimony<Option<Party>>;
+pub(super) type HolderReport = ServerReport<Option<Party>>;
 
 /// A key's state on the servers that have responded so far.
 #[derive(Debug, Clone)]
 pub(super) struct View {
     servers: usize,
-    seen: Vec<Sighting>,
+    seen: Vec<HolderReport>,
 }
 
 impl View {
@@ -28,21 +28,21 @@ impl View {
         Self { servers, seen: Vec::with_capacity(servers) }
     }
 
-    pub(super) fn add(&mut self, sighting: Sighting) {
-        self.seen.push(sighting);
+    pub(super) fn add(&mut self, report: HolderReport) {
+        self.seen.push(report);
     }
 
-    pub(super) fn add_refusal(&mut self, party: Party) {
-        self.add(Testimony { says: Some(party), quarantine: None });
+    pub(super) fn add_rejection(&mut self, party: Party) {
+        self.add(ServerReport { value: Some(party), quarantine: None });
     }
 
     fn parties(&self) -> impl Iterator<Item = &Party> {
-        self.seen.iter().filter_map(|sighting| sighting.says.as_ref())
+        self.seen.iter().filter_map(|report| report.value.as_ref())
     }
 
     /// Whether the missing responses cannot change the result.
     pub(super) fn is_certain(&self) -> bool {
-        let free = self.seen.iter().filter(|it| it.says.is_none() && it.quarantine.is_none());
+        let free = self.seen.iter().filter(|it| it.value.is_none() && it.quarantine.is_none());
         self.seen.len() == self.servers
             || free.count() >= majority(self.servers)
             || self.holder().is_some_and(|holder| holder.claim.is_none() || holder.fence.is_some())
@@ -92,8 +92,8 @@ impl View {
     /// lost their votes.
     fn may_hold(&self, is_it: impl Fn(&Party) -> bool) -> bool {
         let mut ballot = Ballot::new(self.servers);
-        for (server, Testimony { says, quarantine }) in self.seen.iter().enumerate() {
-            ballot.saw(server, says.as_ref().is_some_and(&is_it), quarantine.is_some());
+        for (server, ServerReport { value, quarantine }) in self.seen.iter().enumerate() {
+            ballot.saw(server, value.as_ref().is_some_and(&is_it), quarantine.is_some());
         }
         ballot.result() != Some(false)
     }
@@ -106,7 +106,7 @@ impl View {
     /// The longest remaining quarantine, if a claim that no server reports could still hold the
     /// key.
     pub(super) fn quarantine(&self) -> Option<Duration> {
-        let longest = self.seen.iter().filter_map(|sighting| sighting.quarantine).max();
+        let longest = self.seen.iter().filter_map(|report| report.quarantine).max();
         longest.filter(|_| self.holder().is_none() && self.may_hold(|_| false))
     }
 
@@ -143,8 +143,11 @@ mod tests {
     /// Each party has one server's vote, and the key is free on `free` other servers.
     fn view(parties: &[Party], free: usize) -> View {
         let parties = parties.iter().cloned().map(Some);
-        let says = parties.chain(std::iter::repeat_n(None, free));
-        View { servers: 5, seen: says.map(|says| Testimony { says, quarantine: None }).collect() }
+        let value = parties.chain(std::iter::repeat_n(None, free));
+        View {
+            servers: 5,
+            seen: value.map(|value| ServerReport { value, quarantine: None }).collect(),
+        }
     }
 
     #[test]
@@ -152,7 +155,8 @@ mod tests {
         let left = Duration::from_secs(9);
         let with_forgetful = |parties: &[Party], free, forgetful| {
             let mut view = view(parties, free);
-            (0..forgetful).for_each(|_| view.add(Testimony { says: None, quarantine: Some(left) }));
+            (0..forgetful)
+                .for_each(|_| view.add(ServerReport { value: None, quarantine: Some(left) }));
             view
         };
         let hidden = with_forgetful(&[held(1, 7, 9)], 2, 2);

@@ -93,7 +93,7 @@ impl fmt::Display for Vote {
             Self::Granted => f.write_str("granted"),
             Self::Denied => f.write_str("denied"),
             Self::Failed(why) | Self::Quarantined(why) => write!(f, "failed ({why})"),
-            Self::Silent(patience) => write!(f, "no response for {patience:.0?}"),
+            Self::Silent(timeout) => write!(f, "no response for {timeout:.0?}"),
         }
     }
 }

@@ -20,7 +20,7 @@ use tokio::sync::mpsc::{Sender, channel};
 
 use super::config;
 use super::inbox::ServerInbox;
-use super::view::{Sighting, Testimony};
+use super::view::{HolderReport, ServerReport};
 use super::votes::NoVoteFor;
 
 macro_rules! script {
@@ -42,21 +42,21 @@ static AWAITED: LazyLock<Script> = script!("awaited");
 static INSPECT: LazyLock<Script> = script!("common", "inspect");
 
 /// The offset within a vote's record.
-const BEFORE_GRANT: usize = 37;
+const GRANT_OFFSET: usize = 37;
 
 /// A key that is reserved for a waiter has this value, followed by the waiter's claim id.
-const KEPT: &[u8] = b"leasehold:next ";
+const RESERVATION_PREFIX: &[u8] = b"leasehold:next ";
 
 /// This auxiliary key stores the counter.
-const KIND: &str = "vote";
+const VOTE_KIND: &str = "vote";
 
-const WAITERS: &str = "next";
+const WAITERS_KIND: &str = "next";
 
 #[derive(Debug)]
 pub(super) struct Server {
     pub(super) name: String,
     connection: Arc<Connection>,
-    fellows: Arc<[Arc<Connection>]>,
+    all_connections: Arc<[Arc<Connection>]>,
     /// The queue of this server's release retry task. Closed if no such task is running.
     pub(super) missed: Mutex<Sender<MissedRelease>>,
 }
@@ -95,17 +95,20 @@ impl Tenure {
 
     /// Used if the attempt got no majority or the hold is gone. A request that `may_be_late` also
     /// gets a tombstone.
-    pub(super) fn give_back(&self, may_be_late: bool) -> Ending {
+    pub(super) fn release_request(&self, may_be_late: bool) -> ReleaseRequest {
         let [claim, _, _, attempt, ..] = &self.arguments;
         let names = self.names[..3 + usize::from(may_be_late)].to_vec();
-        Ending { names, arguments: [claim.clone(), "give back".to_owned(), attempt.clone()] }
+        ReleaseRequest {
+            names,
+            arguments: [claim.clone(), "give back".to_owned(), attempt.clone()],
+        }
     }
 
     /// Does not release the vote, because a hold may rely on the tenure if it has started.
-    pub(super) fn bury(&self) -> Ending {
+    pub(super) fn tombstone_request(&self) -> ReleaseRequest {
         let [claim, ..] = &self.arguments;
         let arguments = [claim.clone(), "bury".to_owned(), String::new()];
-        Ending { names: self.names.to_vec(), arguments }
+        ReleaseRequest { names: self.names.to_vec(), arguments }
     }
 
     /// Whether a server that rejects the claim will notify it of a release.
@@ -124,18 +127,18 @@ pub(super) enum ClaimVote {
 
 #[derive(Debug)]
 pub(super) struct MissedRelease {
-    pub(super) ending: Arc<Ending>,
+    pub(super) request: Arc<ReleaseRequest>,
     pub(super) until: Moment,
 }
 
 /// The script keys and arguments for a release.
 #[derive(Debug)]
-pub(super) struct Ending {
+pub(super) struct ReleaseRequest {
     names: Vec<String>,
     arguments: [String; 3],
 }
 
-impl Ending {
+impl ReleaseRequest {
     /// A release by the owner. `session` is the channel of the owner's session.
     pub(super) fn leave(key: &Key, claim: ClaimId, session: &str) -> Self {
         Self::new(key, claim, "leave", session.to_owned())
@@ -167,13 +170,14 @@ impl Server {
         let connect = |(server, config): (usize, &Config)| {
             Connection::new(config.clone(), Arc::new(inbox_of(server)))
         };
-        let fellows: Arc<[_]> = configs.iter().enumerate().map(connect).collect();
+        let all_connections: Arc<[_]> = configs.iter().enumerate().map(connect).collect();
         let server = |(config, connection): (&Config, &Arc<Connection>)| {
-            let (connection, fellows) = (Arc::clone(connection), Arc::clone(&fellows));
+            let (connection, all_connections) =
+                (Arc::clone(connection), Arc::clone(&all_connections));
             let missed = Mutex::new(channel(1).0);
-            Arc::new(Self { name: config::name_of(config), connection, fellows, missed })
+            Arc::new(Self { name: config::name_of(config), connection, all_connections, missed })
         };
-        configs.iter().zip(fellows.iter()).map(server).collect()
+        configs.iter().zip(all_connections.iter()).map(server).collect()
     }
 
     /// Requests this server's vote. With the `quarantine` option, a server that may have lost votes
@@ -206,19 +210,19 @@ impl Server {
         tenure: &Tenure,
         may: impl Fn(&Live) -> Result<(), Failure>,
     ) -> Result<ClaimVote, Failure> {
-        let begun = self.ask(async |live| {
+        let begun = self.send(async |live| {
             let Tenure { names, arguments } = tenure;
             // The server may process the release between two attempts to run this script.
             live.wire.run_if(&ACQUIRE, names, arguments, || may(&live)).await
         });
-        let answer = begun.await?;
-        if let Value::BulkString(at) = &answer {
+        let response = begun.await?;
+        if let Value::BulkString(at) = &response {
             return keys::number(at).map(ClaimVote::Granted).ok_or_else(Failure::strange_answer);
         }
-        let mut fields = Fields::of(answer)?;
+        let mut fields = Fields::of(response)?;
         let (left, now, record) = (fields.lapse()?, fields.number()?, fields.bytes()?);
-        let before = u32::try_from(fields.number()?).unwrap_or(u32::MAX);
-        Ok(ClaimVote::Denied(party_in(&record, now, left), before))
+        let waiters_ahead = u32::try_from(fields.number()?).unwrap_or(u32::MAX);
+        Ok(ClaimVote::Denied(party_in(&record, now, left), waiters_ahead))
     }
 
     /// Raises the counter, and returns it if the claim has this server's vote.
@@ -229,8 +233,8 @@ impl Server {
         fence: u64,
     ) -> Result<Option<u64>, Failure> {
         let arguments = [claim.to_hex(), fence.to_string()];
-        let answer = self.run(&RAISE, &names(key), &arguments).await?;
-        counter(&decode::<Vec<u8>>(answer)?)
+        let response = self.run(&RAISE, &names(key), &arguments).await?;
+        counter(&decode::<Vec<u8>>(response)?)
     }
 
     pub(super) async fn reserve(
@@ -265,14 +269,17 @@ impl Server {
     }
 
     /// Returns whether this server had the claim.
-    pub(super) async fn release(&self, ending: &Ending) -> Result<Testimony<bool>, Failure> {
-        let Ending { names, arguments } = ending;
+    pub(super) async fn release(
+        &self,
+        request: &ReleaseRequest,
+    ) -> Result<ServerReport<bool>, Failure> {
+        let ReleaseRequest { names, arguments } = request;
         // Unlike `run`, also try an unresponsive server, which may have granted the claim before it
         // stopped responding.
         let ended = self.connection.request(async |live| {
             let quarantine = quarantine_of(&live);
-            let says = decode(live.wire.run(&RELEASE, names, arguments).await?)?;
-            Ok(Testimony { says, quarantine })
+            let value = decode(live.wire.run(&RELEASE, names, arguments).await?)?;
+            Ok(ServerReport { value, quarantine })
         });
         ended.await
     }
@@ -282,34 +289,37 @@ impl Server {
         decode(self.run(&AWAITED, &[waiters], &[""; 0]).await?)
     }
 
-    pub(super) async fn inspect(&self, each: &[Key]) -> Result<Vec<Sighting>, Failure> {
+    pub(super) async fn inspect(&self, each: &[Key]) -> Result<Vec<HolderReport>, Failure> {
         let keys: Vec<String> = each.iter().flat_map(names).collect();
         let asking = retry_read(|| {
-            self.ask(async |live| {
+            self.send(async |live| {
                 Ok((quarantine_of(&live), live.wire.run(&INSPECT, &keys, &[""; 0]).await?))
             })
         });
-        let (quarantine, answer) = asking.await?;
-        let mut fields = Fields::of(answer)?;
+        let (quarantine, response) = asking.await?;
+        let mut fields = Fields::of(response)?;
         let now = fields.number()?;
         let mut seen = Vec::with_capacity(each.len());
         for _ in each {
             let there = fields.number()? == 1;
             let (left, record) = (fields.lapse()?, fields.bytes()?);
-            seen.push(Testimony { says: there.then(|| party_in(&record, now, left)), quarantine });
+            seen.push(ServerReport {
+                value: there.then(|| party_in(&record, now, left)),
+                quarantine,
+            });
         }
         Ok(seen)
     }
 
     /// Lists the keys that this server has voted on.
     pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
-        let (pattern, mut cursor, mut found) = (keys::pattern(KIND, prefix), 0, Vec::new());
+        let (pattern, mut cursor, mut found) = (keys::pattern(VOTE_KIND, prefix), 0, Vec::new());
         loop {
             let step = retry_read(|| {
                 self.connection.request(async |live| live.wire.scan(cursor, &pattern).await)
             });
             let (next, names) = step.await?;
-            let keys = names.iter().filter_map(|name| keys::beside_as(KIND, name));
+            let keys = names.iter().filter_map(|name| keys::beside_as(VOTE_KIND, name));
             found.extend(keys.filter(|key| key.as_str().starts_with(prefix)));
             if next == 0 {
                 return Ok(found);
@@ -319,7 +329,7 @@ impl Server {
     }
 
     pub(super) async fn subscribe(&self, channel: String) -> Result<(), Failure> {
-        self.ask(async |live| live.subscribe(&channel).await.map(drop)).await
+        self.send(async |live| live.subscribe(&channel).await.map(drop)).await
     }
 
     pub(super) async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
@@ -344,17 +354,17 @@ impl Server {
         keys: &[String],
         arguments: &[impl ToRedisArgs],
     ) -> Result<Value, Failure> {
-        self.ask(async |live| live.wire.run(script, keys, arguments).await).await
+        self.send(async |live| live.wire.run(script, keys, arguments).await).await
     }
 
     /// Fails fast if this server has been unresponsive and the others can form a majority without
     /// it. The client then reconnects in the background.
-    async fn ask<T, F>(&self, request: impl FnOnce(Arc<Live>) -> F) -> Result<T, Failure>
+    async fn send<T, F>(&self, request: impl FnOnce(Arc<Live>) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
     {
-        let speak = || self.fellows.iter().filter(|fellow| !fellow.is_silent()).count();
-        if self.connection.is_silent() && speak() >= majority(self.fellows.len()) {
+        let responsive = || self.all_connections.iter().filter(|peer| !peer.is_silent()).count();
+        if self.connection.is_silent() && responsive() >= majority(self.all_connections.len()) {
             self.connection.seek();
             let detail = "the server is not responding, reconnecting in the background";
             return Err(Failure::new(ErrorKind::Unavailable, detail));
@@ -369,12 +379,12 @@ fn quarantine_of(live: &Live) -> Option<Duration> {
 }
 
 fn names(key: &Key) -> [String; 2] {
-    [key.as_str().to_owned(), keys::name_beside(key, KIND)]
+    [key.as_str().to_owned(), keys::name_beside(key, VOTE_KIND)]
 }
 
 fn names_with_waiters(key: &Key) -> [String; 3] {
     let [key_name, record_name] = names(key);
-    [key_name, record_name, keys::name_beside(key, WAITERS)]
+    [key_name, record_name, keys::name_beside(key, WAITERS_KIND)]
 }
 
 /// Pads to 16 digits, so that the scripts can compare numbers as strings.
@@ -391,12 +401,12 @@ fn counter(text: &[u8]) -> Result<Option<u64>, Failure> {
 
 /// Parses the party that has a key's vote, or for which the key is reserved.
 fn party_in(record: &[u8], now: u64, left: Option<Duration>) -> Party {
-    if let Some(next) = record.strip_prefix(KEPT) {
+    if let Some(next) = record.strip_prefix(RESERVATION_PREFIX) {
         let mut party = Party::new(1, 1);
         (party.claim, party.left) = (keys::claim(next), left);
         return party;
     }
-    let holder = record.get(BEFORE_GRANT..).and_then(|grant| keys::grant(grant, now, left));
+    let holder = record.get(GRANT_OFFSET..).and_then(|grant| keys::grant(grant, now, left));
     holder.unwrap_or_else(|| stranger(left, b""))
 }
 

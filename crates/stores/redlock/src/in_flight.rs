@@ -11,14 +11,14 @@ use parking_lot::Mutex;
 use tokio::sync::watch::{Sender, channel};
 
 /// Limits how long a hung server can delay a program's exit.
-const LONGEST: Duration = Duration::from_millis(250);
+const MAX_CLOSE_WAIT: Duration = Duration::from_millis(250);
 
 /// One watch channel per session that this handle opened. Each request in flight holds a receiver,
 /// and the value says whether the session is closed.
 #[derive(Debug, Default)]
-pub(super) struct Unsettled(Mutex<HashMap<String, Sender<bool>>>);
+pub(super) struct InFlightVotes(Mutex<HashMap<String, Sender<bool>>>);
 
-impl Unsettled {
+impl InFlightVotes {
     pub(super) fn open(&self, terms: &SessionTerms) {
         self.0.lock().insert(terms.channel().to_owned(), channel(false).0);
     }
@@ -32,11 +32,11 @@ impl Unsettled {
     pub(super) fn close(&self, terms: &SessionTerms) -> impl Future<Output = ()> + Send + use<> {
         let counter = self.0.lock().remove(terms.channel());
         // The caller may have only a quarter of the TTL to close the session.
-        let patience = LONGEST.min(terms.ttl() / 8);
+        let timeout = MAX_CLOSE_WAIT.min(terms.ttl() / 8);
         async move {
             if let Some(counter) = counter {
                 counter.send_replace(true);
-                let _ = tokio::time::timeout(patience, counter.closed()).await;
+                let _ = tokio::time::timeout(timeout, counter.closed()).await;
             }
         }
     }
