@@ -19,9 +19,9 @@ use parking_lot::Mutex;
 
 pub(super) use self::host::Host;
 
-const SCHEMA: &str = "leasehold";
+const DEFAULT_SCHEMA: &str = "leasehold";
 /// Added to errors, because Prisma URLs use `schema` for something else.
-pub(super) const OWN_SCHEMA: &str = "In this store's URL, `schema` selects the schema for \
+pub(super) const SCHEMA_OPTION_HINT: &str = "In this store's URL, `schema` selects the schema for \
                                      leasehold's own tables, not your application's schema. \
                                      Remove `schema`";
 
@@ -103,7 +103,7 @@ pub(super) struct Keepalives {
 }
 
 /// The `sslrootcert` value for the system's certificates.
-const SYSTEM: &str = "system";
+const SYSTEM_ROOTS: &str = "system";
 
 impl TlsMode {
     fn read(text: &str) -> Option<Self> {
@@ -124,8 +124,8 @@ impl TlsMode {
         match (mode, roots) {
             // Matches libpq 16 and later. Anyone can get a certificate from a public CA, so it
             // proves nothing without a host name check.
-            (None, Some(SYSTEM)) => Ok(Self::VerifyFull),
-            (Some(weak), Some(SYSTEM)) if weak != Self::VerifyFull => Err(invalid(
+            (None, Some(SYSTEM_ROOTS)) => Ok(Self::VerifyFull),
+            (Some(weak), Some(SYSTEM_ROOTS)) if weak != Self::VerifyFull => Err(invalid(
                 "sslrootcert=system verifies nothing without sslmode=verify-full, because anyone \
                  can get a certificate from a public CA. Use sslmode=verify-full",
             )),
@@ -157,14 +157,14 @@ impl Config {
 
     pub(super) fn schema_command(&self) -> String {
         match self.schema_name() {
-            SCHEMA => "leasehold schema".to_owned(),
+            DEFAULT_SCHEMA => "leasehold schema".to_owned(),
             name => format!("leasehold schema --schema {name}"),
         }
     }
 }
 
-pub(super) const SCHEMA_NAMES: &str = "at most 30 lowercase letters, digits and underscores, not \
-                                       starting with a digit or pg_, and not `begin`, because \
+pub(super) const SCHEMA_NAME_RULES: &str = "at most 30 lowercase letters, digits and underscores, \
+                                       not starting with a digit or pg_, and not `begin`, because \
                                        psql could not restore its dump";
 
 /// Validates and quotes a schema name.
@@ -181,7 +181,7 @@ pub(super) fn schema(text: &str) -> Option<String> {
 
 /// Quotes any schema name but the default, since it may be an SQL keyword such as `order`.
 pub(super) fn quoted(schema: &str) -> Cow<'_, str> {
-    if schema == SCHEMA || schema.starts_with('"') {
+    if schema == DEFAULT_SCHEMA || schema.starts_with('"') {
         return schema.into();
     }
     format!("\"{schema}\"").into()
@@ -199,7 +199,7 @@ impl fmt::Display for Config {
         if let Some(database) = &self.database {
             write!(f, "/{}", url::encode(database))?;
         }
-        if self.schema != SCHEMA {
+        if self.schema != DEFAULT_SCHEMA {
             write!(f, "?schema={}", self.schema_name())?;
         }
         Ok(())

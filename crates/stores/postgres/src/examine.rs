@@ -8,14 +8,14 @@ use leasehold_store::findings::{Examination, Examine, Examined, Finding};
 
 use super::Postgres;
 use super::config::Config;
-use super::wire::{Blocker, Facts, Failure, Life, POLL, Standby, Wire};
+use super::wire::{Blocker, Failure, Life, POLL_INTERVAL, ServerInfo, Standby, Wire};
 
-const NEAR: i64 = 80;
+const WARN_PERCENT: i64 = 80;
 /// The server rejects writes at a transaction ID age of 2,146,483,648.
-const UNFROZEN: i64 = 1_500_000_000;
+const XID_AGE_WARNING: i64 = 1_500_000_000;
 /// The age is in transactions. An old snapshot slows frequently locked keys, because each lookup
 /// scans the rows deleted since. The threshold allows for a dump that takes a few minutes.
-const OLD_SNAPSHOT: i64 = 10_000;
+const SNAPSHOT_AGE_WARNING: i64 = 10_000;
 
 #[async_trait]
 impl Examine for Postgres {
@@ -25,29 +25,29 @@ impl Examine for Postgres {
 }
 
 async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination, Failure> {
-    let glance = wire.glance().await?;
+    let diagnostic = wire.connect_for_diagnostics().await?;
     let server = Examined::new(wire.config.to_string());
-    let mut server = server.measure(|| async { glance.time().await.map(Some) }).await?;
-    let mut facts = glance.facts(wire.config.schema_name()).await?;
-    let role = if facts.standby { "standby" } else { "primary" };
-    server.version = facts.setting("server_version").map(str::to_owned);
+    let mut server = server.measure(|| async { diagnostic.time().await.map(Some) }).await?;
+    let mut info = diagnostic.info(wire.config.schema_name()).await?;
+    let role = if info.standby { "standby" } else { "primary" };
+    server.version = info.setting("server_version").map(str::to_owned);
     server.role = Some(role.to_owned());
     // A pooler may have no backend for a second connection.
-    drop(glance);
+    drop(diagnostic);
     // If this fails, the test lock reports it.
-    facts.life = wire.life().await.ok();
-    let mut findings = facts.judge(&wire.config, ttl);
+    info.life = wire.life().await.ok();
+    let mut findings = info.evaluate(&wire.config, ttl);
     let mut found = Examination::default();
-    if let Some(life) = &facts.life {
-        findings.extend(judge_link(&wire.config, wire.polls()));
-        found.detaches_probe = life.longest < ttl;
-        findings.extend(judge_life(life));
+    if let Some(life) = &info.life {
+        findings.extend(evaluate_link(&wire.config, wire.polls()));
+        found.detaches_probe = life.max_ttl < ttl;
+        findings.extend(evaluate_life(life));
     }
     found.add_server(server, findings);
     Ok(found)
 }
 
-fn judge_link(config: &Config, pooled: bool) -> Vec<Finding> {
+fn evaluate_link(config: &Config, pooled: bool) -> Vec<Finding> {
     let says = format!(
         "The tables in the schema {} are at the version that this leasehold uses.",
         config.schema
@@ -55,16 +55,18 @@ fn judge_link(config: &Config, pooled: bool) -> Vec<Finding> {
     let mut found = vec![Finding::fine("schema", says)];
     if pooled {
         let says = format!(
-            "The connection goes through a pooler, so waiters cannot be notified. The first \
-             waiter polls every {POLL:?} instead, and a handoff takes up to {POLL:?}. Locks are \
-             just as safe as without a pooler."
+            "The connection goes through a pooler, so waiters cannot be notified. The first waiter \
+             polls every {POLL_INTERVAL:?} instead, and a handoff takes up to {POLL_INTERVAL:?}. \
+             Locks are just as safe as without a pooler."
         );
         found.push(Finding::note("pooler", says).change("connect directly to the server"));
     }
     found
 }
 
-fn judge_life(Life { quarantine, forgets, service, is_subscriber, .. }: &Life) -> Vec<Finding> {
+fn evaluate_life(
+    Life { quarantine, is_unlogged, service, is_subscriber, .. }: &Life,
+) -> Vec<Finding> {
     let mut found = Vec::new();
     if !quarantine.is_zero() {
         let says = format!(
@@ -74,7 +76,7 @@ fn judge_life(Life { quarantine, forgets, service, is_subscriber, .. }: &Life) -
         );
         found.push(Finding::note("quarantine", says));
     }
-    if !forgets {
+    if !is_unlogged {
         let says = "The lock tables are logged, even though leasehold requested UNLOGGED tables. \
                     As a result, each grant waits for the disk, as with ?durability=commit.";
         found.push(Finding::note("unlogged", says));
@@ -96,8 +98,8 @@ fn judge_life(Life { quarantine, forgets, service, is_subscriber, .. }: &Life) -
     found
 }
 
-impl Facts {
-    fn judge(&self, config: &Config, ttl: Duration) -> Vec<Finding> {
+impl ServerInfo {
+    fn evaluate(&self, config: &Config, ttl: Duration) -> Vec<Finding> {
         let mut found = vec![self.role()];
         found.extend(self.durability());
         if !self.standby {
@@ -105,8 +107,8 @@ impl Facts {
         }
         found.extend(self.publication(config));
         found.extend(self.connections(config, ttl));
-        found.extend(self.upkeep());
-        found.extend(self.in_the_way.iter().map(Blocker::judge));
+        found.extend(self.vacuum());
+        found.extend(self.blockers.iter().map(Blocker::evaluate));
         found
     }
 
@@ -234,7 +236,7 @@ impl Facts {
         let kept: i64 = kept.into_iter().filter_map(number).sum();
         let all = number("max_connections");
         let limit = all.map(|all| (all - kept).max(1));
-        if let Some(limit) = limit.filter(|limit| self.connections * 100 / limit >= NEAR) {
+        if let Some(limit) = limit.filter(|limit| self.connections * 100 / limit >= WARN_PERCENT) {
             let says = format!(
                 "The server allows {limit} connections for ordinary roles, and {} are open. It \
                  may reject a process that connects or reconnects, and that process then loses \
@@ -263,14 +265,16 @@ impl Facts {
         found
     }
 
-    fn upkeep(&self) -> Vec<Finding> {
+    fn vacuum(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         if self.setting("autovacuum") == Some("off") {
             let says = "autovacuum is off, so the lock tables grow with every lock and become \
                         slow. Without VACUUM, the server will eventually reject all writes.";
             found.push(Finding::warning("autovacuum", says).change(set("autovacuum = on")));
         }
-        if let Some((what, age)) = self.snapshot.as_ref().filter(|(_, age)| *age >= OLD_SNAPSHOT) {
+        if let Some((what, age)) =
+            self.snapshot.as_ref().filter(|(_, age)| *age >= SNAPSHOT_AGE_WARNING)
+        {
             let says = format!(
                 "An open snapshot ({}) retains the rows deleted in the last {age} transactions, \
                  so a frequently locked key gets slower with each lock.",
@@ -280,12 +284,12 @@ impl Facts {
                           transactions, set idle_in_transaction_session_timeout";
             found.push(Finding::warning("snapshot", says).change(change));
         }
-        if self.unfrozen > UNFROZEN {
+        if self.xid_age > XID_AGE_WARNING {
             let says = format!(
                 "The oldest rows were frozen {} transactions ago. At about 2,146,000,000 \
                  transactions the server rejects all writes, and no locks can be acquired or \
                  renewed.",
-                self.unfrozen
+                self.xid_age
             );
             found.push(Finding::warning("wraparound", says).change("vacuumdb --all --freeze"));
         }
@@ -294,7 +298,7 @@ impl Facts {
 }
 
 impl Blocker {
-    fn judge(&self) -> Finding {
+    fn evaluate(&self) -> Finding {
         let says = format!(
             "A transaction of {} holds database locks that other requests are waiting for, so \
              holds that have already ended may still block other clients.",
@@ -333,15 +337,15 @@ mod tests {
 
     const TTL: Duration = Duration::from_secs(30);
 
-    fn facts(settings: &[(&str, &str)]) -> Facts {
+    fn info(settings: &[(&str, &str)]) -> ServerInfo {
         let good = [("fsync", "on"), ("full_page_writes", "on"), ("max_connections", "100")];
         let all = good.iter().chain(settings);
         let settings = all.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        Facts { settings: settings.collect(), connections: 3, ..Facts::default() }
+        ServerInfo { settings: settings.collect(), connections: 3, ..ServerInfo::default() }
     }
 
-    fn severity(facts: &Facts, topic: &str) -> Option<Severity> {
-        let found = facts.judge(&Config::parse("postgres://app@h/db", None).unwrap(), TTL);
+    fn severity(info: &ServerInfo, topic: &str) -> Option<Severity> {
+        let found = info.evaluate(&Config::parse("postgres://app@h/db", None).unwrap(), TTL);
         found.iter().filter(|finding| finding.topic == topic).map(|found| found.severity).max()
     }
 
@@ -351,29 +355,29 @@ mod tests {
 
     #[test]
     fn what_servers_rarely_show_is_judged_too() {
-        assert_eq!(severity(&facts(&[]), "durability"), Some(Severity::Fine));
-        assert_eq!(severity(&facts(&[("fsync", "off")]), "durability"), Some(Severity::Danger));
-        assert_eq!(severity(&Facts::default(), "durability"), Some(Severity::Unknown));
-        let full = Facts { connections: 80, ..facts(&[]) };
+        assert_eq!(severity(&info(&[]), "durability"), Some(Severity::Fine));
+        assert_eq!(severity(&info(&[("fsync", "off")]), "durability"), Some(Severity::Danger));
+        assert_eq!(severity(&ServerInfo::default(), "durability"), Some(Severity::Unknown));
+        let full = ServerInfo { connections: 80, ..info(&[]) };
         assert_eq!(severity(&full, "clients"), Some(Severity::Warning));
-        assert_eq!(severity(&Facts { connections: 79, ..full }, "clients"), None);
-        let old = Facts { unfrozen: 1_900_000_000, ..facts(&[]) };
+        assert_eq!(severity(&ServerInfo { connections: 79, ..full }, "clients"), None);
+        let old = ServerInfo { xid_age: 1_900_000_000, ..info(&[]) };
         assert_eq!(severity(&old, "wraparound"), Some(Severity::Warning));
-        let snapshot = |age| Facts { snapshot: Some(("x".into(), age)), ..facts(&[]) };
+        let snapshot = |age| ServerInfo { snapshot: Some(("x".into(), age)), ..info(&[]) };
         assert_eq!(severity(&snapshot(10_000), "snapshot"), Some(Severity::Warning));
         assert_eq!(severity(&snapshot(9_999), "snapshot"), None);
         for (millis, expected) in
             [("0", None), ("10000", Some(Severity::Warning)), ("60000", Some(Severity::Note))]
         {
-            assert_eq!(severity(&facts(&[("idle_session_timeout", millis)]), "idle"), expected);
+            assert_eq!(severity(&info(&[("idle_session_timeout", millis)]), "idle"), expected);
         }
     }
 
     #[test]
     fn a_promotion_is_safe_only_with_a_present_synchronous_standby() {
         let replication = |wanted: &str, standbys: Vec<Standby>| {
-            let facts = facts(&[("synchronous_standby_names", wanted)]);
-            severity(&Facts { standbys, ..facts }, "replication").unwrap()
+            let info = info(&[("synchronous_standby_names", wanted)]);
+            severity(&ServerInfo { standbys, ..info }, "replication").unwrap()
         };
         assert_eq!(replication("", vec![]), Severity::Note);
         assert_eq!(replication("", vec![standby(Some("async"))]), Severity::Warning);

@@ -39,7 +39,7 @@ struct KnownSession {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SessionStatus {
     Known,
-    Returning,
+    Restoring,
     /// The deadline passed before the session was restored. Even if the server still has it,
     /// responses about it are ignored: another client may have held the lock before the crash.
     Over,
@@ -115,15 +115,15 @@ impl Holds {
     }
 
     /// Returns the sessions to restore, which are those whose deadline has not passed. The caller
-    /// must then call [`Holds::returned`].
-    pub(super) fn forgotten(&self, now: Moment) -> Vec<ForgottenSession> {
+    /// must then call [`Holds::finish_restore`].
+    pub(super) fn begin_restore(&self, now: Moment) -> Vec<ForgottenSession> {
         let mut forgotten = Vec::new();
         for (session, known) in self.0.lock().iter_mut() {
             if known.state == SessionStatus::Over || known.deadline() <= now {
                 known.state = SessionStatus::Over;
                 continue;
             }
-            known.state = SessionStatus::Returning;
+            known.state = SessionStatus::Restoring;
             let held = known.held.values().cloned().collect();
             forgotten.push(ForgottenSession {
                 session: *session,
@@ -135,9 +135,9 @@ impl Holds {
     }
 
     /// Sessions whose deadline passed during the restore are lost.
-    pub(super) fn returned(&self, now: Moment) {
+    pub(super) fn finish_restore(&self, now: Moment) {
         let mut sessions = self.0.lock();
-        for known in sessions.values_mut().filter(|known| known.state == SessionStatus::Returning) {
+        for known in sessions.values_mut().filter(|known| known.state == SessionStatus::Restoring) {
             let in_time = now < known.deadline();
             known.state = if in_time { SessionStatus::Known } else { SessionStatus::Over };
         }

@@ -2,7 +2,7 @@
 
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-use super::config::{self, SCHEMA_NAMES};
+use super::config::{self, SCHEMA_NAME_RULES};
 
 macro_rules! functions {
     () => {
@@ -58,7 +58,7 @@ pub fn schema_sql(schema: &str) -> String {
 pub fn setup_sql(schema: &str, roles: &[impl AsRef<str>]) -> Result<String> {
     let invalid = |detail| Error::new(ErrorKind::Invalid, "generate the store's SQL", detail);
     let schema = config::schema(schema).filter(|_| schema != "public").ok_or_else(|| {
-        invalid(format!("the schema name cannot be `public`, and must be {SCHEMA_NAMES}"))
+        invalid(format!("the schema name cannot be `public`, and must be {SCHEMA_NAME_RULES}"))
     })?;
     let mut sql = format!("BEGIN ISOLATION LEVEL READ COMMITTED;\n\n{}\n", schema_sql(&schema));
     for role in roles.iter().map(AsRef::as_ref) {

@@ -5,7 +5,7 @@ use leasehold_core::{Claim, Enter, Terms};
 
 use super::Postgres;
 use super::holds::SessionUuid;
-use super::wire::{Entered, Failure, GroupEntry, heeds_record};
+use super::wire::{BatchedClaim, Entered, Failure, checks_record};
 
 impl Postgres {
     /// Requests the lock for a single-claim session. Only the first request joins the queue,
@@ -46,22 +46,22 @@ impl Postgres {
         enter: Enter,
         terms: &Terms,
     ) -> Result<Entered, Failure> {
-        let under_way = self.flushed.entering.begin();
-        let (heeds_record, begins) = (heeds_record(claim, enter), Some(terms.clone()));
-        let entry = GroupEntry { session, claim: claim.clone(), heeds_record, begins };
-        let is_among_many = under_way.is_among_many && enter != Enter::Stay;
-        let answer = match self.flushed.enter(&self.wire, entry, is_among_many).await {
+        let in_flight = self.flushed.entering.begin();
+        let (checks_record, begins) = (checks_record(claim, enter), Some(terms.clone()));
+        let entry = BatchedClaim { session, claim: claim.clone(), checks_record, begins };
+        let is_among_many = in_flight.is_among_many && enter != Enter::Stay;
+        let response = match self.flushed.enter(&self.wire, entry, is_among_many).await {
             Ok(None) => self.wire.enter_sole(session, claim, enter, terms).await,
-            answer => answer.map(|answer| answer.map(Entered::from)),
+            response => response.map(|response| response.map(Entered::from)),
         };
-        let has_ended = match &answer {
+        let has_ended = match &response {
             Ok(entered) => matches!(entered, Some(Entered::Refused(_) | Entered::No(_))),
             Err(failure) => failure.had_no_effect(),
         };
         if has_ended {
             self.sole.lock().ended(&session.session());
         }
-        let entered = match answer? {
+        let entered = match response? {
             Some(entered) => Ok(entered),
             None => self.wire.enter(session, claim, enter).await,
         };

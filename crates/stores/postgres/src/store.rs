@@ -18,16 +18,18 @@ use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
 use super::holds::SessionUuid;
-use super::wire::{ClaimBatches, Entered, Failure, GroupEntry, GroupExit, POLL, heeds_record};
+use super::wire::{
+    BatchedClaim, BatchedRelease, ClaimBatches, Entered, Failure, POLL_INTERVAL, checks_record,
+};
 use super::{GUARANTEES, PROPERTIES, Postgres};
 
 /// This can be long, because a notification is only lost when its connection closes, which wakes
 /// every waiter.
-const RECHECK: Duration = Duration::from_secs(5);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Applies to the back of a long queue when notifications are unavailable.
-const SELDOM: Duration = Duration::from_secs(10);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Other transactions block on all of the keys until this one commits.
-const TOGETHER: usize = 256;
+const MAX_KEYS_PER_TRANSACTION: usize = 256;
 /// The extra delay per queue position, up to the cap, before a waiter checks on an expired lease.
 /// By then the waiter ahead has usually updated the queue.
 const STAGGER: Duration = Duration::from_millis(20);
@@ -35,8 +37,8 @@ const STAGGER_CAP: Duration = Duration::from_secs(1);
 
 /// A new claim only waits on an advisory lock (the doorbell) if its rank and the hold's age are
 /// below these limits. Keep both in sync with `doorbell.sql`.
-const NEAR: u32 = 32;
-const BRIEF: Duration = Duration::from_millis(50);
+const DOORBELL_MAX_RANK: u32 = 32;
+const DOORBELL_MAX_HOLD_AGE: Duration = Duration::from_millis(50);
 
 const ENTER: &str = "request the lock on";
 
@@ -49,13 +51,13 @@ impl Postgres {
         move |failure| failure.into_error(attempt).at(self).about(key)
     }
 
-    /// With `hears`, this handle receives the session's notifications from now on.
-    async fn extend(&self, session: &SessionId, roll: &[Claim], hears: bool) -> Result<Renewed> {
+    /// With `reroute`, this handle receives the session's notifications from now on.
+    async fn extend(&self, session: &SessionId, roll: &[Claim], reroute: bool) -> Result<Renewed> {
         let Some(uuid) = SessionUuid::of(session) else {
             return Ok(Renewed::Ended);
         };
         let (sent, _hurry) = (clock::now(), self.wire.pace.hurry());
-        let renewed = self.wire.renew(uuid, roll, hears).await;
+        let renewed = self.wire.renew(uuid, roll, reroute).await;
         let renewed = renewed.map_err(self.failed("renew the session"))?;
         if self.holds.is_over(uuid) {
             return Ok(Renewed::Ended);
@@ -67,7 +69,7 @@ impl Postgres {
         Ok(renewed)
     }
 
-    async fn ask_to_enter(
+    async fn send_enter(
         &self,
         session: SessionUuid,
         claim: &Claim,
@@ -77,13 +79,13 @@ impl Postgres {
         if is_durable && self.sole.lock().ends_with(&session.session(), claim.id) {
             return Box::pin(self.enter_sole(session, claim, enter)).await;
         }
-        let heeds_record = heeds_record(claim, enter);
-        let batches = if heeds_record || is_durable { &self.flushed } else { &self.unflushed };
-        let under_way = batches.entering.begin();
-        let is_among_many = under_way.is_among_many && enter != Enter::Stay;
-        let entry = GroupEntry { session, claim: claim.clone(), heeds_record, begins: None };
-        if let Some(answer) = batches.enter(&self.wire, entry, is_among_many).await? {
-            return Ok(answer.into());
+        let checks_record = checks_record(claim, enter);
+        let batches = if checks_record || is_durable { &self.flushed } else { &self.unflushed };
+        let in_flight = batches.entering.begin();
+        let is_among_many = in_flight.is_among_many && enter != Enter::Stay;
+        let entry = BatchedClaim { session, claim: claim.clone(), checks_record, begins: None };
+        if let Some(response) = batches.enter(&self.wire, entry, is_among_many).await? {
+            return Ok(response.into());
         }
         self.wire.enter(session, claim, enter).await
     }
@@ -101,7 +103,7 @@ impl Postgres {
         if is_sole {
             Box::pin(self.decide_sole(session)).await?;
         }
-        let exit = GroupExit { session, claim: claim.clone(), is_sole, record };
+        let exit = BatchedRelease { session, claim: claim.clone(), is_sole, record };
         let is_served = batches.leave(&self.wire, exit, is_among_many).await?;
         if is_served && is_sole {
             self.sole.lock().ended(&session.session());
@@ -110,12 +112,12 @@ impl Postgres {
     }
 
     /// Releases a claim, in a batch if the handle is busy. First waits for the batch that sent it.
-    async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
+    async fn send_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         self.unflushed.entering.outwait(claim.id).await;
         self.flushed.entering.outwait(claim.id).await;
         let batches = if self.holds.has(session) { &self.unflushed } else { &self.flushed };
-        let under_way = batches.leaving.begin();
-        if self.leave_in_batch(batches, session, claim, None, under_way.is_among_many).await? {
+        let in_flight = batches.leaving.begin();
+        if self.leave_in_batch(batches, session, claim, None, in_flight.is_among_many).await? {
             return Ok(Left::Released);
         }
         if !self.sole.lock().ends_with(&session.session(), claim.id) {
@@ -132,23 +134,26 @@ impl Postgres {
         let place = match entered {
             Entered::Held(fence) => Ok(Place::Held(fence)),
             Entered::Refused(ahead) => Ok(Place::Refused(ahead)),
-            Entered::No(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
+            Entered::No(rejection) => Err(Error::no_entry(claim, rejection).at(self)),
             Entered::Waiting { ahead, lapse, rings } => {
                 let rank = ahead.rank.unwrap_or_default();
                 let age = ahead.holder.as_ref().and_then(|holder| holder.age);
-                if rings && rank < NEAR && age.is_some_and(|age| age < BRIEF) {
-                    self.wire.go_to_door(session, claim);
+                if rings
+                    && rank < DOORBELL_MAX_RANK
+                    && age.is_some_and(|age| age < DOORBELL_MAX_HOLD_AGE)
+                {
+                    self.wire.wait_on_doorbell(session, claim);
                 }
-                let longest = if self.wire.polls() {
+                let max_interval = if self.wire.polls() {
                     // Each handoff starts with a poll, so it takes longer than `STAGGER`. Up to
                     // `limit` claims are granted at once.
-                    (POLL + STAGGER * (rank / claim.limit())).min(SELDOM)
+                    (POLL_INTERVAL + STAGGER * (rank / claim.limit())).min(MAX_POLL_INTERVAL)
                 } else {
-                    RECHECK
+                    RECHECK_INTERVAL
                 };
                 // The server does nothing when a lease expires, so waiters must poll.
                 let stagger = STAGGER * rank;
-                let recheck = (lapse + stagger.min(STAGGER_CAP)).min(longest);
+                let recheck = (lapse + stagger.min(STAGGER_CAP)).min(max_interval);
                 return Ok(Place::Waiting(Waiting { ahead, recheck }));
             }
         };
@@ -173,7 +178,7 @@ impl Store for Postgres {
         // empty session for one TTL.
         let ids = [random::claim_id()?, random::claim_id()?].map(SessionUuid);
         let (sent, is_repeated) = (clock::now(), AtomicBool::new(false));
-        let opening = self.wire.on_a_live_link(|| async {
+        let opening = self.wire.retry_if_disconnected(|| async {
             let uuid = ids[usize::from(is_repeated.swap(true, Ordering::Relaxed))];
             Ok((uuid, self.wire.open(uuid, terms).await?))
         });
@@ -235,7 +240,7 @@ impl Store for Postgres {
         };
         // The grant notification may arrive before the response.
         self.mailbox.expect(claim.id);
-        let entered = self.ask_to_enter(uuid, claim, enter).await;
+        let entered = self.send_enter(uuid, claim, enter).await;
         let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
         match entered {
             Entered::Held(fence) => self.holds.held(uuid, claim, fence),
@@ -249,7 +254,7 @@ impl Store for Postgres {
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
         let Some(first) = claims.first() else { return Ok(Together::Held(Vec::new())) };
-        if claims.len() > TOGETHER {
+        if claims.len() > MAX_KEYS_PER_TRANSACTION {
             return Ok(Together::Apart);
         }
         let Some(uuid) = SessionUuid::of(session) else {
@@ -262,7 +267,7 @@ impl Store for Postgres {
                 self.holds.held(uuid, claim, *fence);
             }
         }
-        entered.map_err(|(at, refusal)| Error::no_entry(&claims[at], refusal).at(self))
+        entered.map_err(|(at, rejection)| Error::no_entry(&claims[at], rejection).at(self))
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
@@ -272,7 +277,7 @@ impl Store for Postgres {
             tokio::select! {
                 biased;
                 place = &mut told => break place,
-                () = self.mailbox.nudged(claim.id) => self.wire.go_to_door(uuid, claim),
+                () = self.mailbox.nudged(claim.id) => self.wire.wait_on_doorbell(uuid, claim),
             }
         };
         if place.is_some() {
@@ -288,7 +293,7 @@ impl Store for Postgres {
         let told = self.mailbox.disturbed(session);
         if self.wire.polls() {
             // Revocation notifications do not pass through a pooler, so rely on a renewal.
-            let _ = tokio::time::timeout(RECHECK, told).await;
+            let _ = tokio::time::timeout(RECHECK_INTERVAL, told).await;
         } else {
             told.await;
         }
@@ -299,7 +304,7 @@ impl Store for Postgres {
             return Ok(Left::Gone);
         };
         let (_leaving, _hurry) = (self.mailbox.leaving(claim.id), self.wire.pace.hurry());
-        let left = self.ask_to_leave(uuid, claim).await;
+        let left = self.send_leave(uuid, claim).await;
         let left = left.map_err(self.failed_on("release", &claim.key))?;
         // Keep the hold until the response arrives, because a new connection may have to restore
         // it. Otherwise a release after a crash would report the lock as lost.
@@ -348,8 +353,8 @@ impl Store for Postgres {
 
     async fn seal(&self, session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
         let Some(uuid) = SessionUuid::of(session) else { return Ok(false) };
-        let (under_way, _hurry) = (self.flushed.leaving.begin(), self.wire.pace.hurry());
-        let (written, is_among_many) = (Some(record.clone()), under_way.is_among_many);
+        let (in_flight, _hurry) = (self.flushed.leaving.begin(), self.wire.pace.hurry());
+        let (written, is_among_many) = (Some(record.clone()), in_flight.is_among_many);
         let grouped = self.leave_in_batch(&self.flushed, uuid, claim, written, is_among_many);
         let sealed = match grouped.await {
             Ok(false) => Box::pin(self.wire.seal(uuid, claim, record)).await,
@@ -389,8 +394,8 @@ impl Store for Postgres {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        self.wire.inspect(key, most).await.map_err(self.failed_on("inspect", key))
+    async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
+        self.wire.inspect(key, max).await.map_err(self.failed_on("inspect", key))
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
@@ -461,7 +466,7 @@ mod tests {
         }
         // A duplicate of the original grant.
         store.holds.held(uuid, &writer, Fence::new(7));
-        let forgotten = store.holds.forgotten(clock::now());
+        let forgotten = store.holds.begin_restore(clock::now());
         let (claim, _) = &forgotten[0].held[0];
         assert_eq!(claim.units(), 1);
     }

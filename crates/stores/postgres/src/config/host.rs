@@ -18,8 +18,8 @@ pub(in super::super) enum Host {
 impl Host {
     /// Parses `HOST[:PORT],HOST[:PORT]` from the URL's authority or its `host` parameter. The
     /// `port` parameter supplies missing ports, as either one shared value or one per host.
-    pub(super) fn list(url: &StoreUrl<'_>, given: &mut Options) -> Result<Vec<Self>> {
-        let hosts = match given.optional("host") {
+    pub(super) fn list(url: &StoreUrl<'_>, params: &mut Options) -> Result<Vec<Self>> {
+        let hosts = match params.optional("host") {
             Some(_) if !url.hosts.is_empty() => return Err(invalid("`host` is set twice")),
             // The parameter is already decoded.
             Some(hosts) => hosts.replace('%', "%25"),
@@ -27,7 +27,7 @@ impl Host {
         };
         let hosts: Vec<&str> = hosts.split(',').collect();
         let ports =
-            given.read("port", "a number from 1 to 65535, or one for each host", |text| {
+            params.read("port", "a number from 1 to 65535, or one for each host", |text| {
                 let port = |text: &str| match text {
                     "" => Some(PORT),
                     text => text.parse().ok().filter(|port| *port != 0),

@@ -6,28 +6,30 @@
 use leasehold_store::error::Result;
 use leasehold_store::url::{Options, invalid};
 
-const GSSAPI: &str = "leasehold does not support GSSAPI, so use TLS (sslmode=verify-full)";
-const LOGIN: &str = "leasehold only logs in with a password or a certificate";
-const REVOKED: &str = "leasehold does not read certificate revocation lists";
-const VERSIONS: &str = "leasehold uses TLS 1.3 if the server supports it, and otherwise 1.2";
+const GSSAPI_UNSUPPORTED: &str =
+    "leasehold does not support GSSAPI, so use TLS (sslmode=verify-full)";
+const LOGIN_UNSUPPORTED: &str = "leasehold only logs in with a password or a certificate";
+const CRL_UNSUPPORTED: &str = "leasehold does not read certificate revocation lists";
+const TLS_VERSIONS_HINT: &str =
+    "leasehold uses TLS 1.3 if the server supports it, and otherwise 1.2";
 
 /// Each parameter, its accepted values, and why other values are rejected.
-const LIMITED: &[(&str, &[&str], &str)] = &[
+const RESTRICTED_PARAMETERS: &[(&str, &[&str], &str)] = &[
     (
         "target_session_attrs",
         &["any", "read-write", "primary"],
         "a standby is read-only, and leasehold finds the writable server among the hosts",
     ),
     ("sslnegotiation", &["postgres"], "direct TLS negotiation is not supported"),
-    ("gssencmode", &["disable", "prefer"], GSSAPI),
+    ("gssencmode", &["disable", "prefer"], GSSAPI_UNSUPPORTED),
     ("sslsni", &["1"], "leasehold always sends the server name"),
     (
         "sslcertmode",
         &["allow"],
         "leasehold sends the sslcert certificate whenever the server requests it",
     ),
-    ("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"], VERSIONS),
-    ("ssl_max_protocol_version", &["TLSv1.3"], VERSIONS),
+    ("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"], TLS_VERSIONS_HINT),
+    ("ssl_max_protocol_version", &["TLSv1.3"], TLS_VERSIONS_HINT),
     ("min_protocol_version", &["3.0"], "leasehold uses protocol version 3.0"),
     ("replication", &["false", "off", "no", "0"], "locks need an ordinary connection"),
     ("requiressl", &["0"], "use sslmode=require instead"),
@@ -39,20 +41,20 @@ const LIMITED: &[(&str, &[&str], &str)] = &[
         "use channel_binding=require and sslmode=verify-full to prevent impersonation",
     ),
     ("requirepeer", &[], "leasehold does not check which user runs the server process"),
-    ("sslcrl", &[], REVOKED),
-    ("sslcrldir", &[], REVOKED),
+    ("sslcrl", &[], CRL_UNSUPPORTED),
+    ("sslcrldir", &[], CRL_UNSUPPORTED),
     ("sslpassword", &[], "sslkey must be a file without a password"),
     ("sslidentity", &[], "export it to PEM files, and name them with sslcert and sslkey"),
     ("sslkeylogfile", &[], "leasehold does not log TLS keys"),
-    ("scram_client_key", &[], LOGIN),
-    ("scram_server_key", &[], LOGIN),
-    ("oauth_issuer", &[], LOGIN),
-    ("oauth_client_id", &[], LOGIN),
-    ("oauth_client_secret", &[], LOGIN),
-    ("oauth_scope", &[], LOGIN),
+    ("scram_client_key", &[], LOGIN_UNSUPPORTED),
+    ("scram_server_key", &[], LOGIN_UNSUPPORTED),
+    ("oauth_issuer", &[], LOGIN_UNSUPPORTED),
+    ("oauth_client_id", &[], LOGIN_UNSUPPORTED),
+    ("oauth_client_secret", &[], LOGIN_UNSUPPORTED),
+    ("oauth_scope", &[], LOGIN_UNSUPPORTED),
 ];
 
-const WITHOUT_EFFECT: &[&str] = &[
+const IGNORED_PARAMETERS: &[&str] = &[
     // Prisma's pool settings. This store has no pool, and detects poolers automatically.
     "pgbouncer",
     "connection_limit",
@@ -78,12 +80,12 @@ const WITHOUT_EFFECT: &[&str] = &[
 
 /// These parameters' names, which an "unknown option" error should not suggest.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    LIMITED.iter().map(|(name, ..)| name).chain(WITHOUT_EFFECT).copied()
+    RESTRICTED_PARAMETERS.iter().map(|(name, ..)| name).chain(IGNORED_PARAMETERS).copied()
 }
 
-pub(super) fn check(given: &mut Options) -> Result<()> {
-    for (name, accepted, why) in LIMITED {
-        if given.text(name)?.is_some_and(|value| !accepted.contains(&value.as_str())) {
+pub(super) fn check(params: &mut Options) -> Result<()> {
+    for (name, accepted, why) in RESTRICTED_PARAMETERS {
+        if params.text(name)?.is_some_and(|value| !accepted.contains(&value.as_str())) {
             let or = match accepted {
                 [] => String::new(),
                 _ => format!(", or use one of: {}", accepted.join(", ")),

@@ -11,14 +11,14 @@ use leasehold_system::{BACKEND, Backend, folders};
 use secrecy::ExposeSecret;
 
 use super::{
-    ALIASES, ChannelBinding, Config, Host, Keepalives, OWN_SCHEMA, SCHEMA, SCHEMA_NAMES, SYSTEM,
-    SslOptions, TlsMode, libpq, quoted, schema,
+    ALIASES, ChannelBinding, Config, DEFAULT_SCHEMA, Host, Keepalives, SCHEMA_NAME_RULES,
+    SCHEMA_OPTION_HINT, SYSTEM_ROOTS, SslOptions, TlsMode, libpq, quoted, schema,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The default time that a connection may stay silent while a response is pending.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-const TIMEOUTS: std::ops::RangeInclusive<Duration> =
+const TIMEOUT_RANGE: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(50)..=Duration::from_hours(1);
 
 /// Each parameter and the environment variable that it falls back to. Names follow libpq where it
@@ -72,15 +72,15 @@ impl Config {
         if url.scheme != "postgres" && !ALIASES.contains(&url.scheme) {
             return Err(invalid("a PostgreSQL URL must start with postgres:// or postgresql://"));
         }
-        let mut given = in_url(&url)?;
+        let mut params = in_url(&url)?;
         let has_source =
-            provider.is_some() || given.has("password_file") || given.has("credentials_file");
+            provider.is_some() || params.has("password_file") || params.has("credentials_file");
         // With another credentials source configured, `PGPASSWORD` is meant for other programs.
         let environment =
             &|name: &str| environment(name).filter(|_| !has_source || name != "PGPASSWORD");
-        let borrowed = complete(&mut given, !url.hosts.is_empty(), environment)?;
-        let settings = Host::list(&url, &mut given)
-            .and_then(|hosts| settings(hosts, given, provider, environment));
+        let borrowed = complete(&mut params, !url.hosts.is_empty(), environment)?;
+        let settings = Host::list(&url, &mut params)
+            .and_then(|hosts| settings(hosts, params, provider, environment));
         settings.map_err(|error| {
             if borrowed.is_empty() {
                 return error;
@@ -95,14 +95,14 @@ impl Config {
 fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
     let known: Vec<_> = PARAMETERS.iter().map(|(name, _)| *name).collect();
     let unlisted: Vec<_> = libpq::names().chain(["sslaccept"]).collect();
-    let mut given = url.options_or_former(&known, &unlisted)?;
+    let mut params = url.options_or_former(&known, &unlisted)?;
     let modes = "`true` or a mode. Use sslmode=require or sslmode=disable instead";
-    let mode = given.read("ssl", modes, |text| match text {
+    let mode = params.read("ssl", modes, |text| match text {
         "true" => Some("require".to_owned()),
         mode => TlsMode::read(mode).map(|_| mode.to_owned()),
     })?;
     if let Some(mode) = mode {
-        given.add("sslmode", mode)?;
+        params.add("sslmode", mode)?;
     }
     let password = url.password.as_ref().map(|password| password.expose_secret().to_owned());
     let database = url.path.strip_prefix('/').unwrap_or_default();
@@ -112,25 +112,25 @@ fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
         ("dbname", Some(database.to_owned()).filter(|name| !name.is_empty())),
     ] {
         if let Some(value) = value {
-            given.add(name, value)?;
+            params.add(name, value)?;
         }
     }
-    Ok(given)
+    Ok(params)
 }
 
 /// Fills in missing parameters from the environment, as libpq does, and returns the variables used.
 fn complete(
-    given: &mut Options,
-    placed: bool,
+    params: &mut Options,
+    has_host: bool,
     environment: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Vec<&'static str>> {
     let mut used = Vec::new();
     for (name, variable) in PARAMETERS {
-        if variable.is_empty() || given.has(name) || (placed && *name == "host") {
+        if variable.is_empty() || params.has(name) || (has_host && *name == "host") {
             continue;
         }
         if let Some(value) = environment(variable).filter(|value| !value.is_empty()) {
-            given.add(name, value)?;
+            params.add(name, value)?;
             used.push(*variable);
         }
     }
@@ -139,30 +139,32 @@ fn complete(
 
 fn settings(
     hosts: Vec<Host>,
-    mut given: Options,
+    mut params: Options,
     provider: Option<&CredentialsProvider>,
     environment: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Config> {
-    libpq::check(&mut given)?;
-    let passfile = given.text("passfile")?.map(PathBuf::from);
-    let usual = usual_passfile(environment);
-    let (user, password) = (given.optional("user"), given.optional("password").map(Into::into));
-    let mut login = Authenticator::of_url(user, password, &mut given, provider)?;
+    libpq::check(&mut params)?;
+    let passfile = params.text("passfile")?.map(PathBuf::from);
+    let usual = default_passfile(environment);
+    let (user, password) = (params.optional("user"), params.optional("password").map(Into::into));
+    let mut login = Authenticator::of_url(user, password, &mut params, provider)?;
     if !login.has_password() && (passfile.is_some() || usual.as_deref().is_some_and(Path::is_file))
     {
         login = login.changing();
     }
-    let schema = given.read("schema", SCHEMA_NAMES, schema)?.unwrap_or_else(|| SCHEMA.to_owned());
+    let schema = params
+        .read("schema", SCHEMA_NAME_RULES, schema)?
+        .unwrap_or_else(|| DEFAULT_SCHEMA.to_owned());
     // An application deployed later would create its tables there and find ours in the way.
     if schema == quoted("public") {
-        return Err(invalid(format!("`schema` is `public`. {OWN_SCHEMA}")));
+        return Err(invalid(format!("`schema` is `public`. {SCHEMA_OPTION_HINT}")));
     }
     Ok(Config {
         hosts,
-        tls: tls(&mut given)?,
+        tls: tls(&mut params)?,
         schema,
-        owner: given.text("owner")?,
-        on_disk: given
+        owner: params.text("owner")?,
+        on_disk: params
             .read(
                 "durability",
                 "lease (a server crash briefly delays new grants) or commit (each grant waits for \
@@ -174,7 +176,7 @@ fn settings(
                 },
             )?
             .unwrap_or(false),
-        channel_binding: given
+        channel_binding: params
             .read("channel_binding", "one of: disable, prefer, require", |text| match text {
                 "disable" => Some(ChannelBinding::Disable),
                 "prefer" => Some(ChannelBinding::Prefer),
@@ -182,24 +184,26 @@ fn settings(
                 _ => None,
             })?
             .unwrap_or(ChannelBinding::Prefer),
-        keepalives: keepalives(&mut given)?,
-        connect_timeout: given
-            .read("connect_timeout", SECONDS, seconds)?
+        keepalives: keepalives(&mut params)?,
+        connect_timeout: params
+            .read("connect_timeout", TIMEOUT_FORMAT, seconds)?
             .unwrap_or(CONNECT_TIMEOUT),
-        request_timeout: given.read("timeout", SECONDS, seconds)?.unwrap_or(REQUEST_TIMEOUT),
-        application: given
+        request_timeout: params
+            .read("timeout", TIMEOUT_FORMAT, seconds)?
+            .unwrap_or(REQUEST_TIMEOUT),
+        application: params
             .optional("application_name")
-            .or_else(|| given.optional("fallback_application_name"))
-            .unwrap_or_else(|| SCHEMA.to_owned()),
-        options: given.text("options")?,
+            .or_else(|| params.optional("fallback_application_name"))
+            .unwrap_or_else(|| DEFAULT_SCHEMA.to_owned()),
+        options: params.text("options")?,
         login,
         trusted: std::sync::Arc::default(),
         passfile: passfile.or(usual),
-        database: given.optional("dbname"),
+        database: params.optional("dbname"),
     })
 }
 
-fn usual_passfile(environment: &dyn Fn(&str) -> Option<String>) -> Option<PathBuf> {
+fn default_passfile(environment: &dyn Fn(&str) -> Option<String>) -> Option<PathBuf> {
     let environment = |name| environment(name).filter(|value| !value.is_empty()).map(Into::into);
     Some(match BACKEND {
         Backend::Windows => folders::config(&environment)?.join("postgresql").join("pgpass.conf"),
@@ -207,40 +211,40 @@ fn usual_passfile(environment: &dyn Fn(&str) -> Option<String>) -> Option<PathBu
     })
 }
 
-fn tls(given: &mut Options) -> Result<SslOptions> {
+fn tls(params: &mut Options) -> Result<SslOptions> {
     // `sslaccept` is specific to Prisma, which uses `sslcert` for the CA.
     let is_strict =
-        given.read("sslaccept", "strict or accept_invalid_certs", |text| match text {
+        params.read("sslaccept", "strict or accept_invalid_certs", |text| match text {
             "strict" => Some(true),
             "accept_invalid_certs" => Some(false),
             _ => None,
         })?;
     if is_strict == Some(true)
-        && !given.has("sslkey")
-        && let Some(authority) = given.text("sslcert")?
+        && !params.has("sslkey")
+        && let Some(authority) = params.text("sslcert")?
     {
-        given.add("sslrootcert", authority)?;
+        params.add("sslrootcert", authority)?;
     }
-    let identity = given.identity("sslcert", "sslkey")?;
-    let ca = given.text("sslrootcert")?;
+    let identity = params.identity("sslcert", "sslkey")?;
+    let ca = params.text("sslrootcert")?;
     let modes = "one of: disable, allow, prefer, require, verify-ca, verify-full";
-    let mode = given.read("sslmode", modes, TlsMode::read)?;
+    let mode = params.read("sslmode", modes, TlsMode::read)?;
     let verifies = is_strict == Some(true) && mode != Some(TlsMode::Disable);
     let mode = if verifies { Some(TlsMode::VerifyFull) } else { mode };
     let mode = TlsMode::checked(mode, ca.as_deref())?;
-    let ca = ca.filter(|name| name != SYSTEM).map(PathBuf::from);
+    let ca = ca.filter(|name| name != SYSTEM_ROOTS).map(PathBuf::from);
     Ok(SslOptions { mode, ca, identity })
 }
 
-fn keepalives(given: &mut Options) -> Result<Keepalives> {
-    let on = given.read("keepalives", "1 (on) or 0 (off)", |text| match text {
+fn keepalives(params: &mut Options) -> Result<Keepalives> {
+    let on = params.read("keepalives", "1 (on) or 0 (off)", |text| match text {
         "1" => Some(true),
         "0" => Some(false),
         _ => None,
     })?;
     // Zero selects the default for all of these parameters.
-    let mut number = |name: &str, most| -> Result<_> {
-        Ok(given.number(name, 0..=most)?.filter(|number| *number != 0))
+    let mut number = |name: &str, max| -> Result<_> {
+        Ok(params.number(name, 0..=max)?.filter(|number| *number != 0))
     };
     let seconds = |number: Option<u32>| number.map(|n| Duration::from_secs(n.into()));
     Ok(Keepalives {
@@ -253,11 +257,12 @@ fn keepalives(given: &mut Options) -> Result<Keepalives> {
     })
 }
 
-const SECONDS: &str = "a duration from 50ms to 1h, such as 500ms or 2s, or a number of seconds";
+const TIMEOUT_FORMAT: &str =
+    "a duration from 50ms to 1h, such as 500ms or 2s, or a number of seconds";
 
 /// As in libpq, a bare number means seconds.
 fn seconds(text: &str) -> Option<Duration> {
     // The order matters: appending `s` first would turn `1m` into a millisecond.
     let time = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));
-    time.ok().filter(|time| TIMEOUTS.contains(time))
+    time.ok().filter(|time| TIMEOUT_RANGE.contains(time))
 }

@@ -52,7 +52,7 @@ struct PassfileEntry {
 
 fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
     let path = config.passfile.as_deref()?;
-    let text = private(path)?;
+    let text = read_if_private(path)?;
     // The driver's default when the URL has no user.
     let system = || process::USER_VARIABLES.iter().find_map(|name| env::var(name).ok());
     let user = config.login.user().map(str::to_owned).or_else(system).unwrap_or_default();
@@ -61,7 +61,7 @@ fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
 }
 
 /// Like libpq, this reads bytes, so comments and passwords may use any encoding.
-fn private(path: &Path) -> Option<Vec<u8>> {
+fn read_if_private(path: &Path) -> Option<Vec<u8>> {
     let found = fs::metadata(path).ok()?;
     let read = if !found.is_file() {
         // `PGPASSFILE=/dev/null` is the usual way to disable the file.

@@ -8,15 +8,15 @@ use leasehold_core::{Claim, Place};
 use super::failure::{Failure, FailureExt as _};
 use super::link::{ServerLink, Wire};
 use super::params::{Id, Param};
-use super::shortcuts::AWAIT_TURN;
-use super::told::{fence, get};
+use super::responses::{fence, get};
+use super::statements::AWAIT_TURN;
 use crate::holds::SessionUuid;
 
-struct Occupied(Arc<ServerLink>);
+struct DoorbellWaitGuard(Arc<ServerLink>);
 
-impl Drop for Occupied {
+impl Drop for DoorbellWaitGuard {
     fn drop(&mut self) {
-        *self.0.at_door.lock() = None;
+        *self.0.doorbell_waiter.lock() = None;
     }
 }
 
@@ -24,27 +24,31 @@ impl Wire {
     /// Starts waiting for the claim's doorbell, unless that would delay other responses or
     /// notifications on the control connection. The grant is delivered to the mailbox even if the
     /// caller cancels, because no notification may be sent for it.
-    pub(in super::super) fn go_to_door(self: &Arc<Self>, session: SessionUuid, claim: &Claim) {
-        let Some(link) = self.made_link() else { return };
+    pub(in super::super) fn wait_on_doorbell(
+        self: &Arc<Self>,
+        session: SessionUuid,
+        claim: &Claim,
+    ) {
+        let Some(link) = self.current_link() else { return };
         let is_alone = self.inbox.mailbox.expected() == 1
-            && link.control.unanswered() == 0
+            && link.control.pending_count() == 0
             && !link.queues.is_busy(claim.key.as_str());
-        let mut at_door = link.at_door.lock();
-        if !is_alone || link.is_pooled() || at_door.is_some() {
+        let mut doorbell_waiter = link.doorbell_waiter.lock();
+        if !is_alone || link.is_pooled() || doorbell_waiter.is_some() {
             return;
         }
-        *at_door = Some(claim.id);
-        drop(at_door);
-        let (wire, occupied, claim) = (Arc::clone(self), Occupied(link), claim.clone());
-        let tell = self.inbox.mailbox.tell_later(claim.id);
+        *doorbell_waiter = Some(claim.id);
+        drop(doorbell_waiter);
+        let (wire, guard, claim) = (Arc::clone(self), DoorbellWaitGuard(link), claim.clone());
+        let notify = self.inbox.mailbox.tell_later(claim.id);
         tokio::spawn(async move {
-            let granted = wire.await_turn(&occupied.0, session, &claim).await;
-            let is_retired = occupied.0.is_retired();
-            drop(occupied);
+            let granted = wire.await_turn(&guard.0, session, &claim).await;
+            let is_retired = guard.0.is_retired();
+            drop(guard);
             match granted {
                 Ok(None) => {}
-                Ok(place) if !is_retired => tell(place),
-                _ => tell(None),
+                Ok(place) if !is_retired => notify(place),
+                _ => notify(None),
             }
         });
     }
@@ -60,7 +64,7 @@ impl Wire {
         // If this blocks on the key's row, the claim is simply sent again, so no other connection
         // is needed.
         let rows = self.send(&link.control, AWAIT_TURN, &params).await?;
-        let row = rows.first().ok_or_else(Failure::strange_answer)?;
+        let row = rows.first().ok_or_else(Failure::invalid_response)?;
         get::<Option<i64>>(row, 0)?.map(|drawn| fence(drawn).map(Place::Held)).transpose()
     }
 }
@@ -82,7 +86,7 @@ mod tests {
         let wire = Wire::new(config, Arc::default(), Arc::default(), "secret");
         let link = wire.link().await.unwrap();
         let [own, other] = [1, 2].map(|id| ClaimId::from_random([id; 16]));
-        *link.at_door.lock() = Some(own);
+        *link.doorbell_waiter.lock() = Some(own);
         let mut waiting = Box::pin(link.control.run("SELECT 1"));
         assert!(futures::poll!(&mut waiting).is_pending());
         assert!(Arc::ptr_eq(&link.for_claim(own).await, &link.control));

@@ -8,20 +8,20 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_postgres::{AsyncMessage, Connection, Notification};
 use tokio_util::sync::CancellationToken;
 
-use super::told::uuid;
+use super::responses::uuid;
 use crate::holds::SessionUuid;
 
 /// Shuts down a connection and its link.
 #[derive(Debug, Clone)]
-pub(super) struct Ends {
+pub(super) struct ShutdownSignals {
     /// The link accepts no new requests, but those in flight continue.
     pub(super) retired: CancellationToken,
     /// The connection is unusable, even for requests in flight.
     pub(super) dead: CancellationToken,
 }
 
-impl Ends {
-    pub(super) fn end(&self) {
+impl ShutdownSignals {
+    pub(super) fn shut_down(&self) {
         self.retired.cancel();
         self.dead.cancel();
     }
@@ -40,7 +40,7 @@ impl NotificationInbox {
     /// On a retired connection, a notification only prompts the claim to query the server. It may
     /// be stale: the server may have crashed since, and the claim may be queued again through
     /// another connection.
-    fn take(&self, message: &Notification, is_retired: bool) {
+    fn dispatch(&self, message: &Notification, is_retired: bool) {
         if message.channel() != self.channel {
             return;
         }
@@ -74,25 +74,25 @@ impl NotificationInbox {
 pub(super) async fn drive<S, T>(
     mut connection: Connection<S, T>,
     inbox: Arc<NotificationInbox>,
-    ends: Ends,
+    shutdown: ShutdownSignals,
 ) where
     S: AsyncRead + AsyncWrite + Unpin,
     T: AsyncRead + AsyncWrite + Unpin,
 {
-    let mut told = false;
+    let mut is_retired = false;
     loop {
         let message = tokio::select! {
             biased;
-            () = ends.dead.cancelled() => break,
-            () = ends.retired.cancelled(), if !told => {
-                told = true;
+            () = shutdown.dead.cancelled() => break,
+            () = shutdown.retired.cancelled(), if !is_retired => {
+                is_retired = true;
                 inbox.mailbox.tell_all();
                 continue;
             }
             message = std::future::poll_fn(|context| connection.poll_message(context)) => message,
         };
         match message {
-            Some(Ok(AsyncMessage::Notification(message))) => inbox.take(&message, told),
+            Some(Ok(AsyncMessage::Notification(message))) => inbox.dispatch(&message, is_retired),
             Some(Ok(_)) => {}
             Some(Err(error)) => {
                 tracing::debug!(%error, "a connection to PostgreSQL was closed");
@@ -102,7 +102,7 @@ pub(super) async fn drive<S, T>(
         }
     }
     // Retire the link first, so that woken waiters do not retry on the dead connection.
-    ends.retired.cancel();
+    shutdown.retired.cancel();
     drop(connection);
     inbox.mailbox.tell_all();
 }
@@ -124,8 +124,9 @@ mod tests {
         let (client, connection) = tokio_postgres::connect(&server.url(), NoTls).await.unwrap();
         let mailbox = Arc::new(Mailbox::default());
         let inbox = NotificationInbox { mailbox: Arc::clone(&mailbox), channel: "own".to_owned() };
-        let ends = Ends { retired: CancellationToken::new(), dead: CancellationToken::new() };
-        tokio::spawn(drive(connection, Arc::new(inbox), ends.clone()));
+        let shutdown =
+            ShutdownSignals { retired: CancellationToken::new(), dead: CancellationToken::new() };
+        tokio::spawn(drive(connection, Arc::new(inbox), shutdown.clone()));
         client.batch_execute("LISTEN own").await.unwrap();
         let claim = ClaimId::from_random([7; 16]);
         let grant = format!("NOTIFY own, 'granted {} 7'", claim.to_hex());
@@ -136,7 +137,7 @@ mod tests {
             mailbox.told(claim).now_or_never()
         };
         assert_eq!(told().await, Some(Some(Place::Held(Fence::new(7)))));
-        ends.retired.cancel();
+        shutdown.retired.cancel();
         // All waiters are woken before this response arrives.
         client.batch_execute("SELECT 1").await.unwrap();
         assert_eq!(told().await, Some(None));

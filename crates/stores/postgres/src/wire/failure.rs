@@ -17,74 +17,76 @@ pub(in super::super) struct Sign(Option<SqlState>);
 
 impl failure::Sign for Sign {}
 
-const LOCKED: &str = "a transaction held the key's database lock for too long, so nothing was \
-                      done. Run `leasehold doctor` to identify it";
+const LOCK_TIMEOUT_MESSAGE: &str = "a transaction held the key's database lock for too long, so \
+                      nothing was done. Run `leasehold doctor` to identify it";
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure
 where
     Self: Sized,
 {
-    fn silent(detail: String) -> Self {
+    fn no_response(detail: String) -> Self {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
     }
 
     /// The caller read a response after the server may have crashed.
     fn of_past_life() -> Self {
-        Self::silent("the server may have crashed since it responded".to_owned())
+        Self::no_response("the server may have crashed since it responded".to_owned())
     }
 
     /// Another statement is waiting for the same database lock.
     fn locked() -> Self {
-        Self::new(ErrorKind::Unavailable, LOCKED).with(Sign(Some(SqlState::LOCK_NOT_AVAILABLE)))
+        Self::new(ErrorKind::Unavailable, LOCK_TIMEOUT_MESSAGE)
+            .with(Sign(Some(SqlState::LOCK_NOT_AVAILABLE)))
     }
 
     fn not_postgres() -> Self {
         Self::new(ErrorKind::Corrupt, "the server's response is not valid for PostgreSQL")
     }
 
-    fn strange_answer() -> Self {
+    fn invalid_response() -> Self {
         let detail = "the response does not match this version's functions. Check whether the \
                       schema was modified";
         Self::new(ErrorKind::Corrupt, detail).outcome_unknown()
     }
 
     fn coded(code: &SqlState, config: &Config) -> Self {
-        let (kind, detail) = meaning(code, config);
+        let (kind, detail) = classify(code, config);
         Self::new(kind, detail).with(Sign(Some(code.clone())))
     }
 
     fn of_request(error: &tokio_postgres::Error, config: &Config) -> Self {
-        let Some(refusal) = error.as_db_error() else {
+        let Some(db_error) = error.as_db_error() else {
             let lost = "the connection was lost, and will be reopened for the next request";
             let failure = Self::new(ErrorKind::Unavailable, lost).because(reason(error));
             return failure.outcome_unknown();
         };
         // This error has no dedicated SQLSTATE.
-        if refusal.routine() == Some("GetUserNameFromId") {
+        if db_error.routine() == Some("GetUserNameFromId") {
             let detail = "the connection's role was dropped. Log in as a different role";
             return Self::new(ErrorKind::Denied, detail)
                 .with(Sign(Some(SqlState::INSUFFICIENT_PRIVILEGE)));
         }
-        let failure = Self::coded(refusal.code(), config).because(reason(error));
+        let failure = Self::coded(db_error.code(), config).because(reason(error));
         // An error before the commit rolls the transaction back. A terminated backend, however, may
         // have committed and only been waiting for a standby.
-        if ends_backend(refusal.code()) { failure.outcome_unknown() } else { failure }
+        if ends_backend(db_error.code()) { failure.outcome_unknown() } else { failure }
     }
 
     fn of_connect(error: &tokio_postgres::Error, config: &Config) -> Self {
         let failure = match error.as_db_error() {
             // The server also uses this code to reject a setting in `options`.
-            Some(refusal) if *refusal.code() == SqlState::INSUFFICIENT_PRIVILEGE => {
-                let is_setting = refusal.file().is_some_and(|file| file.starts_with("guc"));
+            Some(db_error) if *db_error.code() == SqlState::INSUFFICIENT_PRIVILEGE => {
+                let is_setting = db_error.file().is_some_and(|file| file.starts_with("guc"));
                 let setting = "the role is not allowed to change a setting in `options`. Remove \
                                that setting";
-                let detail = if is_setting { setting.to_owned() } else { shut_out(config) };
+                let detail =
+                    if is_setting { setting.to_owned() } else { connect_denied_message(config) };
                 Self::new(ErrorKind::Denied, detail)
             }
-            Some(refusal) => {
-                let code = refusal.code();
-                Self::coded(meant_by_pooler(code, refusal.message()).unwrap_or(code), config)
+            Some(db_error) => {
+                let code = db_error.code();
+                Self::coded(infer_pooler_code(code, db_error.message()).unwrap_or(code), config)
             }
             None => Self::of_handshake(error),
         };
@@ -103,8 +105,8 @@ where
             .collect::<Vec<_>>()
             .join("; ");
         let one = failures.len() == 1;
-        let passing = failures.iter().position(|(_, one)| one.kind == ErrorKind::Unavailable);
-        let Some((_, failure)) = failures.into_iter().nth(passing.unwrap_or(0)) else {
+        let transient = failures.iter().position(|(_, one)| one.kind == ErrorKind::Unavailable);
+        let Some((_, failure)) = failures.into_iter().nth(transient.unwrap_or(0)) else {
             return Self::new(ErrorKind::Invalid, "the URL has no host");
         };
         if one {
@@ -174,7 +176,7 @@ where
 
     /// After a lock timeout, deadlock or serialization failure, the request had no effect and can
     /// be retried.
-    fn is_locked(&self) -> bool {
+    fn is_lock_conflict(&self) -> bool {
         self.is_one_of(&[
             SqlState::LOCK_NOT_AVAILABLE,
             SqlState::T_R_DEADLOCK_DETECTED,
@@ -193,7 +195,7 @@ where
         self.is_one_of(&[SqlState::INVALID_SQL_STATEMENT_NAME])
     }
 
-    fn is_there(&self) -> bool {
+    fn already_exists(&self) -> bool {
         self.is_one_of(&[
             SqlState::DUPLICATE_SCHEMA,
             SqlState::DUPLICATE_TABLE,
@@ -203,7 +205,7 @@ where
 
     /// Whether the startup options may have caused the failure. PgBouncer reports a protocol
     /// violation and RDS Proxy an unsupported feature. A server may also lack a setting.
-    fn may_refuse_options(&self) -> bool {
+    fn may_reject_options(&self) -> bool {
         self.is_one_of(&[
             SqlState::PROTOCOL_VIOLATION,
             SqlState::FEATURE_NOT_SUPPORTED,
@@ -231,7 +233,7 @@ fn ends_backend(code: &SqlState) -> bool {
 }
 
 /// PgBouncer, Supavisor and Neon's proxy use these messages for permanent rejections.
-const REFUSED_LOGINS: [&str; 8] = [
+const LOGIN_REJECTIONS: [&str; 8] = [
     "authentication failed",
     "no such user",
     "user not found",
@@ -245,12 +247,12 @@ const REFUSED_LOGINS: [&str; 8] = [
 /// PgBouncer uses one SQLSTATE for all errors, so only the message shows the cause. Supavisor and
 /// Neon's proxy use another, which the proxy also substitutes for the codes of the PgBouncer behind
 /// it.
-fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> {
+fn infer_pooler_code(code: &SqlState, message: &str) -> Option<&'static SqlState> {
     if ![SqlState::PROTOCOL_VIOLATION, SqlState::INTERNAL_ERROR].contains(code) {
         return None;
     }
     let says = |text: &str| message.contains(text);
-    if REFUSED_LOGINS.into_iter().any(says) {
+    if LOGIN_REJECTIONS.into_iter().any(says) {
         Some(&SqlState::INVALID_PASSWORD)
     } else if says("no such database") || (says("database ") && says(" does not exist")) {
         Some(&SqlState::INVALID_CATALOG_NAME)
@@ -263,12 +265,12 @@ fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> 
 
 fn reason(error: &tokio_postgres::Error) -> String {
     match error.as_db_error() {
-        Some(refusal) => format!("{} ({})", refusal.message(), refusal.code().code()),
+        Some(db_error) => format!("{} ({})", db_error.message(), db_error.code().code()),
         None => in_full(error),
     }
 }
 
-fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
+fn classify(code: &SqlState, config: &Config) -> (ErrorKind, String) {
     use ErrorKind::{Corrupt, Denied, Full, Invalid, Unavailable, Unsupported};
     let unavailable = |detail: &str| (Unavailable, detail.to_owned());
     match *code {
@@ -279,7 +281,7 @@ fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
         SqlState::INVALID_CATALOG_NAME => {
             (Invalid, "the database does not exist. Create it, or correct the URL".into())
         }
-        SqlState::INSUFFICIENT_PRIVILEGE => (Denied, denied(config)),
+        SqlState::INSUFFICIENT_PRIVILEGE => (Denied, schema_denied_message(config)),
         SqlState::READ_ONLY_SQL_TRANSACTION => unavailable(
             "the server is a standby, or its transactions are read-only \
              (default_transaction_read_only). Use the primary, or list all servers: \
@@ -292,7 +294,9 @@ fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
         SqlState::ADMIN_SHUTDOWN | SqlState::CRASH_SHUTDOWN | SqlState::CANNOT_CONNECT_NOW => {
             unavailable("the server closed the connection, or is starting up or shutting down")
         }
-        SqlState::LOCK_NOT_AVAILABLE | SqlState::QUERY_CANCELED => unavailable(LOCKED),
+        SqlState::LOCK_NOT_AVAILABLE | SqlState::QUERY_CANCELED => {
+            unavailable(LOCK_TIMEOUT_MESSAGE)
+        }
         SqlState::ACTIVE_SQL_TRANSACTION => {
             (Unsupported, "the server does not run transactions at READ COMMITTED".into())
         }
@@ -332,7 +336,7 @@ fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
     }
 }
 
-fn denied(config: &Config) -> String {
+fn schema_denied_message(config: &Config) -> String {
     let (schema, command) = (&config.schema, config.schema_command());
     let grants = grants(schema, &config.role()).join("; ");
     format!(
@@ -343,7 +347,7 @@ fn denied(config: &Config) -> String {
     )
 }
 
-fn shut_out(config: &Config) -> String {
+fn connect_denied_message(config: &Config) -> String {
     let database = config.database.as_deref().or(config.login.user());
     format!(
         "the role is not allowed to connect to the database. Have the database owner run: GRANT \
@@ -365,7 +369,7 @@ mod tests {
     #[test]
     fn a_time_out_of_the_server_is_worth_another_try() {
         for code in ["25P03", "25P04", "57014", "57P05"] {
-            let (kind, _) = meaning(&SqlState::from_code(code), &config());
+            let (kind, _) = classify(&SqlState::from_code(code), &config());
             assert_eq!(kind, ErrorKind::Unavailable, "{code}");
         }
     }
@@ -374,9 +378,9 @@ mod tests {
     /// briefly full pooler, a rejected login and an unsupported startup option.
     #[test]
     fn the_text_of_a_pooler_says_what_its_code_does_not() {
-        let refusal = |message| {
+        let db_error = |message| {
             let code = SqlState::INTERNAL_ERROR;
-            Failure::coded(meant_by_pooler(&code, message).unwrap_or(&code), &config())
+            Failure::coded(infer_pooler_code(&code, message).unwrap_or(&code), &config())
         };
         for (message, kind) in [
             ("Max client connections reached", ErrorKind::Unavailable),
@@ -385,11 +389,11 @@ mod tests {
             ("password authentication failed for user 'app'", ErrorKind::Denied),
             ("database \"nowhere\" does not exist", ErrorKind::Invalid),
         ] {
-            let refused = refusal(message);
+            let refused = db_error(message);
             assert_eq!(refused.kind, kind, "{message}");
-            assert!(!refused.may_refuse_options(), "{message}");
+            assert!(!refused.may_reject_options(), "{message}");
         }
-        let options = refusal("unsupported startup parameter in options: lock_timeout");
-        assert!(options.may_refuse_options());
+        let options = db_error("unsupported startup parameter in options: lock_timeout");
+        assert!(options.may_reject_options());
     }
 }

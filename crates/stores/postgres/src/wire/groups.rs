@@ -10,32 +10,32 @@ use leasehold_core::{Claim, ClaimId, Fence, Key, Provided, Record, Terms, Versio
 use leasehold_store::batch::{BatchAnswers, Batches};
 use tokio_postgres::Row;
 
+use super::connection::Connection;
 use super::failure::{Failure, FailureExt as _, Sign};
-use super::lane::Lane;
 use super::link::{ServerLink, Wire};
 use super::params::{Id, Param, in_micros};
 use super::records::number_of;
-use super::shortcuts::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
-use super::told::{fence, get, written};
+use super::responses::{fence, get, written};
+use super::statements::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
 use crate::holds::SessionUuid;
 
 /// A batch never waits for a lock, so it does not join any key's statement queue.
 const NO_KEY: &str = "";
 
 /// Other clients block on the batch's keys until it commits.
-const MOST: usize = 64;
+const MAX_BATCH_SIZE: usize = 64;
 
 /// A request for an uncontended key.
-pub(in super::super) struct GroupEntry {
+pub(in super::super) struct BatchedClaim {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
-    pub(in super::super) heeds_record: bool,
+    pub(in super::super) checks_record: bool,
     /// The session's terms, if the grant also opens the session.
     pub(in super::super) begins: Option<Terms>,
 }
 
 /// The release of a hold that has no waiters.
-pub(in super::super) struct GroupExit {
+pub(in super::super) struct BatchedRelease {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
     /// Whether to close the session too.
@@ -44,19 +44,19 @@ pub(in super::super) struct GroupExit {
 }
 
 #[derive(Clone)]
-pub(in super::super) enum GroupAnswer {
+pub(in super::super) enum BatchOutcome {
     Held(Fence),
     Recorded(Written),
 }
 
 /// A record, with the version that it replaces.
-type GroupWrite = (Key, Option<Version>, Record);
+type BatchedWrite = (Key, Option<Version>, Record);
 
-pub(in super::super) struct RecordBatches(Batches<GroupWrite, bool, Sign>);
+pub(in super::super) struct RecordBatches(Batches<BatchedWrite, bool, Sign>);
 
 impl RecordBatches {
     pub(in super::super) fn new() -> Self {
-        Self(Batches::in_turns(MOST))
+        Self(Batches::in_turns(MAX_BATCH_SIZE))
     }
 
     /// Writes a record if it has this version. Writes are batched because a gateway keeps a history
@@ -69,11 +69,11 @@ impl RecordBatches {
         record: &Record,
     ) -> Result<bool, Failure> {
         const NO_CLAIM: ClaimId = ClaimId::from_random([0; 16]);
-        let under_way = self.0.begin();
-        if under_way.is_among_many {
+        let in_flight = self.0.begin();
+        if in_flight.is_among_many {
             let (own, write) = (Arc::clone(wire), (key.clone(), version, record.clone()));
-            let asking = self.0.ask(NO_CLAIM, write, |all| write_group(own, all));
-            if let Some(is_written) = asking.await? {
+            let batched = self.0.ask(NO_CLAIM, write, |all| write_group(own, all));
+            if let Some(is_written) = batched.await? {
                 return Ok(is_written);
             }
         }
@@ -82,21 +82,24 @@ impl RecordBatches {
 }
 
 pub(in super::super) struct ClaimBatches {
-    pub(in super::super) entering: Batches<GroupEntry, GroupAnswer, Sign>,
-    pub(in super::super) leaving: Batches<GroupExit, (), Sign>,
+    pub(in super::super) entering: Batches<BatchedClaim, BatchOutcome, Sign>,
+    pub(in super::super) leaving: Batches<BatchedRelease, (), Sign>,
 }
 
 impl ClaimBatches {
     /// For durable holds and idempotency keys. Batches are sent one at a time to share flushes.
     pub(in super::super) fn flushed() -> Self {
-        Self { entering: Batches::in_turns(MOST), leaving: Batches::in_turns(MOST) }
+        Self {
+            entering: Batches::in_turns(MAX_BATCH_SIZE),
+            leaving: Batches::in_turns(MAX_BATCH_SIZE),
+        }
     }
 
     /// For default holds, where one batch per round trip would leave a distant server idle.
     pub(in super::super) fn unflushed() -> Self {
         Self {
-            entering: Batches::in_turns_behind_backlog(MOST),
-            leaving: Batches::in_turns_behind_backlog(MOST),
+            entering: Batches::in_turns_behind_backlog(MAX_BATCH_SIZE),
+            leaving: Batches::in_turns_behind_backlog(MAX_BATCH_SIZE),
         }
     }
 
@@ -104,10 +107,10 @@ impl ClaimBatches {
     pub(in super::super) async fn enter(
         &self,
         wire: &Arc<Wire>,
-        entry: GroupEntry,
+        entry: BatchedClaim,
         is_among_many: bool,
-    ) -> Result<Option<GroupAnswer>, Failure> {
-        if !(is_among_many || entry.heeds_record) || !wire.link().await?.control.has_groups {
+    ) -> Result<Option<BatchOutcome>, Failure> {
+        if !(is_among_many || entry.checks_record) || !wire.link().await?.control.has_groups {
             return Ok(None);
         }
         let own = Arc::clone(wire);
@@ -124,7 +127,7 @@ impl ClaimBatches {
     pub(in super::super) async fn leave(
         &self,
         wire: &Arc<Wire>,
-        exit: GroupExit,
+        exit: BatchedRelease,
         is_among_many: bool,
     ) -> Result<bool, Failure> {
         if !(is_among_many || exit.record.is_some()) || !wire.link().await?.control.has_groups {
@@ -135,8 +138,8 @@ impl ClaimBatches {
             if !is_among_many && wire.holds.has(exit.session) { LEAVE_ID } else { LEAVE_GROUP };
         let send = move |exits| leave_group(own, sql, exits);
         if is_among_many {
-            let asking = self.leaving.ask(exit.claim.id, exit, send);
-            return Ok(wire.in_one_life(asking).await?.is_some());
+            let batched = self.leaving.ask(exit.claim.id, exit, send);
+            return Ok(wire.in_one_life(batched).await?.is_some());
         }
         Ok(Box::pin(send(vec![exit])).await?.pop().flatten().is_some())
     }
@@ -149,12 +152,12 @@ fn column<'a, Q, T>(requests: &'a [Q], value: impl Fn(&'a Q) -> T) -> Vec<T> {
 async fn enter_group(
     wire: Arc<Wire>,
     sql: &'static str,
-    all: Vec<GroupEntry>,
-) -> BatchAnswers<GroupAnswer, Sign> {
+    all: Vec<BatchedClaim>,
+) -> BatchAnswers<BatchOutcome, Sign> {
     let link = wire.link().await?;
-    let mut heeds = column(&all, |it| it.heeds_record);
+    let mut checks = column(&all, |it| it.checks_record);
     // An extra `true` tells the function that the batch has default holds.
-    heeds.push(wire.holds.has(all[0].session));
+    checks.push(wire.holds.has(all[0].session));
     for is_raised in [false, true] {
         let params: [&dyn Param; 11] = [
             &column(&all, |it| Id(it.session.0)),
@@ -163,7 +166,7 @@ async fn enter_group(
             &column(&all, |it| i64::from(it.claim.units())),
             &column(&all, |it| i64::from(it.claim.limit())),
             &column(&all, |it| it.claim.note.as_str()),
-            &heeds,
+            &checks,
             &column(&all, |it| it.begins.as_ref().map_or(0, |terms| in_micros(terms.ttl))),
             &column(&all, |it| it.begins.as_ref().map_or("", |terms| terms.owner.as_str())),
             &wire.channel(&link),
@@ -173,17 +176,17 @@ async fn enter_group(
             break;
         };
         let Some(held) = get::<Option<Vec<i64>>>(&row, 0)? else { continue };
-        let mut answers = Vec::with_capacity(all.len());
+        let mut responses = Vec::with_capacity(all.len());
         for nth in held {
-            answers.push((nth, GroupAnswer::Held(fence(get(&row, 1)?)?)));
+            responses.push((nth, BatchOutcome::Held(fence(get(&row, 1)?)?)));
         }
         if let Some(known) = get::<Option<Vec<i64>>>(&row, 2)? {
             let records = get::<Vec<&[u8]>>(&row, 3)?.into_iter().zip(get::<Vec<i64>>(&row, 4)?);
             for (nth, (value, version)) in known.into_iter().zip(records) {
-                answers.push((nth, GroupAnswer::Recorded(written(value, version)?)));
+                responses.push((nth, BatchOutcome::Recorded(written(value, version)?)));
             }
         }
-        return numbered(all.len(), answers);
+        return numbered(all.len(), responses);
     }
     Ok(Vec::new())
 }
@@ -191,7 +194,7 @@ async fn enter_group(
 async fn leave_group(
     wire: Arc<Wire>,
     sql: &'static str,
-    all: Vec<GroupExit>,
+    all: Vec<BatchedRelease>,
 ) -> BatchAnswers<(), Sign> {
     let link = wire.link().await?;
     let params: [&dyn Param; 6] = [
@@ -208,8 +211,8 @@ async fn leave_group(
     numbered(all.len(), get::<Vec<i64>>(&row, 0)?.into_iter().map(|nth| (nth, ())))
 }
 
-async fn write_group(wire: Arc<Wire>, all: Vec<GroupWrite>) -> BatchAnswers<bool, Sign> {
-    let lane = wire.link().await?.claims().await;
+async fn write_group(wire: Arc<Wire>, all: Vec<BatchedWrite>) -> BatchAnswers<bool, Sign> {
+    let conn = wire.link().await?.claims().await;
     let params: [&dyn Param; 4] = [
         &column(&all, |(key, ..)| key.as_str()),
         &column(&all, |(.., record)| record.value()),
@@ -217,7 +220,7 @@ async fn write_group(wire: Arc<Wire>, all: Vec<GroupWrite>) -> BatchAnswers<bool
         &column(&all, |(_, version, _)| version.map_or(-1, number_of)),
     ];
     let sql = include_str!("../write_group.sql");
-    let Some(row) = try_commit(&wire, &lane, sql, &params).await? else { return Ok(Vec::new()) };
+    let Some(row) = try_commit(&wire, &conn, sql, &params).await? else { return Ok(Vec::new()) };
     numbered(all.len(), get::<Vec<i64>>(&row, 0)?.into_iter().zip(get::<Vec<bool>>(&row, 1)?))
 }
 
@@ -228,16 +231,16 @@ async fn commit(
     sql: &str,
     params: &[&dyn Param],
 ) -> Result<Option<Row>, Failure> {
-    let lane = link.for_claim(first.id).await;
+    let conn = link.for_claim(first.id).await;
     let subject = match sql {
-        LEAVE_GROUP => return try_commit(wire, &lane, sql, params).await,
+        LEAVE_GROUP => return try_commit(wire, &conn, sql, params).await,
         // This batch only inserts rows, so it blocks on nothing that individual claims would not.
         ENTER_GROUP => NO_KEY,
         _ => first.key.as_str(),
     };
-    match wire.one(link, &lane, subject, sql, params).await {
-        Err(failure) if failure.is_locked() => Err(failure),
-        answer => unless_rolled_back(answer),
+    match wire.query_one(link, &conn, subject, sql, params).await {
+        Err(failure) if failure.is_lock_conflict() => Err(failure),
+        response => unless_rolled_back(response),
     }
 }
 
@@ -245,23 +248,23 @@ async fn commit(
 /// and the other requests must not wait for it.
 async fn try_commit(
     wire: &Wire,
-    lane: &Lane,
+    conn: &Connection,
     sql: &str,
     params: &[&dyn Param],
 ) -> Result<Option<Row>, Failure> {
-    let rows = wire.send(lane, sql, params).await;
-    unless_rolled_back(rows.and_then(|mut rows| rows.pop().ok_or_else(Failure::strange_answer)))
+    let rows = wire.send(conn, sql, params).await;
+    unless_rolled_back(rows.and_then(|mut rows| rows.pop().ok_or_else(Failure::invalid_response)))
 }
 
 /// Maps a rolled-back batch to `None`. One request may be to blame, so each is then sent
 /// individually.
-fn unless_rolled_back(answer: Result<Row, Failure>) -> Result<Option<Row>, Failure> {
-    match answer {
+fn unless_rolled_back(response: Result<Row, Failure>) -> Result<Option<Row>, Failure> {
+    match response {
         Err(failure) if failure.had_no_effect() => {
             tracing::debug!(?failure, "sending the requests of a batch individually");
             Ok(None)
         }
-        answer => answer.map(Some),
+        response => response.map(Some),
     }
 }
 
@@ -270,10 +273,11 @@ fn numbered<A: Clone>(
     count: usize,
     given: impl IntoIterator<Item = (i64, A)>,
 ) -> BatchAnswers<A, Sign> {
-    let mut answers = vec![None; count];
-    for (nth, answer) in given {
+    let mut responses = vec![None; count];
+    for (nth, response) in given {
         let at = usize::try_from(nth).ok().and_then(|nth| nth.checked_sub(1));
-        *at.and_then(|at| answers.get_mut(at)).ok_or_else(Failure::strange_answer)? = Some(answer);
+        *at.and_then(|at| responses.get_mut(at)).ok_or_else(Failure::invalid_response)? =
+            Some(response);
     }
-    Ok(answers)
+    Ok(responses)
 }

@@ -32,69 +32,70 @@ use tokio_postgres::Row;
 
 use super::super::config::{Config, Host};
 use super::super::holds::Holds;
+use super::connection::{Connection, Dialer};
 use super::drive::NotificationInbox;
 use super::failure::{Failure, FailureExt as _};
-use super::lane::{Dialer, Lane};
-use super::login::{LONG_WAIT, SHORT_WAIT};
+use super::login::{LONG_LOCK_TIMEOUT, SHORT_LOCK_TIMEOUT};
 use super::params::Param;
 use super::queues::StatementQueues;
-use super::reclaim::{LifeReading, ServerLife, put_back, read_life};
+use super::reclaim::{LifeReading, ServerLife, read_life, restore_sessions};
 use super::setup;
 
 /// How much longer to wait for a response after another connection has succeeded.
-const SECOND_LOOK: Duration = Duration::from_millis(500);
+const OVERDUE_GRACE: Duration = Duration::from_millis(500);
 
 /// The number of pending requests on the control connection at which claims move to their own. Each
 /// may block on a lock for 50 ms, and a renewal would wait behind all of them.
-const FEW: usize = 2;
+const BUSY_THRESHOLD: usize = 2;
 
 /// Applies to claims that are queued behind a pooler.
-const STALLED: Duration = Duration::from_millis(250);
+const CAPACITY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// After this time, requests share the control connection.
-const LOGIN: Duration = Duration::from_secs(3);
+const EXTRA_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The interval between attempts.
-const PAUSE: Duration = Duration::from_secs(30);
+const EXTRA_CONNECT_INTERVAL: Duration = Duration::from_secs(30);
 
-type LaneFlight = Flight<Result<Arc<Lane>, Failure>>;
+type ConnectionFlight = Flight<Result<Arc<Connection>, Failure>>;
 
 /// The last connection attempt, and the earliest time for the next.
 #[derive(Default)]
-struct SpareLane(Mutex<Option<(LaneFlight, Moment)>>);
+struct LazyConnection(Mutex<Option<(ConnectionFlight, Moment)>>);
 
-impl SpareLane {
-    fn made(&self) -> Option<Arc<Lane>> {
+impl LazyConnection {
+    fn if_open(&self) -> Option<Arc<Connection>> {
         let attempt = self.0.lock().as_ref()?.0.clone();
         attempt.now_or_never()??.ok()
     }
 
     /// Returns the connection, or `None` if it cannot be opened. Callers share one attempt, so that
     /// a full server does not have to reject each of them.
-    async fn get(&self, begin: impl FnOnce() -> LaneFlight) -> Option<Arc<Lane>> {
+    async fn get(&self, begin: impl FnOnce() -> ConnectionFlight) -> Option<Arc<Connection>> {
         self.attempt(begin).await?.ok()
     }
 
     /// If the connection is not open yet, starts opening it for later callers.
-    fn later(&self, begin: impl FnOnce() -> LaneFlight) -> Option<Arc<Lane>> {
+    fn get_or_start(&self, begin: impl FnOnce() -> ConnectionFlight) -> Option<Arc<Connection>> {
         self.attempt(begin).now_or_never()??.ok()
     }
 
-    fn attempt(&self, begin: impl FnOnce() -> LaneFlight) -> LaneFlight {
+    fn attempt(&self, begin: impl FnOnce() -> ConnectionFlight) -> ConnectionFlight {
         let (now, mut last) = (clock::now(), self.0.lock());
-        let is_made =
-            |attempt: &LaneFlight| matches!(attempt.clone().now_or_never(), Some(Some(Ok(_))));
+        let is_made = |attempt: &ConnectionFlight| {
+            matches!(attempt.clone().now_or_never(), Some(Some(Ok(_))))
+        };
         match &*last {
             Some((attempt, next)) if now < *next || is_made(attempt) => attempt.clone(),
-            _ => last.insert((begin(), now + PAUSE)).0.clone(),
+            _ => last.insert((begin(), now + EXTRA_CONNECT_INTERVAL)).0.clone(),
         }
     }
 }
 
 pub(super) struct ServerLink {
-    pub(super) control: Arc<Lane>,
-    claims: SpareLane,
-    patient: SpareLane,
+    pub(super) control: Arc<Connection>,
+    claims: LazyConnection,
+    patient: LazyConnection,
     /// Allows one statement per key or session on the patient connection.
     pub(super) queues: StatementQueues,
     /// Behind a pooler, claims queue here for the control connection, so that renewals go first.
@@ -105,7 +106,7 @@ pub(super) struct ServerLink {
     /// setup.
     pub(super) has_served: AtomicBool,
     /// The claim that is blocking the control connection.
-    pub(super) at_door: Mutex<Option<ClaimId>>,
+    pub(super) doorbell_waiter: Mutex<Option<ClaimId>>,
     dialer: Arc<Dialer>,
     /// The server life in which the holds were restored.
     life: ServerLife,
@@ -118,13 +119,13 @@ impl ServerLink {
         let (control, reading) = setup::establish(&dialer, account).await?;
         let link = Self {
             control: Arc::new(control),
-            claims: SpareLane::default(),
-            patient: SpareLane::default(),
+            claims: LazyConnection::default(),
+            patient: LazyConnection::default(),
             queues: StatementQueues::default(),
             sharing: tokio::sync::Mutex::default(),
             probing: tokio::sync::Mutex::default(),
             has_served: AtomicBool::new(false),
-            at_door: Mutex::default(),
+            doorbell_waiter: Mutex::default(),
             dialer: Arc::new(dialer),
             life: ServerLife::default(),
             runtime: Handle::current(),
@@ -141,70 +142,76 @@ impl ServerLink {
         self.control.pooled
     }
 
-    pub(super) async fn claims(&self) -> Arc<Lane> {
-        if let Some(lane) = self.claims.made() {
-            return lane;
+    pub(super) async fn claims(&self) -> Arc<Connection> {
+        if let Some(conn) = self.claims.if_open() {
+            return conn;
         }
         if self.is_pooled() {
             return self.claims_behind_pooler().await;
         }
         // A doorbell wait is brief, so it does not make the process busy.
-        if self.control.unanswered() < FEW + usize::from(self.at_door.lock().is_some()) {
+        if self.control.pending_count()
+            < BUSY_THRESHOLD + usize::from(self.doorbell_waiter.lock().is_some())
+        {
             return Arc::clone(&self.control);
         }
-        self.busy().await
+        self.claims_or_control().await
     }
 
     /// Selects the connection for sending or releasing `claim`. It never queues behind another
     /// claim's doorbell wait, which may be waiting for this very release.
-    pub(super) async fn for_claim(&self, claim: ClaimId) -> Arc<Lane> {
-        let is_other_at_door = self.at_door.lock().is_some_and(|other| other != claim);
-        if is_other_at_door && self.control.unanswered() > 0 {
-            return self.busy().await;
+    pub(super) async fn for_claim(&self, claim: ClaimId) -> Arc<Connection> {
+        let has_other_waiter = self.doorbell_waiter.lock().is_some_and(|other| other != claim);
+        if has_other_waiter && self.control.pending_count() > 0 {
+            return self.claims_or_control().await;
         }
         self.claims().await
     }
 
     /// Whether blocking on this connection delays no other request and avoids opening another.
-    pub(super) fn may_wait_on(&self, lane: &Lane) -> bool {
-        !self.is_pooled() && lane.unanswered() == 0 && self.patient.made().is_none()
+    pub(super) fn may_wait_on(&self, conn: &Connection) -> bool {
+        !self.is_pooled() && conn.pending_count() == 0 && self.patient.if_open().is_none()
     }
 
-    async fn claims_behind_pooler(&self) -> Arc<Lane> {
+    async fn claims_behind_pooler(&self) -> Arc<Connection> {
         let mut waiting = pin!(self.sharing.lock());
         let _turn = loop {
-            let turn = tokio::time::timeout(STALLED, &mut waiting).await.ok();
+            let turn = tokio::time::timeout(CAPACITY_POLL_INTERVAL, &mut waiting).await.ok();
             // If the connection has capacity, the caller ahead may have stopped being polled.
-            if turn.is_some() || self.control.queued() < FEW {
+            if turn.is_some() || self.control.queued() < BUSY_THRESHOLD {
                 break turn;
             }
         };
-        while self.control.queued() >= FEW {
-            if let Some(lane) = self.claims.later(|| self.another(SHORT_WAIT)) {
-                return lane;
+        while self.control.queued() >= BUSY_THRESHOLD {
+            if let Some(conn) = self.claims.get_or_start(|| self.open_extra(SHORT_LOCK_TIMEOUT)) {
+                return conn;
             }
             self.control.drained().await;
         }
-        self.claims.made().unwrap_or_else(|| Arc::clone(&self.control))
+        self.claims.if_open().unwrap_or_else(|| Arc::clone(&self.control))
     }
 
     /// Selects the connection for listing keys, which can be slow.
-    pub(super) async fn listing(&self) -> Arc<Lane> {
-        if self.is_pooled() { self.claims().await } else { self.busy().await }
+    pub(super) async fn listing(&self) -> Arc<Connection> {
+        if self.is_pooled() { self.claims().await } else { self.claims_or_control().await }
     }
 
     /// Falls back to the control connection if the claims connection cannot be opened.
-    async fn busy(&self) -> Arc<Lane> {
-        let lane = self.claims.get(|| self.another(SHORT_WAIT)).await;
-        lane.unwrap_or_else(|| Arc::clone(&self.control))
+    async fn claims_or_control(&self) -> Arc<Connection> {
+        let conn = self.claims.get(|| self.open_extra(SHORT_LOCK_TIMEOUT)).await;
+        conn.unwrap_or_else(|| Arc::clone(&self.control))
     }
 
-    pub(super) async fn patient(&self) -> Option<Arc<Lane>> {
-        let begin = || self.another(LONG_WAIT);
-        if self.is_pooled() { self.patient.later(begin) } else { self.patient.get(begin).await }
+    pub(super) async fn patient(&self) -> Option<Arc<Connection>> {
+        let begin = || self.open_extra(LONG_LOCK_TIMEOUT);
+        if self.is_pooled() {
+            self.patient.get_or_start(begin)
+        } else {
+            self.patient.get(begin).await
+        }
     }
 
-    fn another(&self, lock_wait: Duration) -> LaneFlight {
+    fn open_extra(&self, lock_timeout: Duration) -> ConnectionFlight {
         let (dialer, pooled, life) =
             (Arc::clone(&self.dialer), self.is_pooled(), self.life.clone());
         let (user, role) = (self.control.user.clone(), self.control.role.clone());
@@ -212,32 +219,32 @@ impl ServerLink {
         let _runtime = self.runtime.enter();
         flight::begin(async move {
             let dialing = async {
-                let mut lane = if pooled {
-                    dialer.dial_apart(lock_wait).await?
+                let mut conn = if pooled {
+                    dialer.dial_detached(lock_timeout).await?
                 } else {
-                    dialer.dial(false, lock_wait).await?
+                    dialer.dial(false, lock_timeout).await?
                 };
                 // The schema's owners were only checked for the original user.
-                if lane.user != user {
+                if conn.user != user {
                     dialer.retired.cancel();
                     return Err(Failure::new(ErrorKind::Unavailable, "the user has changed"));
                 }
-                lane.act_as(role).await?;
-                lane.has_groups = has_groups;
+                conn.act_as(role).await?;
+                conn.has_groups = has_groups;
                 if pooled {
-                    dialer.adopt(&lane);
-                    return Ok(Arc::new(lane));
+                    dialer.adopt(&conn);
+                    return Ok(Arc::new(conn));
                 }
                 // After a failover, the host name may resolve to a different server while the
                 // control connection is merely silent. Pooled links skip this, as their holds are
                 // durable.
-                if read_life(&lane).await?.0 != life {
+                if read_life(&conn).await?.0 != life {
                     dialer.retired.cancel();
                     let detail = "the server may have lost this client's holds";
                     return Err(Failure::new(ErrorKind::Unavailable, detail));
                 }
-                setup::prepare(&lane).await?;
-                Ok::<_, Failure>(Arc::new(lane))
+                setup::prepare(&conn).await?;
+                Ok::<_, Failure>(Arc::new(conn))
             };
             tokio::select! {
                 biased;
@@ -247,8 +254,8 @@ impl ServerLink {
                     Err(Failure::new(ErrorKind::Unavailable, "the connection is not accepting new \
                                                               requests"))
                 }
-                made = tokio::time::timeout(LOGIN, dialing) => {
-                    made.unwrap_or_else(|_| Err(Failure::unanswered(LOGIN)))
+                made = tokio::time::timeout(EXTRA_CONNECT_TIMEOUT, dialing) => {
+                    made.unwrap_or_else(|_| Err(Failure::unanswered(EXTRA_CONNECT_TIMEOUT)))
                 }
             }
         })
@@ -310,17 +317,17 @@ impl Wire {
     /// different server life, because that link restored the holds without its effect.
     pub(super) async fn in_one_life<T>(
         &self,
-        answer: impl Future<Output = Result<Option<T>, Failure>>,
+        response: impl Future<Output = Result<Option<T>, Failure>>,
     ) -> Result<Option<T>, Failure> {
         let life = self.life.lock().clone();
-        let answer = answer.await?;
-        if answer.is_some() && *self.life.lock() != life {
+        let response = response.await?;
+        if response.is_some() && *self.life.lock() != life {
             return Err(Failure::of_past_life());
         }
-        Ok(answer)
+        Ok(response)
     }
 
-    pub(super) fn made_link(&self) -> Option<Arc<ServerLink>> {
+    pub(super) fn current_link(&self) -> Option<Arc<ServerLink>> {
         let attempt = self.attempt.lock().clone()?;
         attempt.now_or_never()??.ok().filter(|link| !link.is_retired())
     }
@@ -354,58 +361,58 @@ impl Wire {
     /// responds on another connection, as when a firewall silently drops this one.
     pub(super) async fn send(
         &self,
-        lane: &Lane,
+        conn: &Connection,
         sql: &str,
         params: &[&dyn Param],
     ) -> Result<Vec<Row>, Failure> {
-        let answers_elsewhere = async {
+        let responds_elsewhere = async {
             loop {
-                lane.suspected().await;
+                conn.overdue().await;
                 // Retiring the connection would give its backend to another pooler client.
-                if lane.pooled && !self.has_other_backend(lane).await {
-                    tokio::time::sleep(SECOND_LOOK).await;
+                if conn.pooled && !self.has_other_backend(conn).await {
+                    tokio::time::sleep(OVERDUE_GRACE).await;
                     continue;
                 }
-                lane.retire();
-                let answers = self.link().await.is_ok();
+                conn.retire();
+                let is_reachable = self.link().await.is_ok();
                 // The response may already be in transit.
-                tokio::time::sleep(SECOND_LOOK).await;
-                if answers && lane.trust().is_none() {
+                tokio::time::sleep(OVERDUE_GRACE).await;
+                if is_reachable && conn.time_until_overdue().is_none() {
                     return;
                 }
             }
         };
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
-            answer = lane.ask(sql, params) => answer,
-            () = answers_elsewhere => {
-                Err(Failure::silent("the server is responding, but not on this connection".into()))
-            }
+            response = conn.query(sql, params) => response,
+            () = responds_elsewhere => Err(Failure::no_response(
+                "the server is responding, but not on this connection".into(),
+            )),
         };
-        match answer {
+        match response {
             Err(failure) if failure.kind == ErrorKind::Denied => {
-                Err(Box::pin(lane.after_denial(failure)).await)
+                Err(Box::pin(conn.after_denial(failure)).await)
             }
-            answer => answer,
+            response => response,
         }
     }
 
     /// Whether a new pooled connection gets a response while this one is silent. With several
     /// hosts, the response may come from another pooler.
-    async fn has_other_backend(&self, silent: &Lane) -> bool {
+    async fn has_other_backend(&self, silent: &Connection) -> bool {
         let Ok(link) = self.link().await else { return false };
         // Otherwise every request waiting on the connection would open its own probe.
         let _one = link.probing.lock().await;
         if link.is_retired() || silent.is_retired() {
             return true;
         }
-        let ask = |host: Host| {
+        let probe = |host: Host| {
             let dialer = Dialer::new(&self.config, &host, &self.inbox);
-            async move { dialer.dial_apart(SHORT_WAIT).await.map(drop) }.boxed()
+            async move { dialer.dial_detached(SHORT_LOCK_TIMEOUT).await.map(drop) }.boxed()
         };
-        silent.trust().is_none()
-            && race(self.config.hosts.clone(), ask).await.is_ok()
-            && silent.trust().is_none()
+        silent.time_until_overdue().is_none()
+            && race(self.config.hosts.clone(), probe).await.is_ok()
+            && silent.time_until_overdue().is_none()
     }
 
     /// Connects to the first writable server. Tries the last working host first, and the others too
@@ -440,7 +447,8 @@ impl Wire {
             };
             let (at, (mut link, reading)) =
                 race(order, attempt).await.map_err(Failure::of_hosts)?;
-            link.life = put_back(&link.control, reading, &holds, &inbox.channel, &life).await?;
+            link.life =
+                restore_sessions(&link.control, reading, &holds, &inbox.channel, &life).await?;
             last.store(at, Ordering::Relaxed);
             pooled.store(link.is_pooled(), Ordering::Relaxed);
             Ok::<_, Failure>(Arc::new(link))
@@ -513,9 +521,9 @@ mod tests {
                 wire.link().await.unwrap();
                 Ok(served)
             };
-            let answer = wire.in_one_life(read_late).await;
-            let answer = answer.map_err(|failure| failure.had_no_effect());
-            assert_eq!(answer, if served.is_some() { Err(false) } else { Ok(None) });
+            let response = wire.in_one_life(read_late).await;
+            let response = response.map_err(|failure| failure.had_no_effect());
+            assert_eq!(response, if served.is_some() { Err(false) } else { Ok(None) });
         }
     }
 

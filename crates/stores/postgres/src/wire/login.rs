@@ -24,13 +24,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::super::config::{ChannelBinding, Config, Host, Keepalives, TlsMode, passfile};
 use super::failure::{Failure, FailureExt as _};
-use super::names::{BelowNames, Names};
 use super::tls;
+use super::unique_names::{InnerTls, UniqueNames};
 
 /// Applies to connections where other statements queue behind a blocked one.
-pub(super) const SHORT_WAIT: Duration = Duration::from_millis(50);
+pub(super) const SHORT_LOCK_TIMEOUT: Duration = Duration::from_millis(50);
 /// Applies to the patient connection.
-pub(super) const LONG_WAIT: Duration = Duration::from_millis(500);
+pub(super) const LONG_LOCK_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) struct Socket {
     stream: Either<TcpStream, LocalStream>,
@@ -80,7 +80,7 @@ impl AsyncWrite for Socket {
 }
 
 type TlsOf = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
-type Connected = (Client, Connection<Names<Socket>, Names<TlsOf>>);
+type Connected = (Client, Connection<UniqueNames<Socket>, UniqueNames<TlsOf>>);
 
 /// Logs in, adding `options` to the URL's backend settings. Once `dead` is cancelled, nothing more
 /// is sent to the server.
@@ -145,22 +145,22 @@ async fn attempt(
     let prefix = random::token().map_err(|error| {
         Failure::new(error.kind(), "could not generate a random name").because(in_full(&error))
     })?;
-    let refused = |error: tokio_postgres::Error| Failure::of_connect(&error, config);
+    let classify = |error: tokio_postgres::Error| Failure::of_connect(&error, config);
     let connecting = async {
-        match settings.connect_raw(Names::new(socket, prefix), BelowNames(tls)).await {
-            Err(error) if error.as_db_error().is_none() => Err(refused(error)),
+        match settings.connect_raw(UniqueNames::new(socket, prefix), InnerTls(tls)).await {
+            Err(error) if error.as_db_error().is_none() => Err(classify(error)),
             // Even a rejection shows that the server speaks the right protocol.
-            answered => Ok(answered),
+            responded => Ok(responded),
         }
     };
-    let answered = match host {
+    let responded = match host {
         Host::Tcp(host, number) => {
             let port = Port { scheme: "postgres", secure: None, host, number: *number };
             port.connect(config.connect_timeout, connecting.boxed()).await?
         }
         Host::Socket(..) => connecting.await?,
     };
-    answered.map_err(|error| passfile::explain(config, host, refused(error)))
+    responded.map_err(|error| passfile::explain(config, host, classify(error)))
 }
 
 async fn dial(config: &Config, host: &Host) -> io::Result<Either<TcpStream, LocalStream>> {
@@ -180,8 +180,8 @@ async fn dial(config: &Config, host: &Host) -> io::Result<Either<TcpStream, Loca
 /// Lets the kernel detect a dead peer on an idle connection.
 fn keep_alive(stream: &TcpStream, config: &Config) -> io::Result<()> {
     let Keepalives { on, idle, interval, count, user_timeout } = &config.keepalives;
-    let patience = config.request_timeout.max(config.connect_timeout);
-    net::limit_unacknowledged(stream, user_timeout.unwrap_or(patience))?;
+    let timeout = config.request_timeout.max(config.connect_timeout);
+    net::limit_unacknowledged(stream, user_timeout.unwrap_or(timeout))?;
     if !on {
         return Ok(());
     }
@@ -190,9 +190,9 @@ fn keep_alive(stream: &TcpStream, config: &Config) -> io::Result<()> {
 
 /// The startup settings for direct connections, in libpq's `options` format. They override the
 /// role's and the database's defaults, and are never changed later.
-pub(super) fn options(config: &Config, lock_wait: Duration) -> String {
+pub(super) fn options(config: &Config, lock_timeout: Duration) -> String {
     let timeout = config.request_timeout.as_millis();
-    let lock = lock_wait.as_millis().min(timeout / 2).max(1);
+    let lock = lock_timeout.as_millis().min(timeout / 2).max(1);
     // The server times out before the client, so that the outcome is known.
     let statement = (timeout * 4 / 5).max(1);
     let set = [
@@ -210,7 +210,7 @@ pub(super) fn options(config: &Config, lock_wait: Duration) -> String {
         "enable_bitmapscan=off",
         "jit=off",
         // The patient connection takes no advisory locks (doorbell.sql).
-        &format!("lh.patient={}", lock_wait == LONG_WAIT),
+        &format!("lh.patient={}", lock_timeout == LONG_LOCK_TIMEOUT),
         // A marker that the server ignores. Poolers reject or drop startup settings, so reading it
         // back shows that the backend is dedicated to this connection.
         "lh.own=yes",

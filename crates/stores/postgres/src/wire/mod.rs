@@ -1,26 +1,26 @@
 //! Sends one SQL statement for each store operation. Only this module and its children use the
 //! driver.
 
+mod connection;
+mod diagnostics;
 mod doorbell;
 mod drive;
-mod facts;
 mod failure;
 mod groups;
-mod lane;
 mod link;
 mod login;
-mod names;
 mod params;
 mod queues;
 mod reclaim;
 mod records;
+mod responses;
 mod roles;
+mod serial;
 mod setup;
-mod shortcuts;
+mod statements;
 mod tables;
 mod tls;
-mod told;
-mod turns;
+mod unique_names;
 
 use std::num::NonZeroU32;
 use std::sync::atomic::Ordering;
@@ -35,21 +35,21 @@ use leasehold_store::clock;
 use tokio_postgres::Row;
 
 use super::holds::SessionUuid;
-pub(super) use facts::{Blocker, Facts, Life, Standby};
+use connection::Connection;
+pub(super) use diagnostics::{Blocker, Life, ServerInfo, Standby};
 pub(super) use failure::{Failure, FailureExt};
-pub(super) use groups::{ClaimBatches, GroupEntry, GroupExit, RecordBatches};
-use lane::Lane;
+pub(super) use groups::{BatchedClaim, BatchedRelease, ClaimBatches, RecordBatches};
 use link::ServerLink;
 pub(super) use link::Wire;
 use params::{Id, Param, in_micros};
-pub(super) use setup::POLL;
-use shortcuts::{
-    ENTER, ENTER_ALONE, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_ALONE, LEAVE_SOLE,
+use responses::{Told, ToldLine, fence, get, micros};
+pub(super) use setup::POLL_INTERVAL;
+use statements::{
+    ENTER, ENTER_SOLE, ENTER_UNCONTENDED, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE, LEAVE_UNCONTENDED,
 };
-use told::{Told, ToldLine, fence, get, micros};
 
 /// The longest lease that a crash can lose (`life.sql`).
-const LONGEST_QUARANTINE: Duration = Duration::from_mins(1);
+const MAX_QUARANTINE: Duration = Duration::from_mins(1);
 
 /// Writes a tombstone unless the session exists, and returns whether it does. `enter_sole` only
 /// opens durable (`kept`) sessions, and fails if the id is taken.
@@ -61,10 +61,10 @@ const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
 
 /// How many lock timeouts to tolerate on an idle connection before opening another. On a busy
 /// machine, the blocking transaction may stall briefly.
-const QUICK_TRIES: usize = 4;
+const MAX_QUICK_ATTEMPTS: usize = 4;
 
 /// Every eight tokens cost one sequence call.
-const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
+const MAX_RESERVED_FENCES: NonZeroU32 = NonZeroU32::new(4096).unwrap();
 
 #[derive(Debug)]
 pub(super) enum Entered {
@@ -80,11 +80,11 @@ pub(super) enum Entered {
     No(NoEntry),
 }
 
-impl From<groups::GroupAnswer> for Entered {
-    fn from(answer: groups::GroupAnswer) -> Self {
-        match answer {
-            groups::GroupAnswer::Held(fence) => Self::Held(fence),
-            groups::GroupAnswer::Recorded(record) => Self::Refused(Ahead::recorded(record)),
+impl From<groups::BatchOutcome> for Entered {
+    fn from(response: groups::BatchOutcome) -> Self {
+        match response {
+            groups::BatchOutcome::Held(fence) => Self::Held(fence),
+            groups::BatchOutcome::Recorded(record) => Self::Refused(Ahead::recorded(record)),
         }
     }
 }
@@ -97,11 +97,11 @@ impl Wire {
         let channel = self.channel(&link);
         // These sessions must be durable. A process that has exited cannot restore its holds after
         // a crash, and a handle behind a pooler does not notice the crash.
-        let lasting = self.config.on_disk || terms.detached || link.is_pooled();
+        let is_durable = self.config.on_disk || terms.detached || link.is_pooled();
         let name = session.0.to_hex();
         let sql = "SELECT leasehold.open($1, $2, $3, $4, $5)";
-        let params: [&dyn Param; 5] = [&Id(session.0), &ttl, &owner, &channel, &lasting];
-        get(&self.one(&link, &link.control, &name, sql, &params).await?, 0)
+        let params: [&dyn Param; 5] = [&Id(session.0), &ttl, &owner, &channel, &is_durable];
+        get(&self.query_one(&link, &link.control, &name, sql, &params).await?, 0)
     }
 
     /// This handle's notification channel, or an empty string behind a pooler.
@@ -109,20 +109,20 @@ impl Wire {
         if link.is_pooled() { "" } else { &self.inbox.channel }
     }
 
-    /// With `hears`, this handle receives the session's notifications from now on.
+    /// With `reroute`, this handle receives the session's notifications from now on.
     pub(super) async fn renew(
         &self,
         session: SessionUuid,
         roll: &[Claim],
-        hears: bool,
+        reroute: bool,
     ) -> Result<Renewed, Failure> {
         let link = self.link().await?;
-        let channel = hears.then(|| self.channel(&link));
+        let channel = reroute.then(|| self.channel(&link));
         let keys: Vec<&str> = roll.iter().map(|claim| claim.key.as_str()).collect();
         let roll: Vec<Id> = roll.iter().map(|claim| Id(claim.id)).collect();
         let sql = "SELECT alive, lost FROM leasehold.renew($1, $2, $3, $4)";
         let params: [&dyn Param; 4] = [&Id(session.0), &roll, &keys, &channel];
-        let row = self.one(&link, &link.control, &session.0.to_hex(), sql, &params).await?;
+        let row = self.query_one(&link, &link.control, &session.0.to_hex(), sql, &params).await?;
         if !get::<bool>(&row, 0)? {
             return Ok(Renewed::Ended);
         }
@@ -137,7 +137,7 @@ impl Wire {
     ) -> Result<bool, Failure> {
         let lease = in_micros(LEASE);
         let params: [&dyn Param; 3] = [&Id(session.0), &Id(claim), &lease];
-        get(&self.row(&session.0.to_hex(), include_str!("../shorten.sql"), &params).await?, 0)
+        get(&self.query_row(&session.0.to_hex(), include_str!("../shorten.sql"), &params).await?, 0)
     }
 
     pub(super) async fn close(&self, session: SessionUuid) -> Result<(), Failure> {
@@ -145,9 +145,10 @@ impl Wire {
         let params: [&dyn Param; 1] = [&Id(session.0)];
         let name = session.0.to_hex();
         let sql = "SELECT leasehold.close($1)";
-        let mut more: bool = get(&self.one(&link, &link.control, &name, sql, &params).await?, 0)?;
+        let mut more: bool =
+            get(&self.query_one(&link, &link.control, &name, sql, &params).await?, 0)?;
         while more {
-            more = get(&self.row(&name, "SELECT leasehold.clear($1)", &params).await?, 0)?;
+            more = get(&self.query_row(&name, "SELECT leasehold.clear($1)", &params).await?, 0)?;
         }
         Ok(())
     }
@@ -170,14 +171,14 @@ impl Wire {
         let (key, note, how) = (claim.key.as_str(), claim.note.as_str(), how(enter));
         let (ttl, owner, channel) =
             (in_micros(terms.ttl), terms.owner.as_str(), self.channel(&link));
-        let lane = link.for_claim(claim.id).await;
+        let conn = link.for_claim(claim.id).await;
         let (session, id) = (Id(session.0), Id(claim.id));
         let params: [&dyn Param; 10] =
             [&session, &id, &key, &units, &limit, &note, &how, &ttl, &owner, &channel];
-        if heeds_record(claim, enter) {
+        if checks_record(claim, enter) {
             return Box::pin(self.unless_recorded(claim, ENTER_SOLE, &params)).await;
         }
-        let row = self.one(&link, &lane, key, ENTER_SOLE, &params).await?;
+        let row = self.query_one(&link, &conn, key, ENTER_SOLE, &params).await?;
         get::<Option<&str>>(&row, 0)?.map(|_| Self::entered(&row)).transpose()
     }
 
@@ -196,8 +197,9 @@ impl Wire {
                  r.value, r.version \
              FROM leasehold.read(pg_catalog.concat($3, leasehold.ready(), leasehold.lock_key($3))) r"
         );
-        let row = self.row_of(claim, &sql, params).await?;
-        if let Some(record) = told::record_in(&row)?.filter(|record| !record.value.is_empty()) {
+        let row = self.query_for_claim(claim, &sql, params).await?;
+        if let Some(record) = responses::record_in(&row)?.filter(|record| !record.value.is_empty())
+        {
             return Ok(Some(Entered::Refused(Ahead::recorded(record))));
         }
         get::<Option<&str>>(&row, 0)?.map(|_| Self::entered(&row)).transpose()
@@ -206,7 +208,7 @@ impl Wire {
     /// Resolves a [`Wire::enter_sole`] request that got no response. Returns whether it opened the
     /// session. If it did not, it never will.
     pub(super) async fn decide_sole(&self, session: SessionUuid) -> Result<bool, Failure> {
-        get(&self.row(&session.0.to_hex(), DECIDE_SOLE, &[&Id(session.0)]).await?, 0)
+        get(&self.query_row(&session.0.to_hex(), DECIDE_SOLE, &[&Id(session.0)]).await?, 0)
     }
 
     pub(super) async fn enter(
@@ -219,15 +221,15 @@ impl Wire {
         let (key, note, how) = (claim.key.as_str(), claim.note.as_str(), how(enter));
         let params: [&dyn Param; 7] =
             [&Id(session.0), &Id(claim.id), &key, &units, &limit, &note, &how];
-        if heeds_record(claim, enter) {
+        if checks_record(claim, enter) {
             let entered = Box::pin(self.unless_recorded(claim, ENTER, &params)).await?;
-            return entered.ok_or_else(Failure::strange_answer);
+            return entered.ok_or_else(Failure::invalid_response);
         }
         let was_in_use = self.waited.lock().as_ref().is_some_and(|(last, _)| *last == claim.key);
         let follows = was_in_use && limit == 1 && enter == Enter::Wait;
-        let fast = if follows { FOLLOW } else { ENTER_ALONE };
+        let fast = if follows { FOLLOW } else { ENTER_UNCONTENDED };
         let sql = if self.holds.has(session) { fast } else { ENTER };
-        let row = self.row_of(claim, sql, &params).await?;
+        let row = self.query_for_claim(claim, sql, &params).await?;
         let entered = Self::entered(&row)?;
         let mut waited = self.waited.lock();
         if matches!(entered, Entered::Waiting { .. }) {
@@ -243,15 +245,17 @@ impl Wire {
         if let Ok(held) = get::<&str>(row, 0)?.parse() {
             return Ok(Entered::Held(fence(held)?));
         }
-        let told: Told<i64> = told::read(row)?;
-        match told.outcome.as_str() {
-            "held" => Ok(Entered::Held(fence(told.held.ok_or_else(Failure::strange_answer)?)?)),
-            "waiting" => {
-                let (lapse, rings) = (micros(told.lapses.unwrap_or_default()), told.rings);
-                Ok(Entered::Waiting { ahead: told.ahead()?, lapse, rings })
+        let response: Told<i64> = responses::read(row)?;
+        match response.outcome.as_str() {
+            "held" => {
+                Ok(Entered::Held(fence(response.held.ok_or_else(Failure::invalid_response)?)?))
             }
-            "refused" => Ok(Entered::Refused(told.ahead()?)),
-            _ => Ok(Entered::No(told.refusal()?)),
+            "waiting" => {
+                let (lapse, rings) = (micros(response.lapses.unwrap_or_default()), response.rings);
+                Ok(Entered::Waiting { ahead: response.ahead()?, lapse, rings })
+            }
+            "refused" => Ok(Entered::Refused(response.ahead()?)),
+            _ => Ok(Entered::No(response.rejection()?)),
         }
     }
 
@@ -270,27 +274,28 @@ impl Wire {
         let params: [&dyn Param; 6] = [&Id(session.0), &ids, &keys, &units, &limits, &notes];
         let sql = "SELECT pg_catalog.to_json(leasehold.enter_all($1, $2, $3, $4, $5, $6)) \
                    ::pg_catalog.text";
-        let row = self.row(keys[0], sql, &params).await?;
-        let told: Told<Vec<i64>> = told::read(&row)?;
-        if told.outcome == "held" {
-            let fences = told.held.unwrap_or_default();
+        let row = self.query_row(keys[0], sql, &params).await?;
+        let response: Told<Vec<i64>> = responses::read(&row)?;
+        if response.outcome == "held" {
+            let fences = response.held.unwrap_or_default();
             return Ok(Ok(Together::Held(
                 fences.into_iter().map(fence).collect::<Result<_, Failure>>()?,
             )));
         }
-        let at = told.which.filter(|at| *at < claims.len()).ok_or_else(Failure::strange_answer)?;
-        Ok(match told.outcome.as_str() {
-            "refused" => Ok(Together::Refused { at, ahead: told.ahead()? }),
-            _ => Err((at, told.refusal()?)),
+        let at =
+            response.which.filter(|at| *at < claims.len()).ok_or_else(Failure::invalid_response)?;
+        Ok(match response.outcome.as_str() {
+            "refused" => Ok(Together::Refused { at, ahead: response.ahead()? }),
+            _ => Err((at, response.rejection()?)),
         })
     }
 
     pub(super) async fn leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         let key = claim.key.as_str();
         let has_waited = self.waited.lock().as_ref().is_some_and(|(_, last)| *last == claim.id);
-        let fast = if has_waited { HAND_OVER } else { LEAVE_ALONE };
+        let fast = if has_waited { HAND_OVER } else { LEAVE_UNCONTENDED };
         let sql = if self.holds.has(session) { fast } else { LEAVE };
-        let row = self.row_of(claim, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        let row = self.query_for_claim(claim, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
         left(&row)
     }
 
@@ -301,7 +306,8 @@ impl Wire {
         claim: &Claim,
     ) -> Result<(Left, bool), Failure> {
         let key = claim.key.as_str();
-        let row = self.row_of(claim, LEAVE_SOLE, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        let row =
+            self.query_for_claim(claim, LEAVE_SOLE, &[&Id(session.0), &Id(claim.id), &key]).await?;
         Ok((left(&row)?, !get::<bool>(&row, 1)?))
     }
 
@@ -309,7 +315,7 @@ impl Wire {
         let (key, note, units) =
             (claim.key.as_str(), claim.note.as_str(), i64::from(claim.units()));
         let params: [&dyn Param; 5] = [&Id(session.0), &Id(claim.id), &key, &units, &note];
-        get(&self.row(key, "SELECT leasehold.amend($1, $2, $3, $4, $5)", &params).await?, 0)
+        get(&self.query_row(key, "SELECT leasehold.amend($1, $2, $3, $4, $5)", &params).await?, 0)
     }
 
     pub(super) async fn reserve(
@@ -318,38 +324,38 @@ impl Wire {
         claim: &Claim,
         count: NonZeroU32,
     ) -> Result<Option<Fences>, Failure> {
-        let (key, count) = (claim.key.as_str(), count.min(MOST_RESERVED));
+        let (key, count) = (claim.key.as_str(), count.min(MAX_RESERVED_FENCES));
         let params: [&dyn Param; 4] =
             [&Id(session.0), &Id(claim.id), &key, &i64::from(count.get())];
         let sql = "SELECT lowest, many FROM leasehold.reserve($1, $2, $3, $4)";
-        let row = self.row(key, sql, &params).await?;
+        let row = self.query_row(key, sql, &params).await?;
         let Some(lowest) = get::<Option<i64>>(&row, 0)? else { return Ok(None) };
         let count = u32::try_from(get::<i64>(&row, 1)?).ok().and_then(NonZeroU32::new);
-        let count = count.ok_or_else(Failure::strange_answer)?;
+        let count = count.ok_or_else(Failure::invalid_response)?;
         Ok(Some(Fences { first: fence(lowest)?, count }))
     }
 
     pub(super) async fn revoke(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
         let params: [&dyn Param; 2] = [&key.as_str(), &Id(claim)];
-        get(&self.row(key.as_str(), "SELECT leasehold.revoke($1, $2)", &params).await?, 0)
+        get(&self.query_row(key.as_str(), "SELECT leasehold.revoke($1, $2)", &params).await?, 0)
     }
 
     pub(super) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
         let params: [&dyn Param; 2] = [&key.as_str(), &Id(claim)];
-        get(&self.row(key.as_str(), include_str!("../revoke_waiter.sql"), &params).await?, 0)
+        get(&self.query_row(key.as_str(), include_str!("../revoke_waiter.sql"), &params).await?, 0)
     }
 
-    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest.
-    pub(super) async fn inspect(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {
-        let params: [&dyn Param; 2] = [&key.as_str(), &i64::try_from(most).unwrap_or(i64::MAX)];
+    /// Returns a key's first `max` holders and first `max` waiters, and counts the rest.
+    pub(super) async fn inspect(&self, key: &Key, max: usize) -> Result<LineHead, Failure> {
+        let params: [&dyn Param; 2] = [&key.as_str(), &i64::try_from(max).unwrap_or(i64::MAX)];
         let sql = "SELECT pg_catalog.to_json(leasehold.inspect($1, $2))::pg_catalog.text, \
                    (SELECT pg_catalog.date_part('epoch', grants_from OPERATOR(pg_catalog.-) \
                        pg_catalog.now()) FROM leasehold.life)";
         let row = self.read_row(key, sql, &params).await?;
-        let mut head = told::read::<ToldLine>(&row)?.head(most)?;
+        let mut head = responses::read::<ToldLine>(&row)?.head(max)?;
         // No row means that this statement has just started a new server life. The number is
         // negative once the quarantine is over.
-        let left = get::<Option<f64>>(&row, 1)?.unwrap_or(LONGEST_QUARANTINE.as_secs_f64());
+        let left = get::<Option<f64>>(&row, 1)?.unwrap_or(MAX_QUARANTINE.as_secs_f64());
         head.line.quarantine = Duration::try_from_secs_f64(left).ok();
         Ok(head)
     }
@@ -361,7 +367,7 @@ impl Wire {
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
         let sql = "SELECT coalesce((SELECT fence IS NULL FROM leasehold.claims \
                    WHERE key = $1 COLLATE \"C\" ORDER BY ticket DESC LIMIT 1), false)";
-        get(&self.row(key.as_str(), sql, &[&key.as_str()]).await?, 0)
+        get(&self.query_row(key.as_str(), sql, &[&key.as_str()]).await?, 0)
     }
 
     pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
@@ -380,63 +386,63 @@ impl Wire {
         if prefix.contains('\0') {
             return Ok(Vec::new());
         }
-        let rows = self.listed(sql, prefix).await?;
+        let rows = self.query_list(sql, prefix).await?;
         rows.iter()
-            .map(|row| Key::new(get(row, 0)?).map_err(|_| Failure::strange_answer()))
+            .map(|row| Key::new(get(row, 0)?).map_err(|_| Failure::invalid_response()))
             .collect()
     }
 
-    async fn listed(&self, sql: &str, prefix: &str) -> Result<Vec<Row>, Failure> {
+    async fn query_list(&self, sql: &str, prefix: &str) -> Result<Vec<Row>, Failure> {
         let listing = || async move {
-            let lane = self.link().await?.listing().await;
-            self.send(&lane, sql, &[&prefix]).await
+            let conn = self.link().await?.listing().await;
+            self.send(&conn, sql, &[&prefix]).await
         };
-        self.on_a_live_link(listing).await
+        self.retry_if_disconnected(listing).await
     }
 
     /// Retries once, so the request must be safe to repeat. A process that is frozen between calls,
     /// as in AWS Lambda, only notices a closed connection on its next request.
-    pub(super) async fn on_a_live_link<T, F: Future<Output = Result<T, Failure>>>(
+    pub(super) async fn retry_if_disconnected<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         request: impl Fn() -> F,
     ) -> Result<T, Failure> {
-        let (mut old, sent) = (self.made_link(), clock::now());
+        let (mut old, sent) = (self.current_link(), clock::now());
         loop {
-            let answer = request().await;
+            let response = request().await;
             // Do not retry after a timeout, which has used up the caller's time.
-            let has_ended = answer.as_ref().is_err_and(Failure::has_lost_connection)
+            let has_ended = response.as_ref().is_err_and(Failure::has_lost_connection)
                 && clock::now().since(sent) < self.config.request_timeout;
             if !has_ended || old.take().is_none_or(|old| !old.is_retired()) {
-                return answer;
+                return response;
             }
         }
     }
 
-    /// Like [`Wire::row`], for a read-only statement.
+    /// Like [`Wire::query_row`], for a read-only statement.
     async fn read_row(&self, key: &Key, sql: &str, params: &[&dyn Param]) -> Result<Row, Failure> {
-        self.on_a_live_link(|| self.row(key.as_str(), sql, params)).await
+        self.retry_if_disconnected(|| self.query_row(key.as_str(), sql, params)).await
     }
 
     /// Sends a statement over `quick`. After a lock timeout, retries it on the patient connection
     /// until the request timeout. Only one statement per `subject` (a key or session) runs there at
     /// a time.
-    async fn ask(
+    async fn query_with_retry(
         &self,
         link: &ServerLink,
-        quick: &Lane,
+        quick: &Connection,
         subject: &str,
         sql: &str,
         params: &[&dyn Param],
     ) -> Result<Vec<Row>, Failure> {
         let give_up = clock::now() + self.config.request_timeout;
         let mut failure = Failure::locked();
-        for tries in 0..QUICK_TRIES {
+        for tries in 0..MAX_QUICK_ATTEMPTS {
             if link.queues.is_busy(subject) || (tries > 0 && !link.may_wait_on(quick)) {
                 break;
             }
             match self.send(quick, sql, params).await {
-                Err(locked) if locked.is_locked() => failure = locked,
-                answer => return answer,
+                Err(locked) if locked.is_lock_conflict() => failure = locked,
+                response => return response,
             }
         }
         let turn = link.queues.turn(subject);
@@ -447,43 +453,48 @@ impl Wire {
             // is not ready yet.
             let patient = link.patient().await;
             match self.send(patient.as_deref().unwrap_or(quick), sql, params).await {
-                Err(locked) if locked.is_locked() && clock::now() < give_up => {}
-                answer => return answer,
+                Err(locked) if locked.is_lock_conflict() && clock::now() < give_up => {}
+                response => return response,
             }
         }
     }
 
-    async fn row_of(
+    async fn query_for_claim(
         &self,
         claim: &Claim,
         sql: &str,
         params: &[&dyn Param],
     ) -> Result<Row, Failure> {
         let link = self.link().await?;
-        let lane = link.for_claim(claim.id).await;
-        self.one(&link, &lane, claim.key.as_str(), sql, params).await
+        let conn = link.for_claim(claim.id).await;
+        self.query_one(&link, &conn, claim.key.as_str(), sql, params).await
     }
 
-    async fn row(&self, subject: &str, sql: &str, params: &[&dyn Param]) -> Result<Row, Failure> {
-        let link = self.link().await?;
-        let lane = link.claims().await;
-        self.one(&link, &lane, subject, sql, params).await
-    }
-
-    async fn one(
+    async fn query_row(
         &self,
-        link: &ServerLink,
-        quick: &Lane,
         subject: &str,
         sql: &str,
         params: &[&dyn Param],
     ) -> Result<Row, Failure> {
-        let rows = match self.ask(link, quick, subject, sql, params).await {
+        let link = self.link().await?;
+        let conn = link.claims().await;
+        self.query_one(&link, &conn, subject, sql, params).await
+    }
+
+    async fn query_one(
+        &self,
+        link: &ServerLink,
+        quick: &Connection,
+        subject: &str,
+        sql: &str,
+        params: &[&dyn Param],
+    ) -> Result<Row, Failure> {
+        let rows = match self.query_with_retry(link, quick, subject, sql, params).await {
             Err(failure) if failure.has_lost_role() => {
                 let next = self.link().await?;
-                Box::pin(self.ask(&next, &next.control, subject, sql, params)).await?
+                Box::pin(self.query_with_retry(&next, &next.control, subject, sql, params)).await?
             }
-            answer => answer?,
+            response => response?,
         };
         link.has_served.store(true, Ordering::Relaxed);
         // The caller may read its response late. If the server has crashed since, the next link has
@@ -491,7 +502,7 @@ impl Wire {
         if self.is_of_past_life(link) {
             return Err(Failure::of_past_life());
         }
-        rows.into_iter().next().ok_or_else(Failure::strange_answer)
+        rows.into_iter().next().ok_or_else(Failure::invalid_response)
     }
 }
 
@@ -500,7 +511,7 @@ fn left(row: &Row) -> Result<Left, Failure> {
         "released" => Ok(Left::Released),
         "withdrawn" => Ok(Left::Withdrawn),
         "gone" => Ok(Left::Gone),
-        _ => Err(Failure::strange_answer()),
+        _ => Err(Failure::invalid_response()),
     }
 }
 
@@ -513,6 +524,6 @@ const fn how(enter: Enter) -> &'static str {
 }
 
 /// Whether an existing record rejects this request.
-pub(super) fn heeds_record(claim: &Claim, enter: Enter) -> bool {
+pub(super) fn checks_record(claim: &Claim, enter: Enter) -> bool {
     claim.is_unless_recorded() && enter == Enter::Try
 }

@@ -57,7 +57,7 @@ impl Encoded {
         let (value, ty) = param.typed();
         let mut bytes = BytesMut::new();
         let is_null =
-            value.to_sql_checked(&ty, &mut bytes).map_err(|_| Failure::strange_answer())?;
+            value.to_sql_checked(&ty, &mut bytes).map_err(|_| Failure::invalid_response())?;
         let bytes = matches!(is_null, IsNull::No).then_some(bytes);
         Ok((Self(bytes), ty))
     }

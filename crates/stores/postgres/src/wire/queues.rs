@@ -22,8 +22,8 @@ impl StatementQueues {
     pub(super) async fn turn<'a>(&'a self, subject: &'a str) -> StatementTurn<'a> {
         let queue = self.0.lock().entry(subject.to_owned()).or_default().clone();
         // Create the guard before waiting, so that cancellation also removes an empty queue.
-        let mut turn = StatementTurn { queues: self, subject, asking: None };
-        turn.asking = Some(queue.lock_owned().await);
+        let mut turn = StatementTurn { queues: self, subject, guard: None };
+        turn.guard = Some(queue.lock_owned().await);
         turn
     }
 }
@@ -32,13 +32,13 @@ impl StatementQueues {
 pub(super) struct StatementTurn<'a> {
     queues: &'a StatementQueues,
     subject: &'a str,
-    asking: Option<OwnedMutexGuard<()>>,
+    guard: Option<OwnedMutexGuard<()>>,
 }
 
 impl Drop for StatementTurn<'_> {
     fn drop(&mut self) {
         let mut queues = self.queues.0.lock();
-        self.asking = None;
+        self.guard = None;
         // Every other waiter holds a reference to the queue.
         if queues.get(self.subject).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(self.subject);

@@ -6,8 +6,8 @@ use std::time::Duration;
 use leasehold_store::{clock, metrics};
 use parking_lot::Mutex;
 
+use super::connection::Connection;
 use super::failure::{Failure, FailureExt as _};
-use super::lane::Lane;
 use super::params::{Id, Param};
 use crate::holds::{ForgottenSession, Holds};
 
@@ -19,16 +19,16 @@ pub(super) struct ServerLife(Option<Arc<str>>);
 /// A server life and its remaining quarantine.
 pub(super) type LifeReading = (ServerLife, Duration);
 
-pub(super) async fn read_life(lane: &Lane) -> Result<LifeReading, Failure> {
-    let rows = lane.look(&life_sql(lane)).await?;
+pub(super) async fn read_life(conn: &Connection) -> Result<LifeReading, Failure> {
+    let rows = conn.query_text(&life_sql(conn)).await?;
     Ok(rows.first().and_then(|row| life_in(row.get(0)?)).unwrap_or_default())
 }
 
-pub(super) fn life_sql(lane: &Lane) -> String {
+pub(super) fn life_sql(conn: &Connection) -> String {
     format!(
         "SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint::text \
              || ' ' || life::text FROM {}.life LIMIT 1",
-        lane.config.schema
+        conn.config.schema
     )
 }
 
@@ -41,8 +41,8 @@ pub(super) fn life_in(text: &str) -> Option<LifeReading> {
 
 /// Stores the server's life in `latest`, then restores the sessions in `holds` if the server may
 /// have lost them.
-pub(super) async fn put_back(
-    lane: &Lane,
+pub(super) async fn restore_sessions(
+    conn: &Connection,
     (life, quarantine): LifeReading,
     holds: &Holds,
     channel: &str,
@@ -51,15 +51,19 @@ pub(super) async fn put_back(
     latest.lock().clone_from(&life);
     if !quarantine.is_zero() {
         metrics::quarantined(quarantine);
-        for forgotten in holds.forgotten(clock::now()) {
-            reclaim(lane, &forgotten, channel).await?;
+        for forgotten in holds.begin_restore(clock::now()) {
+            reclaim(conn, &forgotten, channel).await?;
         }
     }
-    holds.returned(clock::now());
+    holds.finish_restore(clock::now());
     Ok(life)
 }
 
-async fn reclaim(lane: &Lane, forgotten: &ForgottenSession, channel: &str) -> Result<(), Failure> {
+async fn reclaim(
+    conn: &Connection,
+    forgotten: &ForgottenSession,
+    channel: &str,
+) -> Result<(), Failure> {
     let ForgottenSession { session, terms, held } = forgotten;
     let ttl = i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX);
     let owner = terms.owner.as_str();
@@ -75,11 +79,11 @@ async fn reclaim(lane: &Lane, forgotten: &ForgottenSession, channel: &str) -> Re
     let params: [&dyn Param; 10] =
         [&session, &ttl, &owner, &channel, &ids, &keys, &units, &limits, &notes, &fences];
     let sql = "SELECT leasehold.reclaim($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)::pg_catalog.text";
-    let give_up = clock::now() + lane.config.request_timeout;
+    let give_up = clock::now() + conn.config.request_timeout;
     loop {
-        match lane.ask(sql, &params).await {
-            Err(failure) if failure.is_locked() && clock::now() < give_up => {}
-            answer => return answer.map(drop),
+        match conn.query(sql, &params).await {
+            Err(failure) if failure.is_lock_conflict() && clock::now() < give_up => {}
+            response => return response.map(drop),
         }
     }
 }

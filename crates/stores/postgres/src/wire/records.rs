@@ -8,7 +8,7 @@ use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken, Versio
 use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
 use super::params::{Id, Param, in_micros};
-use super::told::{get, micros, record_in};
+use super::responses::{get, micros, record_in};
 use crate::holds::SessionUuid;
 
 /// Saturates safely: the sequence never reaches `i64::MAX`, so no record has that version.
@@ -41,7 +41,7 @@ impl Wire {
         let sql = "SELECT leasehold.write($1, $2, $3, $4, $5, $6)";
         let params: [&dyn Param; 6] =
             [&key.as_str(), &record.value(), &keep, &expected, &session, &claim];
-        get(&self.row(key.as_str(), sql, &params).await?, 0)
+        get(&self.query_row(key.as_str(), sql, &params).await?, 0)
     }
 
     /// Writes a record and releases its hold. Works with every revision of the functions.
@@ -57,7 +57,7 @@ impl Wire {
                    ELSE ((leasehold.read($3)).value OPERATOR(pg_catalog.=) $4) IS TRUE END";
         let (key, keep) = (claim.key.as_str(), in_micros(record.keep()));
         let params: [&dyn Param; 5] = [&Id(session.0), &Id(claim.id), &key, &record.value(), &keep];
-        get(&self.row_of(claim, sql, &params).await?, 0)
+        get(&self.query_for_claim(claim, sql, &params).await?, 0)
     }
 
     pub(in super::super) async fn records(
@@ -67,39 +67,39 @@ impl Wire {
         let sql = "SELECT key, (extract(epoch FROM kept_until - now()) * 1000000)::bigint \
                    FROM leasehold.records WHERE kept_until > now() AND starts_with(key, $1)";
         let kept = |row| {
-            let key = Key::new(get(row, 0)?).map_err(|_| Failure::strange_answer())?;
+            let key = Key::new(get(row, 0)?).map_err(|_| Failure::invalid_response())?;
             Ok((key, micros(get(row, 1)?)))
         };
-        self.listed(sql, prefix).await?.iter().map(kept).collect()
+        self.query_list(sql, prefix).await?.iter().map(kept).collect()
     }
 
     pub(in super::super) async fn raise_fences(&self) -> Result<(), Failure> {
-        self.row("", "SELECT 1 FROM leasehold.raise_fences()", &[]).await.map(drop)
+        self.query_row("", "SELECT 1 FROM leasehold.raise_fences()", &[]).await.map(drop)
     }
 
     pub(in super::super) async fn take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
         let signed = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
         let Numbers { burst, per_us, each, each_rest, .. } = order.numbers();
         let (head, burst) = (order.head(), i64::from(burst));
-        let [per_us, each, each_rest, most] =
+        let [per_us, each, each_rest, max] =
             [per_us, each, each_rest, leasehold_core::rate::Meter::MOST_OWED_US].map(signed);
         let offers = order.offers().iter().flat_map(|offer| {
             [offer.take, offer.step, offer.room, offer.stride, offer.more].map(i64::from)
         });
         let offers: Vec<i64> = offers.collect();
         let params: [&dyn Param; 8] =
-            [&key.as_str(), &head.as_bytes(), &burst, &per_us, &each, &each_rest, &most, &offers];
+            [&key.as_str(), &head.as_bytes(), &burst, &per_us, &each, &each_rest, &max, &offers];
         let sql = "SELECT taken, at_us, owed_us, rest, before \
                    FROM leasehold.take_permits($1, $2, $3, $4, $5, $6, $7, $8)";
-        let row = self.row(key.as_str(), sql, &params).await?;
+        let row = self.query_row(key.as_str(), sql, &params).await?;
         let Some(taken) = get::<Option<i64>>(&row, 0)? else { return Ok(Taken::Apart) };
         let number = |at: usize| {
-            get::<i64>(&row, at)?.try_into().map_err(|_| Failure::strange_answer())
+            get::<i64>(&row, at)?.try_into().map_err(|_| Failure::invalid_response())
                 as Result<u64, Failure>
         };
-        let taken = u32::try_from(taken).map_err(|_| Failure::strange_answer())?;
+        let taken = u32::try_from(taken).map_err(|_| Failure::invalid_response())?;
         let found = get::<Option<i64>>(&row, 4)?.and_then(|burst| u32::try_from(burst).ok());
         let drawn = order.drawn(taken, number(1)?, (number(2)?, number(3)?), found);
-        drawn.map(Taken::Drawn).ok_or_else(Failure::strange_answer)
+        drawn.map(Taken::Drawn).ok_or_else(Failure::invalid_response)
     }
 }

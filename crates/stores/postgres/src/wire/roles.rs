@@ -1,7 +1,7 @@
 //! Finds the *service role*: a permanent role that rotating logins share, and that owns the schema.
 
+use super::connection::Connection;
 use super::failure::Failure;
-use super::lane::Lane;
 
 /// Selects the roles that have all of the login's privileges, so that their code gains nothing by
 /// running as the login. Membership is not enough, because an administrator is often a member of a
@@ -9,7 +9,7 @@ use super::lane::Lane;
 ///
 /// `pg_shdepend` lists what a role owns or was granted, across all databases. AWS Secrets Manager
 /// alternates between `NAME` and `NAME_clone`, so the clone's privileges are meant for both.
-pub(super) const EQUALS: &str = "SELECT r.rolname FROM pg_roles me \
+pub(super) const EQUIVALENT_ROLES_SQL: &str = "SELECT r.rolname FROM pg_roles me \
      JOIN pg_auth_members m ON m.member = me.oid JOIN pg_roles r ON r.oid = m.roleid \
      JOIN pg_database here ON here.datname = current_database() \
      WHERE me.rolname = session_user AND NOT starts_with(r.rolname, 'pg_') \
@@ -25,16 +25,16 @@ pub(super) const EQUALS: &str = "SELECT r.rolname FROM pg_roles me \
 
 /// The `owner` option, or else the role that this handle has already trusted for this user. New
 /// connections thus keep trusting that role after a migration, as open connections do.
-fn owner(lane: &Lane) -> Option<String> {
-    let trusted = lane.config.trusted.lock().clone();
-    let trusted = trusted.filter(|(user, _)| user == lane.user.as_deref().unwrap_or_default());
-    lane.config.owner.clone().or_else(|| trusted.map(|(_, role)| role))
+fn owner(conn: &Connection) -> Option<String> {
+    let trusted = conn.config.trusted.lock().clone();
+    let trusted = trusted.filter(|(user, _)| user == conn.user.as_deref().unwrap_or_default());
+    conn.config.owner.clone().or_else(|| trusted.map(|(_, role)| role))
 }
 
 /// An SQL expression for the [`owner`], or for the empty name, which matches no role. It is
 /// hex-encoded because a name may contain any quote character.
-pub(super) fn named_owner(lane: &Lane) -> String {
-    let bytes = owner(lane).unwrap_or_default().into_bytes().into_iter();
+pub(super) fn named_owner(conn: &Connection) -> String {
+    let bytes = owner(conn).unwrap_or_default().into_bytes().into_iter();
     let hex = bytes.map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
     format!("convert_from(decode('{hex}', 'hex'), 'UTF8')")
 }
@@ -44,11 +44,12 @@ pub(super) fn named_owner(lane: &Lane) -> String {
 ///
 /// Without the `owner` option, a user named in the URL owns its tables itself. It may later be
 /// granted its own privileges, and would then distrust tables owned by its group.
-pub(super) async fn join_service(lane: &mut Lane) -> Result<Option<String>, Failure> {
-    let config = &lane.config;
+pub(super) async fn join_service(conn: &mut Connection) -> Result<Option<String>, Failure> {
+    let config = &conn.config;
     let (named, name) = (config.owner.is_some(), config.schema_name());
-    let candidates = if owner(lane).is_some() { named_owner(lane) } else { EQUALS.to_owned() };
-    let rotates = lane.user.as_deref() != config.login.user();
+    let candidates =
+        if owner(conn).is_some() { named_owner(conn) } else { EQUIVALENT_ROLES_SQL.to_owned() };
+    let rotates = conn.user.as_deref() != config.login.user();
     let sql = format!(
         "SELECT quote_ident(r.rolname), \
              NOT inherits AND coalesce(has_schema_privilege(r.oid, n.oid, 'USAGE') \
@@ -66,15 +67,15 @@ pub(super) async fn join_service(lane: &mut Lane) -> Result<Option<String>, Fail
                  current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END) \
          ORDER BY 1"
     );
-    let rows = lane.look(&sql).await?;
+    let rows = conn.query_text(&sql).await?;
     let role_if = |at: usize| rows.iter().find(|row| row.get(at) == Some("t"))?.get(0);
     let [acting, owning] = [1, 2].map(|at| role_if(at).map(str::to_owned));
-    lane.act_as(acting).await?;
+    conn.act_as(acting).await?;
     Ok(owning)
 }
 
 /// Selects a role that both `o.owner` and the login belong to, or NULL.
-pub(super) const COMMON: &str = "SELECT min(r.rolname::text) FROM pg_auth_members m \
+pub(super) const COMMON_ROLE_SQL: &str = "SELECT min(r.rolname::text) FROM pg_auth_members m \
      JOIN pg_roles r ON r.oid = m.roleid \
      WHERE m.member = o.owner AND NOT starts_with(r.rolname, 'pg_') \
          AND (r.rolname = current_user OR r.oid IN (SELECT roleid FROM pg_auth_members \

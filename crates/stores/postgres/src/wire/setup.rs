@@ -5,18 +5,18 @@ use std::time::Duration;
 use leasehold_store::credentials::Account;
 use leasehold_store::error::ErrorKind;
 
+use super::connection::{Connection, Dialer};
 use super::failure::{Failure, FailureExt as _};
-use super::lane::{Dialer, Lane};
-use super::login::SHORT_WAIT;
+use super::login::SHORT_LOCK_TIMEOUT;
 use super::reclaim::{LifeReading, life_in, life_sql, read_life};
-use super::{roles, shortcuts, tables};
+use super::{roles, statements, tables};
 
 /// The first waiter's polling interval when notifications are unavailable.
-pub(crate) const POLL: Duration = Duration::from_millis(200);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Compared with `server_version_num`.
-const OLDEST: i32 = 120_000;
-const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
+const MIN_SERVER_VERSION: i32 = 120_000;
+const SERVER_CHECK_SQL: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
      coalesce(current_setting('lh.own', true) = 'yes', false), \
      current_setting('default_transaction_read_only'), \
@@ -26,17 +26,17 @@ const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recove
 pub(super) async fn establish(
     dialer: &Dialer,
     account: Account,
-) -> Result<(Lane, LifeReading), Failure> {
-    let mut control = match dialer.dial_as(account.clone(), false, SHORT_WAIT).await {
-        Err(failure) if failure.may_refuse_options() => {
-            dialer.dial_as(account, true, SHORT_WAIT).await?
+) -> Result<(Connection, LifeReading), Failure> {
+    let mut control = match dialer.dial_as(account.clone(), false, SHORT_LOCK_TIMEOUT).await {
+        Err(failure) if failure.may_reject_options() => {
+            dialer.dial_as(account, true, SHORT_LOCK_TIMEOUT).await?
         }
         first => first?,
     };
     if let Some(reading) = in_one_request(&control, &dialer.inbox.channel).await? {
         control.has_groups = true;
         // A session's first request does not need the prepared statements.
-        control.prepare_later(shortcuts::of(&control.config.schema, true));
+        control.prepare_later(statements::of(&control.config.schema, true));
         return Ok((control, reading));
     }
     control.pooled = !check_server(&control).await?;
@@ -46,9 +46,9 @@ pub(super) async fn establish(
     if control.pooled {
         tracing::warn!(
             store = %config,
-            "the connection to PostgreSQL goes through a pooler, so waiters cannot be notified \
-             and the first waiter polls every {POLL:?}. To avoid this, connect directly to the \
-             server"
+            "the connection to PostgreSQL goes through a pooler, so waiters cannot be notified and \
+             the first waiter polls every {POLL_INTERVAL:?}. To avoid this, connect directly to \
+             the server"
         );
     } else {
         let listen = format!("LISTEN {}", inbox.channel);
@@ -61,43 +61,42 @@ pub(super) async fn establish(
 /// Performs [`establish`] in one round trip for the common case: a suitable server, no pooler, and
 /// current tables with trusted owners. Otherwise does nothing and returns `None`, and the
 /// individual steps then diagnose the problem or create the tables.
-async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading>, Failure> {
-    if lane.pooled {
+async fn in_one_request(conn: &Connection, channel: &str) -> Result<Option<LifeReading>, Failure> {
+    if conn.pooled {
         return Ok(None);
     }
-    let (tables, life) = (tables::prepare_if_current(lane), life_sql(lane));
+    let (tables, life) = (tables::prepare_if_current(conn), life_sql(conn));
     // An `EXCEPTION` clause would give a new `life` row a subtransaction's id.
     let sql = format!(
-        "DO $$ BEGIN PERFORM set_config('lh.life', '', true); \
-         IF NOT EXISTS (SELECT FROM ({SERVER}) \
-                 s(charset, is_standby, number, is_own, read_only, mesh) \
-             WHERE charset = 'UTF8' AND NOT is_standby AND number >= {OLDEST} AND is_own \
-                 AND read_only = 'off' AND mesh IS NULL) THEN RETURN; END IF; \
-         {tables} LISTEN {channel}; PERFORM set_config('lh.life', ({life}), true); \
-         END $$; SELECT current_setting('lh.life', true)"
+        "DO $$ BEGIN PERFORM set_config('lh.life', '', true); IF NOT EXISTS (SELECT FROM \
+         ({SERVER_CHECK_SQL}) s(charset, is_standby, number, is_own, read_only, mesh) WHERE \
+         charset = 'UTF8' AND NOT is_standby AND number >= {MIN_SERVER_VERSION} AND is_own AND \
+         read_only = 'off' AND mesh IS NULL) THEN RETURN; END IF; {tables} LISTEN {channel}; \
+         PERFORM set_config('lh.life', ({life}), true); END $$; SELECT current_setting('lh.life', \
+         true)"
     );
-    match lane.look(&sql).await {
+    match conn.query_text(&sql).await {
         Ok(rows) => Ok(rows.first().and_then(|row| life_in(row.get(0)?))),
-        Err(failure) if lane.is_retired() => Err(failure),
-        Err(failure) if failure.kind.is_transient() && !failure.is_locked() => Err(failure),
+        Err(failure) if conn.is_retired() => Err(failure),
+        Err(failure) if failure.kind.is_transient() && !failure.is_lock_conflict() => Err(failure),
         Err(_) => Ok(None),
     }
 }
 
 /// Prepares the lock statements, unless a pooler would share them with other clients.
-pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
-    if lane.pooled {
+pub(super) async fn prepare(conn: &Connection) -> Result<(), Failure> {
+    if conn.pooled {
         return Ok(());
     }
-    let each = shortcuts::of(&lane.config.schema, lane.has_groups)
+    let each = statements::of(&conn.config.schema, conn.has_groups)
         .into_iter()
-        .map(|shortcut| lane.prepare(shortcut));
+        .map(|spec| conn.prepare(spec));
     futures::future::try_join_all(each).await.map(drop)
 }
 
 /// Returns whether the backend is dedicated to this connection.
-async fn check_server(lane: &Lane) -> Result<bool, Failure> {
-    let rows = lane.look(SERVER).await?;
+async fn check_server(conn: &Connection) -> Result<bool, Failure> {
+    let rows = conn.query_text(SERVER_CHECK_SQL).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;
     let column = |at| row.get(at).ok_or_else(Failure::not_postgres);
     let encoding = column(0)?;
@@ -109,7 +108,7 @@ async fn check_server(lane: &Lane) -> Result<bool, Failure> {
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
     let version: i32 = column(2)?.parse().map_err(|_| Failure::not_postgres())?;
-    if version < OLDEST {
+    if version < MIN_SERVER_VERSION {
         let detail =
             format!("the server is PostgreSQL {}. Use version 12 or newer", version / 10_000);
         return Err(Failure::new(ErrorKind::Unsupported, detail));
@@ -133,7 +132,7 @@ async fn check_server(lane: &Lane) -> Result<bool, Failure> {
              the database or the role. If this is a former primary, connect to the new one and \
              change nothing here. Only if no other server grants these locks, run: ALTER ROLE {} \
              SET default_transaction_read_only = off",
-            lane.config.role()
+            conn.config.role()
         );
         return Err(Failure::new(ErrorKind::Unavailable, detail));
     }

@@ -8,16 +8,16 @@ use leasehold_store::input::shown;
 use leasehold_store::url;
 use tokio_postgres::SimpleQueryRow;
 
-use super::super::config::{OWN_SCHEMA, identifier};
+use super::super::config::{SCHEMA_OPTION_HINT, identifier};
 use super::super::schema::{functions_sql, grants, schema_sql};
+use super::connection::Connection;
 use super::failure::{Failure, FailureExt as _};
-use super::lane::Lane;
-use super::roles::{COMMON, EQUALS, named_owner};
+use super::roles::{COMMON_ROLE_SQL, EQUIVALENT_ROLES_SQL, named_owner};
 
 /// The table version that this build uses. Keep it in sync with the SQL files.
 const VERSION: i32 = 6;
 /// The versions that upgrade.sql can upgrade.
-const RELEASED: [i32; 2] = [3, 1];
+const EARLIER_VERSIONS: [i32; 2] = [3, 1];
 /// The revision of the functions, as written in the source of `leasehold.ready`. Revisions preserve
 /// every function signature within a version, so all clients interoperate.
 const REVISION: i32 = 7;
@@ -29,7 +29,7 @@ const NEWEST_FUNCTION: &str = "await_turn";
 
 /// This is short because old clients queue behind the upgrade, but exceeds the second that the
 /// server needs to break a deadlock with one of them.
-const TABLE_WAIT: Duration = Duration::from_millis(1500);
+const UPGRADE_LOCK_TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// Finds a publication that replicates all tables in this database. Replication stops on a
 /// subscriber that lacks a table. Needs no special privileges.
@@ -44,7 +44,7 @@ enum Contents {
     Incomplete,
     Older(i32),
     /// The tables are current.
-    Unrevised,
+    OldFunctions,
     Current,
 }
 
@@ -52,55 +52,57 @@ enum Contents {
 /// tables are owned by `service`, if set.
 ///
 /// Returns whether the role can call the group commit functions.
-pub(super) async fn prepare(lane: &Lane, service: Option<&str>) -> Result<bool, Failure> {
-    let schema = lane.config.schema.as_str();
-    let exists = check_owners(lane).await?;
-    let mut found = if exists { contents(lane).await? } else { Contents::Nothing };
-    if !matches!(found, Contents::Current | Contents::Unrevised) {
+pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<bool, Failure> {
+    let schema = conn.config.schema.as_str();
+    let exists = check_owners(conn).await?;
+    let mut found = if exists { contents(conn).await? } else { Contents::Nothing };
+    if !matches!(found, Contents::Current | Contents::OldFunctions) {
         let (owned, acting) = service
             .map(|role| (format!(" AUTHORIZATION {role}"), format!("SET LOCAL ROLE {role};")))
             .unwrap_or_default();
         let begin = match found {
             Contents::Nothing if exists => acting,
             Contents::Nothing => {
-                check_subscribers(lane, service.or(lane.role.as_deref())).await?;
+                check_subscribers(conn, service.or(conn.role.as_deref())).await?;
                 // No `IF NOT EXISTS`: a schema that another role creates concurrently must have its
                 // owner checked first.
                 format!("CREATE SCHEMA {schema}{owned}; {acting}")
             }
             Contents::Older(version) => {
-                check_upgrade(lane, version).await?;
+                check_upgrade(conn, version).await?;
                 unless_done(schema)
             }
-            Contents::Incomplete | Contents::Unrevised | Contents::Current => {
+            Contents::Incomplete | Contents::OldFunctions | Contents::Current => {
                 unless_done(schema) + &acting
             }
         };
-        let wait = TABLE_WAIT.min(lane.config.request_timeout / 2).as_millis();
+        let wait = UPGRADE_LOCK_TIMEOUT.min(conn.config.request_timeout / 2).as_millis();
         let sql = format!(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
              SET LOCAL lock_timeout = {wait}; {begin} {}",
             schema_sql(schema)
         );
-        match (insist(lane, &sql).await, found) {
-            (Err(failure), _) if failure.is_there() => {}
-            (Err(failure), Contents::Older(older)) => return Err(unfinished(lane, older, failure)),
+        match (query_with_retry(conn, &sql).await, found) {
+            (Err(failure), _) if failure.already_exists() => {}
+            (Err(failure), Contents::Older(older)) => {
+                return Err(upgrade_failed(conn, older, failure));
+            }
             (made, _) => drop(made?),
         }
-        check_owners(lane).await?;
-        found = contents(lane).await?;
+        check_owners(conn).await?;
+        found = contents(conn).await?;
     }
     match found {
         Contents::Current => {}
-        Contents::Unrevised => revise(lane).await?,
-        _ => return Err(damaged(lane, "the SQL that creates them left them incomplete")),
+        Contents::OldFunctions => replace_functions(conn).await?,
+        _ => return Err(damaged(conn, "the SQL that creates them left them incomplete")),
     }
     // The new connection may be to a different server, which may have lost the last commits.
     let has_groups = has_groups_sql(schema);
     let sql = format!(
         "SELECT {schema}.begin_life(); SELECT {schema}.raise_fences(); SELECT {has_groups}"
     );
-    Ok(insist(lane, &sql).await?.last().and_then(|row| row.get(0)) == Some("t"))
+    Ok(query_with_retry(conn, &sql).await?.last().and_then(|row| row.get(0)) == Some("t"))
 }
 
 /// An SQL condition: the role can call the group commit functions. NULL if they are missing.
@@ -112,12 +114,12 @@ fn has_groups_sql(schema: &str) -> String {
 }
 
 /// A role that cannot replace the old functions keeps using them.
-async fn revise(lane: &Lane) -> Result<(), Failure> {
-    let schema = lane.config.schema.as_str();
+async fn replace_functions(conn: &Connection) -> Result<(), Failure> {
+    let schema = conn.config.schema.as_str();
     let sql = format!(
         "SELECT pg_has_role(proowner, 'USAGE') FROM pg_proc WHERE oid = '{schema}.ready'::regproc"
     );
-    let rows = insist(lane, &sql).await?;
+    let rows = query_with_retry(conn, &sql).await?;
     let why = if rows.first().and_then(|row| row.get(0)) == Some("t") {
         let sql = format!(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
@@ -126,19 +128,19 @@ async fn revise(lane: &Lane) -> Result<(), Failure> {
             is_revised_sql(schema),
             functions_sql(schema)
         );
-        match insist(lane, &sql).await {
-            Err(failure) if lane.is_retired() => return Err(failure),
-            Err(failure) if !failure.is_there() => failure.in_full(),
+        match query_with_retry(conn, &sql).await {
+            Err(failure) if conn.is_retired() => return Err(failure),
+            Err(failure) if !failure.already_exists() => failure.in_full(),
             _ => return Ok(()),
         }
     } else {
         "this role does not own them".to_owned()
     };
     tracing::warn!(
-        store = %lane.config,
+        store = %conn.config,
         "the functions in the schema {schema} are from an earlier release, and were not replaced \
          ({why}). Locks still work, but their owner should run `{} | psql` in this database",
-        lane.config.schema_command()
+        conn.config.schema_command()
     );
     Ok(())
 }
@@ -156,18 +158,18 @@ fn is_revised_sql(schema: &str) -> String {
 /// The equivalent of [`prepare`] for up-to-date tables, as statements for a `DO` block that return
 /// early in any other case. The server only resolves a statement when it reaches it, so nothing in
 /// the schema is used before its owners are checked.
-pub(super) fn prepare_if_current(lane: &Lane) -> String {
-    let (schema, contents) = (&lane.config.schema, contents_sql(lane));
+pub(super) fn prepare_if_current(conn: &Connection) -> String {
+    let (schema, contents) = (&conn.config.schema, contents_sql(conn));
     let has_groups = has_groups_sql(schema);
-    let strangers = format!("SELECT FROM ({}) o WHERE is_trusted IS NOT TRUE", owners_sql(lane));
+    let untrusted = format!("SELECT FROM ({}) o WHERE is_trusted IS NOT TRUE", owners_sql(conn));
     // This query is much cheaper to plan, and usually finds nothing.
     let others = format!(
         "SELECT FROM ({}) o WHERE pg_get_userbyid(owner) NOT IN (current_user, {})",
-        objects_sql(lane),
-        named_owner(lane)
+        objects_sql(conn),
+        named_owner(conn)
     );
     format!(
-        "IF EXISTS ({others}) THEN IF EXISTS ({strangers}) THEN RETURN; END IF; END IF; \
+        "IF EXISTS ({others}) THEN IF EXISTS ({untrusted}) THEN RETURN; END IF; END IF; \
          IF NOT EXISTS (SELECT FROM ({contents}) c(has_state, has_functions, is_new, is_revised) \
              WHERE has_state AND has_functions AND is_new AND is_revised AND {has_groups}) \
          THEN RETURN; END IF; \
@@ -192,23 +194,23 @@ fn unless_done(schema: &str) -> String {
 /// Fails if a publication of all tables would include leasehold's logged tables. Their first change
 /// would stall the subscribers and fill the publisher's disk. Callers skip this if the schema
 /// exists, since that is an explicit request for the tables.
-async fn check_subscribers(lane: &Lane, service: Option<&str>) -> Result<(), Failure> {
-    let rows = insist(lane, PUBLICATION).await?;
+async fn check_subscribers(conn: &Connection, service: Option<&str>) -> Result<(), Failure> {
+    let rows = query_with_retry(conn, PUBLICATION).await?;
     let Some(publication) = rows.first().and_then(|row| row.get(0)) else { return Ok(()) };
     let detail = format!(
         "the publication {publication:?} replicates all tables in this database, and replication \
          stops on a subscriber that lacks leasehold's tables. Use a dedicated database in the URL \
          (CREATE DATABASE locks). Or first create the tables on each subscriber, as described on \
          the PostgreSQL page, and then run here: CREATE SCHEMA {} AUTHORIZATION {}",
-        lane.config.schema,
-        service.map_or_else(|| lane.config.role(), str::to_owned)
+        conn.config.schema,
+        service.map_or_else(|| conn.config.role(), str::to_owned)
     );
     Err(Failure::new(ErrorKind::Unsupported, detail))
 }
 
 /// Fails if an operator must perform the upgrade. Takes no locks, so old clients are unaffected.
-async fn check_upgrade(lane: &Lane, older: i32) -> Result<(), Failure> {
-    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
+async fn check_upgrade(conn: &Connection, older: i32) -> Result<(), Failure> {
+    let (schema, name) = (conn.config.schema.as_str(), conn.config.schema_name());
     let sql = format!(
         "SELECT pg_get_userbyid(relowner), pg_has_role(relowner, 'USAGE'), \
              (SELECT min(pubname) FROM pg_publication_tables \
@@ -217,9 +219,9 @@ async fn check_upgrade(lane: &Lane, older: i32) -> Result<(), Failure> {
                          WHERE slot_type = 'logical' AND database = current_database())) \
          FROM pg_class WHERE oid = '{schema}.state'::regclass"
     );
-    let rows = insist(lane, &sql).await?;
+    let rows = query_with_retry(conn, &sql).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;
-    let (outdated, command) = (outdated(lane, older), lane.config.schema_command());
+    let (outdated, command) = (outdated(conn, older), conn.config.schema_command());
     if let Some(publication) = row.get(2) {
         let detail = format!(
             "{outdated}. The publication {publication:?} replicates them, and replication stops \
@@ -242,39 +244,39 @@ async fn check_upgrade(lane: &Lane, older: i32) -> Result<(), Failure> {
     Ok(())
 }
 
-fn outdated(lane: &Lane, older: i32) -> String {
+fn outdated(conn: &Connection, older: i32) -> String {
     format!(
         "the tables in the schema {} are from an earlier release (version {older}), but this \
          leasehold needs version {VERSION}",
-        lane.config.schema
+        conn.config.schema
     )
 }
 
 /// An upgrade is one transaction, so the old tables are intact.
-fn unfinished(lane: &Lane, older: i32, failure: Failure) -> Failure {
-    let why = if failure.is_locked() {
+fn upgrade_failed(conn: &Connection, older: i32, failure: Failure) -> Failure {
+    let why = if failure.is_lock_conflict() {
         "another transaction, possibly a dump, has locked a table. Try again after it finishes"
             .to_owned()
     } else if failure.kind == ErrorKind::Denied {
-        let command = lane.config.schema_command();
+        let command = conn.config.schema_command();
         format!(
             "the role lacks a privilege. Have a superuser run `{command} | psql` in this database"
         )
     } else {
         failure.detail.clone()
     };
-    Failure { detail: format!("{}. The upgrade failed: {why}", outdated(lane, older)), ..failure }
+    Failure { detail: format!("{}. The upgrade failed: {why}", outdated(conn, older)), ..failure }
 }
 
 /// Runs SQL, retrying after lock timeouts until the request timeout. Even reads block during an
 /// upgrade. The commit never waits for a standby, even behind a pooler, because every new
 /// connection needs the rows that it locks.
-async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
+async fn query_with_retry(conn: &Connection, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
     let sql = format!("SET LOCAL synchronous_commit = off; {sql}");
-    let give_up = clock::now() + lane.config.request_timeout;
+    let give_up = clock::now() + conn.config.request_timeout;
     loop {
-        match lane.look(&sql).await {
-            Err(failure) if failure.is_locked() && clock::now() < give_up => {}
+        match conn.query_text(&sql).await {
+            Err(failure) if failure.is_lock_conflict() && clock::now() < give_up => {}
             outcome => return outcome,
         }
     }
@@ -285,15 +287,15 @@ async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> 
 ///
 /// A function's owner controls what a call does, and a table's owner controls what a write does. So
 /// does the owner of a trigger function, since `GRANT ALL` on a table allows creating triggers.
-async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
+async fn check_owners(conn: &Connection) -> Result<bool, Failure> {
     let sql = format!(
-        "SELECT who, current_user, what, is_trusted OR who IN ({EQUALS}), \
-             has_schema_privilege('{}', 'USAGE'), ({COMMON}), who IN ({EQUALS}) \
-         FROM ({}) o ORDER BY what",
-        lane.config.schema_name(),
-        owners_sql(lane)
+        "SELECT who, current_user, what, is_trusted OR who IN ({EQUIVALENT_ROLES_SQL}), \
+             has_schema_privilege('{}', 'USAGE'), ({COMMON_ROLE_SQL}), who IN \
+             ({EQUIVALENT_ROLES_SQL}) FROM ({}) o ORDER BY what",
+        conn.config.schema_name(),
+        owners_sql(conn)
     );
-    let rows = insist(lane, &sql).await?;
+    let rows = query_with_retry(conn, &sql).await?;
     for row in &rows {
         let column = |at| row.get(at).ok_or_else(Failure::not_postgres);
         let (owner, user, what, trusted) = (column(0)?, column(1)?, column(2)?, column(3)?);
@@ -301,7 +303,7 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
             let rights = if column(4)? == "t" {
                 String::new()
             } else {
-                let grants = grants(&lane.config.schema, &identifier(user)).join("; ");
+                let grants = grants(&conn.config.schema, &identifier(user)).join("; ");
                 format!(" have it run: {grants}; and")
             };
             let rotated = row.get(5).map_or_else(String::new, |service| {
@@ -330,43 +332,43 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
             return Err(Failure::new(ErrorKind::Denied, detail));
         }
         if column(6)? == "t" {
-            let user = lane.user.clone().unwrap_or_default();
-            *lane.config.trusted.lock() = Some((user, owner.to_owned()));
+            let user = conn.user.clone().unwrap_or_default();
+            *conn.config.trusted.lock() = Some((user, owner.to_owned()));
         }
     }
     Ok(!rows.is_empty())
 }
 
 /// Fails for tables that this build must not touch.
-async fn contents(lane: &Lane) -> Result<Contents, Failure> {
-    let schema = lane.config.schema.as_str();
-    let rows = insist(lane, &contents_sql(lane)).await?;
+async fn contents(conn: &Connection) -> Result<Contents, Failure> {
+    let schema = conn.config.schema.as_str();
+    let rows = query_with_retry(conn, &contents_sql(conn)).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;
     let [has_state, has_functions, has_newest, is_revised] =
         [0, 1, 2, 3].map(|at| row.get(at) == Some("t"));
     if !has_state {
         let Some(table) = row.get(4) else { return Ok(Contents::Nothing) };
         if has_functions {
-            return Err(damaged(lane, "the table `state` is missing or was modified"));
+            return Err(damaged(conn, "the table `state` is missing or was modified"));
         }
         let detail = format!(
             "the schema {schema} contains the table {table:?}, but no leasehold tables. \
-             {OWN_SCHEMA}"
+             {SCHEMA_OPTION_HINT}"
         );
         return Err(Failure::new(ErrorKind::Invalid, detail));
     }
-    let mut found = written_version(lane).await?;
+    let mut found = written_version(conn).await?;
     if found.is_none() && has_functions {
         // The tables were emptied, or restored from a schema-only dump. The function writes the row
         // for its own version.
-        insist(lane, &format!("SELECT {schema}.begin_life()")).await?;
-        found = written_version(lane).await?;
+        query_with_retry(conn, &format!("SELECT {schema}.begin_life()")).await?;
+        found = written_version(conn).await?;
     }
     match found {
         Some(VERSION) if has_functions && has_newest && is_revised => Ok(Contents::Current),
-        Some(VERSION) if has_functions && has_newest => Ok(Contents::Unrevised),
+        Some(VERSION) if has_functions && has_newest => Ok(Contents::OldFunctions),
         Some(VERSION) | None => Ok(Contents::Incomplete),
-        Some(older) if RELEASED.contains(&older) => Ok(Contents::Older(older)),
+        Some(older) if EARLIER_VERSIONS.contains(&older) => Ok(Contents::Older(older)),
         Some(newer) if newer > VERSION => {
             let detail = format!(
                 "the tables in the schema {schema} have a newer schema version ({newer}) than \
@@ -374,31 +376,32 @@ async fn contents(lane: &Lane) -> Result<Contents, Failure> {
             );
             Err(Failure::new(ErrorKind::Corrupt, detail))
         }
-        Some(other) => Err(damaged(lane, &format!("no release uses version {other}"))),
+        Some(other) => Err(damaged(conn, &format!("no release uses version {other}"))),
     }
 }
 
-async fn written_version(lane: &Lane) -> Result<Option<i32>, Failure> {
-    let rows = insist(lane, &format!("SELECT version FROM {}.state", lane.config.schema)).await?;
+async fn written_version(conn: &Connection) -> Result<Option<i32>, Failure> {
+    let rows = query_with_retry(conn, &format!("SELECT version FROM {}.state", conn.config.schema))
+        .await?;
     let read = |text: Option<&str>| text.and_then(|text| text.parse().ok());
     let version = rows.first().map(|row| read(row.get(0)));
     version
-        .map(|read| read.ok_or_else(|| damaged(lane, "their version is not a number")))
+        .map(|read| read.ok_or_else(|| damaged(conn, "their version is not a number")))
         .transpose()
 }
 
-fn damaged(lane: &Lane, why: &str) -> Failure {
+fn damaged(conn: &Connection, why: &str) -> Failure {
     let detail = format!(
         "the tables in the schema {} are corrupt: {why}. Find out what changed them, and undo it",
-        lane.config.schema
+        conn.config.schema
     );
     Failure::new(ErrorKind::Corrupt, detail)
 }
 
 /// Selects one row per owner in the schema: its id, its name, one object that it owns, and whether
 /// it is trusted regardless of the login's privileges.
-fn owners_sql(lane: &Lane) -> String {
-    let (objects, named) = (objects_sql(lane), named_owner(lane));
+fn owners_sql(conn: &Connection) -> String {
+    let (objects, named) = (objects_sql(conn), named_owner(conn));
     format!(
         "SELECT o.owner, pg_get_userbyid(o.owner) AS who, \
                 (array_agg(o.what ORDER BY o.nth))[1] AS what, \
@@ -410,8 +413,8 @@ fn owners_sql(lane: &Lane) -> String {
 
 /// Selects the schema and its objects, with their owners. It has no joins, because a new backend
 /// takes milliseconds to plan them.
-fn objects_sql(lane: &Lane) -> String {
-    let schema = format!("to_regnamespace('{}')::oid", lane.config.schema);
+fn objects_sql(conn: &Connection) -> String {
+    let schema = format!("to_regnamespace('{}')::oid", conn.config.schema);
     format!(
         "SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
              FROM pg_namespace WHERE oid = {schema} \
@@ -428,8 +431,8 @@ fn objects_sql(lane: &Lane) -> String {
 
 /// Selects whether the schema has the `state` table, the functions, the newest function and the
 /// current revision, followed by the name of any table.
-fn contents_sql(lane: &Lane) -> String {
-    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
+fn contents_sql(conn: &Connection) -> String {
+    let (schema, name) = (conn.config.schema.as_str(), conn.config.schema_name());
     let is_revised = is_revised_sql(schema);
     // Check a column, because an application may also have a table named `state`.
     format!(

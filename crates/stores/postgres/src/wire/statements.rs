@@ -8,9 +8,9 @@ pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
 /// Variants that first try the fast path for an uncontended key.
-pub(super) const ENTER_ALONE: &str = "SELECT \
+pub(super) const ENTER_UNCONTENDED: &str = "SELECT \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text AS alone";
-pub(super) const LEAVE_ALONE: &str = "SELECT leasehold.leave($1, $2, $3) AS alone";
+pub(super) const LEAVE_UNCONTENDED: &str = "SELECT leasehold.leave($1, $2, $3) AS alone";
 /// Variants for a recently contended key, where trying the fast path would be wasted.
 pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6), \
      pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text)";
@@ -30,7 +30,7 @@ pub(super) const ENTER_ID: &str =
     "SELECT * FROM leasehold.enter_group($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
 pub(super) const LEAVE_ID: &str = "SELECT * FROM leasehold.leave_group($1, $2, $3, $4, $5, $6)";
 
-pub(super) struct Shortcut {
+pub(super) struct StatementSpec {
     /// The equivalent function call, with the same parameters and result.
     pub(super) call: &'static str,
     pub(super) sql: String,
@@ -38,7 +38,7 @@ pub(super) struct Shortcut {
 }
 
 /// The statements that join, wait in and leave a queue.
-pub(super) fn of(schema: &str, has_groups: bool) -> Vec<Shortcut> {
+pub(super) fn of(schema: &str, has_groups: bool) -> Vec<StatementSpec> {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];
     let terms = [Type::INT8, Type::TEXT, Type::TEXT];
@@ -54,17 +54,17 @@ pub(super) fn of(schema: &str, has_groups: bool) -> Vec<Shortcut> {
     ];
     [
         (ENTER, ENTER, [&claim[..], &share].concat()),
-        (ENTER_ALONE, include_str!("../enter.sql"), [&claim[..], &share].concat()),
+        (ENTER_UNCONTENDED, include_str!("../enter.sql"), [&claim[..], &share].concat()),
         (FOLLOW, FOLLOW, [&claim[..], &share].concat()),
         (HAND_OVER, HAND_OVER, claim.to_vec()),
         (AWAIT_TURN, AWAIT_TURN, claim.to_vec()),
         (LEAVE, LEAVE, claim.to_vec()),
-        (LEAVE_ALONE, include_str!("../leave.sql"), claim.to_vec()),
+        (LEAVE_UNCONTENDED, include_str!("../leave.sql"), claim.to_vec()),
         (ENTER_SOLE, ENTER_SOLE, [&claim[..], &share, &terms].concat()),
         (LEAVE_SOLE, LEAVE_SOLE, claim.to_vec()),
     ]
     .into_iter()
     .chain(groups.into_iter().filter(|_| has_groups))
-    .map(|(call, sql, types)| Shortcut { call, sql: sql.replace("leasehold", schema), types })
+    .map(|(call, sql, types)| StatementSpec { call, sql: sql.replace("leasehold", schema), types })
     .collect()
 }

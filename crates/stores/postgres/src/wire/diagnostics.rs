@@ -9,15 +9,15 @@ use leasehold_store::reach::race;
 use tokio_postgres::SimpleQueryRow;
 
 use super::super::config::{Config, Host};
+use super::connection::{Connection, Dialer};
 use super::drive::NotificationInbox;
 use super::failure::{Failure, FailureExt as _};
-use super::lane::{Dialer, Lane};
 use super::link::Wire;
 use super::tables::PUBLICATION;
 
 /// Finds the oldest snapshot, standby feedback, slot or prepared transaction that blocks vacuum,
 /// and its age in transactions. Needs no special privileges.
-const SNAPSHOTS: &str = "SELECT what, age FROM ( \
+const OLDEST_SNAPSHOT_SQL: &str = "SELECT what, age FROM ( \
      SELECT format('the session of %s (pid %s, application %s)', usename, pid, \
              coalesce(nullif(application_name, ''), 'unnamed')) AS what, age(backend_xmin) \
        FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND backend_xmin IS NOT NULL \
@@ -30,7 +30,7 @@ const SNAPSHOTS: &str = "SELECT what, age FROM ( \
        FROM pg_prepared_xacts) s WHERE age IS NOT NULL ORDER BY age DESC LIMIT 1";
 
 /// Finds transactions that hold locks in the schema and block others.
-const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
+const BLOCKERS_SQL: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
          format('%s (pid %s, application %s)', coalesce(a.usename, 'somebody'), l.pid, \
              coalesce(nullif(a.application_name, ''), 'unnamed')) \
      FROM pg_locks w CROSS JOIN LATERAL unnest(pg_blocking_pids(w.pid)) AS b(pid) \
@@ -40,7 +40,7 @@ const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
      WHERE NOT w.granted AND l.database IN (SELECT oid FROM pg_database \
          WHERE datname = current_database()) AND n.nspname = '{schema}' ORDER BY 2";
 /// No leasehold statement takes this long.
-const TOO_LONG: Duration = Duration::from_millis(700);
+const BLOCKER_THRESHOLD: Duration = Duration::from_millis(700);
 
 const TIME: &str = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 
@@ -56,18 +56,18 @@ const STANDBYS: &str = "SELECT application_name, state, sync_state, \
      (extract(epoch FROM flush_lag) * 1000)::bigint FROM pg_stat_replication ORDER BY pid";
 
 const CONNECTIONS: &str = "SELECT sum(numbackends)::bigint FROM pg_stat_database";
-const UNFROZEN: &str = "SELECT max(age(datfrozenxid))::bigint FROM pg_database";
+const XID_AGE_SQL: &str = "SELECT max(age(datfrozenxid))::bigint FROM pg_database";
 const RECOVERY: &str = "SELECT pg_is_in_recovery()";
 
 #[derive(Debug, Clone, Default)]
-pub(in super::super) struct Facts {
+pub(in super::super) struct ServerInfo {
     pub(in super::super) settings: HashMap<String, String>,
     pub(in super::super) standbys: Vec<Standby>,
     pub(in super::super) connections: i64,
-    pub(in super::super) unfrozen: i64,
+    pub(in super::super) xid_age: i64,
     /// What retains the oldest row versions, and their age in transactions.
     pub(in super::super) snapshot: Option<(String, i64)>,
-    pub(in super::super) in_the_way: Vec<Blocker>,
+    pub(in super::super) blockers: Vec<Blocker>,
     /// A `FOR ALL TABLES` publication that has subscribers.
     pub(in super::super) publication: Option<String>,
     pub(in super::super) standby: bool,
@@ -98,9 +98,9 @@ pub(in super::super) struct Life {
     /// The time left until the server grants new locks.
     pub(in super::super) quarantine: Duration,
     /// If so, a crash empties the lock tables.
-    pub(in super::super) forgets: bool,
+    pub(in super::super) is_unlogged: bool,
     /// The longest TTL among the leases that a crash may lose.
-    pub(in super::super) longest: Duration,
+    pub(in super::super) max_ttl: Duration,
     /// The managed service, if it is one that requires durable holds (life.sql).
     pub(in super::super) service: Option<String>,
     /// Whether a synchronous commit would hang.
@@ -110,27 +110,29 @@ pub(in super::super) struct Life {
 }
 
 /// A read-only connection. It skips the usual setup, which writes and so fails on a standby.
-pub(in super::super) struct Glance {
-    lane: Lane,
+pub(in super::super) struct DiagnosticConnection {
+    conn: Connection,
     pub(in super::super) standby: bool,
 }
 
 impl Wire {
     /// Falls back to a standby if there is no primary.
-    pub(in super::super) async fn glance(&self) -> Result<Glance, Failure> {
+    pub(in super::super) async fn connect_for_diagnostics(
+        &self,
+    ) -> Result<DiagnosticConnection, Failure> {
         let attempt = |host: Host| {
             let config = Arc::clone(&self.config);
-            let looking = async move {
-                match Glance::at(&config, &host).await {
-                    Ok(glance) if !glance.standby => Ok(glance),
+            let connecting = async move {
+                match DiagnosticConnection::at(&config, &host).await {
+                    Ok(diagnostic) if !diagnostic.standby => Ok(diagnostic),
                     Ok(standby) => Err(Ok(standby)),
                     Err(failure) => Err(Err((host, failure))),
                 }
             };
-            looking.boxed()
+            connecting.boxed()
         };
         let others = match race(self.config.hosts.clone(), attempt).await {
-            Ok(glance) => return Ok(glance),
+            Ok(diagnostic) => return Ok(diagnostic),
             Err(others) => others,
         };
         let mut failures = Vec::new();
@@ -155,16 +157,16 @@ impl Wire {
                     {schema}.service(), {schema}.lacks_standby(), {schema}.is_subscriber() \
              FROM {schema}.life"
         );
-        let rows = link.control.look(&sql).await?;
-        let row = rows.last().ok_or_else(Failure::strange_answer)?;
+        let rows = link.control.query_text(&sql).await?;
+        let row = rows.last().ok_or_else(Failure::invalid_response)?;
         let span = |at: usize| {
             let micros = row.get(at).and_then(|micros| micros.parse().ok());
             Duration::from_micros(micros.unwrap_or_default())
         };
         Ok(Life {
             quarantine: span(0),
-            forgets: row.get(1) == Some("u"),
-            longest: span(2),
+            is_unlogged: row.get(1) == Some("u"),
+            max_ttl: span(2),
             service: row.get(3).map(str::to_owned),
             lacks_standby: row.get(4) == Some("t"),
             is_subscriber: row.get(5) == Some("t"),
@@ -172,13 +174,14 @@ impl Wire {
     }
 }
 
-impl Glance {
+impl DiagnosticConnection {
     async fn at(config: &Arc<Config>, host: &Host) -> Result<Self, Failure> {
         // This connection gets no notifications, and closing it must not wake any waiter.
         let inbox = Arc::new(NotificationInbox { mailbox: Arc::default(), channel: String::new() });
-        let lane = Dialer::new(config, host, &inbox).dial(true, Duration::ZERO).await?;
-        let standby = lane.look(RECOVERY).await?.first().and_then(|row| row.get(0)) == Some("t");
-        Ok(Self { lane, standby })
+        let conn = Dialer::new(config, host, &inbox).dial(true, Duration::ZERO).await?;
+        let standby =
+            conn.query_text(RECOVERY).await?.first().and_then(|row| row.get(0)) == Some("t");
+        Ok(Self { conn, standby })
     }
 
     /// The server's clock, in microseconds since the Unix epoch.
@@ -186,7 +189,7 @@ impl Glance {
         self.number(TIME).await.map(i64::unsigned_abs)
     }
 
-    pub(in super::super) async fn facts(&self, schema: &str) -> Result<Facts, Failure> {
+    pub(in super::super) async fn info(&self, schema: &str) -> Result<ServerInfo, Failure> {
         let text = |row: &SimpleQueryRow, at| row.get(at).map(str::to_owned);
         let pair = |row: &SimpleQueryRow| Some((text(row, 0)?, text(row, 1).unwrap_or_default()));
         let standby = |row: &SimpleQueryRow| Standby {
@@ -196,28 +199,28 @@ impl Glance {
             lag_ms: row.get(3).and_then(|lag| lag.parse().ok()),
         };
         let snapshot = |row: &SimpleQueryRow| Some((text(row, 0)?, row.get(1)?.parse().ok()?));
-        Ok(Facts {
-            settings: self.ask(SETTINGS).await?.iter().filter_map(pair).collect(),
-            standbys: self.ask(STANDBYS).await?.iter().map(standby).collect(),
+        Ok(ServerInfo {
+            settings: self.query(SETTINGS).await?.iter().filter_map(pair).collect(),
+            standbys: self.query(STANDBYS).await?.iter().map(standby).collect(),
             connections: self.number(CONNECTIONS).await?,
-            unfrozen: self.number(UNFROZEN).await?,
-            snapshot: self.ask(SNAPSHOTS).await?.first().and_then(snapshot),
-            in_the_way: self.in_the_way(schema).await?,
-            publication: self.ask(PUBLICATION).await?.first().and_then(|row| text(row, 0)),
+            xid_age: self.number(XID_AGE_SQL).await?,
+            snapshot: self.query(OLDEST_SNAPSHOT_SQL).await?.first().and_then(snapshot),
+            blockers: self.blockers(schema).await?,
+            publication: self.query(PUBLICATION).await?.first().and_then(|row| text(row, 0)),
             standby: self.standby,
             life: None,
         })
     }
 
-    /// Returns the transactions that block others both now and after [`TOO_LONG`].
-    async fn in_the_way(&self, schema: &str) -> Result<Vec<Blocker>, Failure> {
-        let sql = IN_THE_WAY.replace("{schema}", schema);
-        let before = self.ask(&sql).await?;
+    /// Returns the transactions that block others both now and after [`BLOCKER_THRESHOLD`].
+    async fn blockers(&self, schema: &str) -> Result<Vec<Blocker>, Failure> {
+        let sql = BLOCKERS_SQL.replace("{schema}", schema);
+        let before = self.query(&sql).await?;
         if before.is_empty() {
             return Ok(Vec::new());
         }
-        tokio::time::sleep(TOO_LONG).await;
-        let after = self.ask(&sql).await?;
+        tokio::time::sleep(BLOCKER_THRESHOLD).await;
+        let after = self.query(&sql).await?;
         let blocker = |row: &SimpleQueryRow| {
             let same = |old: &&SimpleQueryRow| old.get(0) == row.get(0) && old.get(1) == row.get(1);
             before.iter().find(same)?;
@@ -226,12 +229,12 @@ impl Glance {
         Ok(after.iter().filter_map(blocker).collect())
     }
 
-    async fn ask(&self, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
-        self.lane.look(sql).await
+    async fn query(&self, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
+        self.conn.query_text(sql).await
     }
 
     async fn number(&self, sql: &str) -> Result<i64, Failure> {
-        let number = self.ask(sql).await?.first().and_then(|row| row.get(0)?.parse().ok());
-        number.ok_or_else(Failure::strange_answer)
+        let number = self.query(sql).await?.first().and_then(|row| row.get(0)?.parse().ok());
+        number.ok_or_else(Failure::invalid_response)
     }
 }

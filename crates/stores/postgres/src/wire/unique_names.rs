@@ -12,10 +12,10 @@ use futures::future::{BoxFuture, FutureExt as _};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 
-const ASKS_FOR_TLS: [u8; 4] = 80_877_103_u32.to_be_bytes();
+const SSL_REQUEST_CODE: [u8; 4] = 80_877_103_u32.to_be_bytes();
 
 /// Rewrites the driver's plaintext messages to the server.
-pub(super) struct Names<S> {
+pub(super) struct UniqueNames<S> {
     stream: S,
     prefix: String,
     /// Whether the startup message was sent. Only later messages begin with a type byte.
@@ -25,12 +25,12 @@ pub(super) struct Names<S> {
     ready: Vec<u8>,
 }
 
-impl<S> Names<S> {
+impl<S> UniqueNames<S> {
     pub(super) fn new(stream: S, prefix: String) -> Self {
         Self { stream, prefix, began: false, partial: Vec::new(), ready: Vec::new() }
     }
 
-    fn take(&mut self, bytes: &[u8]) {
+    fn rewrite(&mut self, bytes: &[u8]) {
         self.partial.extend_from_slice(bytes);
         let mut rest = self.partial.as_slice();
         while let Some(length) = length(rest, self.began) {
@@ -46,7 +46,7 @@ impl<S> Names<S> {
                 }
                 None => self.ready.extend_from_slice(message),
             }
-            self.began = self.began || !message.ends_with(&ASKS_FOR_TLS);
+            self.began = self.began || !message.ends_with(&SSL_REQUEST_CODE);
             rest = after;
         }
         self.partial.drain(..self.partial.len() - rest.len());
@@ -74,7 +74,7 @@ fn name(message: &[u8]) -> Option<usize> {
     (*message.get(at)? != 0).then_some(at)
 }
 
-impl<S: AsyncWrite + Unpin> Names<S> {
+impl<S: AsyncWrite + Unpin> UniqueNames<S> {
     fn poll_send(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.ready.is_empty() {
             let sent = ready!(Pin::new(&mut self.stream).poll_write(context, &self.ready))?;
@@ -87,14 +87,14 @@ impl<S: AsyncWrite + Unpin> Names<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Names<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for UniqueNames<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         ready!(self.poll_send(context))?;
-        self.take(bytes);
+        self.rewrite(bytes);
         // `poll_flush` sends whatever the stream does not accept now.
         if let Poll::Ready(Err(error)) = self.poll_send(context) {
             return Poll::Ready(Err(error));
@@ -113,7 +113,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Names<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Names<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for UniqueNames<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -123,27 +123,27 @@ impl<S: AsyncRead + Unpin> AsyncRead for Names<S> {
     }
 }
 
-impl<S: TlsStream + Unpin> TlsStream for Names<S> {
+impl<S: TlsStream + Unpin> TlsStream for UniqueNames<S> {
     fn channel_binding(&self) -> ChannelBinding {
         self.stream.channel_binding()
     }
 }
 
-/// Inserts TLS underneath [`Names`], which needs to see plaintext.
-pub(super) struct BelowNames<T>(pub(super) T);
+/// Inserts TLS underneath [`UniqueNames`], which needs to see plaintext.
+pub(super) struct InnerTls<T>(pub(super) T);
 
-impl<S, T> TlsConnect<Names<S>> for BelowNames<T>
+impl<S, T> TlsConnect<UniqueNames<S>> for InnerTls<T>
 where
     T: TlsConnect<S>,
     T::Future: Send + 'static,
 {
-    type Stream = Names<T::Stream>;
+    type Stream = UniqueNames<T::Stream>;
     type Error = T::Error;
     type Future = BoxFuture<'static, Result<Self::Stream, Self::Error>>;
 
-    fn connect(self, plain: Names<S>) -> Self::Future {
-        let Names { stream, prefix, .. } = plain;
-        self.0.connect(stream).map(|stream| Ok(Names::new(stream?, prefix))).boxed()
+    fn connect(self, plain: UniqueNames<S>) -> Self::Future {
+        let UniqueNames { stream, prefix, .. } = plain;
+        self.0.connect(stream).map(|stream| Ok(UniqueNames::new(stream?, prefix))).boxed()
     }
 }
 
@@ -160,7 +160,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_name_gets_the_prefix_and_nothing_else_changes() {
-        let asks = [&8_u32.to_be_bytes()[..], &ASKS_FOR_TLS].concat();
+        let asks = [&8_u32.to_be_bytes()[..], &SSL_REQUEST_CODE].concat();
         let login = [&9_u32.to_be_bytes()[..], &[0, 3, 0, 0], b"S"].concat();
         let pairs = [
             (asks.clone(), asks),
@@ -179,7 +179,7 @@ mod tests {
         let (written, expected): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
         let (written, expected) = (written.concat(), expected.concat());
         for size in 1..written.len() {
-            let mut names = Names::new(Vec::new(), "xy".to_owned());
+            let mut names = UniqueNames::new(Vec::new(), "xy".to_owned());
             for part in written.chunks(size) {
                 names.write_all(part).await.unwrap();
             }

@@ -53,11 +53,11 @@ struct Someone {
 }
 
 pub(super) fn read<T: DeserializeOwned>(row: &Row) -> Result<T, Failure> {
-    serde_json::from_str(get(row, 0)?).map_err(|_| Failure::strange_answer())
+    serde_json::from_str(get(row, 0)?).map_err(|_| Failure::invalid_response())
 }
 
 pub(super) fn written(value: &[u8], version: i64) -> Result<Written, Failure> {
-    let version = u64::try_from(version).map_err(|_| Failure::strange_answer())?;
+    let version = u64::try_from(version).map_err(|_| Failure::invalid_response())?;
     Ok(Written { value: value.into(), version: Version::new(version) })
 }
 
@@ -67,21 +67,21 @@ pub(super) fn record_in(row: &Row) -> Result<Option<Written>, Failure> {
 }
 
 impl<H> Told<H> {
-    pub(super) fn refusal(&self) -> Result<NoEntry, Failure> {
+    pub(super) fn rejection(&self) -> Result<NoEntry, Failure> {
         match self.outcome.as_str() {
             "ended" => Ok(NoEntry::NoSession),
             "gone" => Ok(NoEntry::NoClaim),
             "disagrees" => {
-                let limit = self.key_limit.ok_or_else(Failure::strange_answer)?;
+                let limit = self.key_limit.ok_or_else(Failure::invalid_response)?;
                 Ok(NoEntry::Disagrees { limit: count(limit) })
             }
-            _ => Err(Failure::strange_answer()),
+            _ => Err(Failure::invalid_response()),
         }
     }
 
     /// The first holder and the number of claims ahead.
     pub(super) fn ahead(self) -> Result<Ahead, Failure> {
-        let rank = self.rank.ok_or_else(Failure::strange_answer)?;
+        let rank = self.rank.ok_or_else(Failure::invalid_response)?;
         let holder = match self.holder {
             Some(holder) => Some(holder.party()?),
             None => self.pause.map(|left| Party::forgotten(micros(left))),
@@ -91,15 +91,15 @@ impl<H> Told<H> {
 }
 
 impl ToldLine {
-    /// The query was for up to `most` holders and `most` waiters.
-    pub(super) fn head(self, most: usize) -> Result<LineHead, Failure> {
+    /// The query was for up to `max` holders and `max` waiters.
+    pub(super) fn head(self, max: usize) -> Result<LineHead, Failure> {
         let parties = self.parties.unwrap_or_default().into_iter().map(Someone::party);
         let parties = parties.collect::<Result<Vec<_>, _>>()?;
         let (holders, waiters) = parties.into_iter().partition(|party| party.fence.is_some());
         let line = Line::new(holders, waiters);
         // If fewer claims were returned than requested, the rest have expired.
         let others = |all: usize, shown: &[Party]| {
-            if shown.len() < most { 0 } else { all.saturating_sub(shown.len()) }
+            if shown.len() < max { 0 } else { all.saturating_sub(shown.len()) }
         };
         let more_holders = others(self.holders, &line.holders);
         let more_waiters = others(self.waiters, &line.waiters);
@@ -112,7 +112,7 @@ impl Someone {
         // An invalid owner or note must not make the queue unusable.
         let note = |text: &str| Note::new(text).unwrap_or_default();
         let mut party = Party::new(count(self.units), count(self.key_limit));
-        party.claim = Some(uuid(&self.id).ok_or_else(Failure::strange_answer)?);
+        party.claim = Some(uuid(&self.id).ok_or_else(Failure::invalid_response)?);
         (party.owner, party.note) = (note(&self.owner), note(&self.note));
         party.fence = self.fence.map(fence).transpose()?;
         party.age = Some(micros(self.age));
@@ -122,7 +122,7 @@ impl Someone {
 }
 
 pub(super) fn fence(number: i64) -> Result<Fence, Failure> {
-    u64::try_from(number).map(Fence::new).map_err(|_| Failure::strange_answer())
+    u64::try_from(number).map(Fence::new).map_err(|_| Failure::invalid_response())
 }
 
 pub(super) fn micros(number: i64) -> Duration {
@@ -130,7 +130,7 @@ pub(super) fn micros(number: i64) -> Duration {
 }
 
 pub(super) fn get<'a, T: FromSql<'a>>(row: &'a Row, at: usize) -> Result<T, Failure> {
-    row.try_get(at).map_err(|_| Failure::strange_answer())
+    row.try_get(at).map_err(|_| Failure::invalid_response())
 }
 
 fn count(number: i64) -> u32 {
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     /// Generates a response with arbitrary values in its fields.
-    fn answer() -> impl Strategy<Value = String> {
+    fn response() -> impl Strategy<Value = String> {
         const TEXTS: [&str; 4] = ["outcome", "id", "owner", "note"];
         const NUMBERS: &str = "held rank lapses which pause fence age remaining units key_limit";
         let texts = vec![
@@ -194,11 +194,11 @@ mod tests {
         })]
 
         #[test]
-        fn any_answer_of_a_server_can_be_read(answer in answer()) {
-            if let Ok(told) = serde_json::from_str::<Told<i64>>(&answer) {
-                let _ = (told.refusal().is_ok(), told.ahead().is_ok());
+        fn any_answer_of_a_server_can_be_read(response in response()) {
+            if let Ok(told) = serde_json::from_str::<Told<i64>>(&response) {
+                let _ = (told.rejection().is_ok(), told.ahead().is_ok());
             }
-            if let Ok(someone) = serde_json::from_str::<Someone>(&answer) {
+            if let Ok(someone) = serde_json::from_str::<Someone>(&response) {
                 let _ = someone.party().is_ok();
             }
         }
