@@ -3,45 +3,51 @@
 use tokio::sync::oneshot;
 
 use super::failure::Failure;
-use super::wire::{OnDisk, Wire};
+use super::wire::{Durability, Wire};
 
 /// A command's priority, cost and durability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Manner {
+pub(super) struct CommandOptions {
     /// The command renews or releases a hold, so it runs before other commands.
-    pub(super) first: bool,
+    pub(super) urgent: bool,
     /// The command takes tens of microseconds.
-    pub(super) brief: bool,
-    pub(super) on_disk: OnDisk,
+    pub(super) short: bool,
+    pub(super) durability: Durability,
 }
 
-impl Manner {
-    pub(super) const BRIEF: Self = Self { first: false, brief: true, on_disk: OnDisk::Fences };
-    pub(super) const LONG: Self = Self { first: false, brief: false, on_disk: OnDisk::Fences };
-    pub(super) const LASTING: Self = Self { first: false, brief: false, on_disk: OnDisk::All };
-    pub(super) const RELEASE: Self = Self { first: true, brief: true, on_disk: OnDisk::Fences };
-    pub(super) const RENEWAL: Self = Self { first: true, brief: true, on_disk: OnDisk::Nothing };
-    pub(super) const LOOK: Self = Self { first: false, brief: true, on_disk: OnDisk::Nothing };
+impl CommandOptions {
+    pub(super) const SHORT: Self =
+        Self { urgent: false, short: true, durability: Durability::Fences };
+    pub(super) const LONG: Self =
+        Self { urgent: false, short: false, durability: Durability::Fences };
+    pub(super) const DURABLE: Self =
+        Self { urgent: false, short: false, durability: Durability::All };
+    pub(super) const RELEASE: Self =
+        Self { urgent: true, short: true, durability: Durability::Fences };
+    pub(super) const RENEWAL: Self =
+        Self { urgent: true, short: true, durability: Durability::Nothing };
+    pub(super) const NON_GRANTING: Self =
+        Self { urgent: false, short: true, durability: Durability::Nothing };
 
     /// A release must run even if its caller has given up. Other abandoned commands are skipped,
     /// including renewals: callers retry them, and a busy file must not run each one several times.
-    fn ends_a_hold(self) -> bool {
-        self.first && self.on_disk != OnDisk::Nothing
+    fn releases_a_hold(self) -> bool {
+        self.urgent && self.durability != Durability::Nothing
     }
 }
 
 /// Work that runs in a transaction and responds after the commit.
 pub(super) trait Command: Send {
-    fn manner(&self) -> Manner;
+    fn options(&self) -> CommandOptions;
     /// Whether the caller has given up and the command can be skipped.
     fn is_abandoned(&self) -> bool;
     /// Does the work. Called again if another command caused a rollback.
     fn run(&mut self, wire: &mut Wire, now: i64) -> Result<(), Failure>;
-    fn answer(self: Box<Self>, committed: Result<(), Failure>);
+    fn respond(self: Box<Self>, committed: Result<(), Failure>);
 }
 
 pub(super) struct ClosureCommand<F, T> {
-    pub(super) manner: Manner,
+    pub(super) options: CommandOptions,
     pub(super) work: F,
     pub(super) outcome: Option<T>,
     pub(super) reply: oneshot::Sender<Result<T, Failure>>,
@@ -52,12 +58,12 @@ where
     F: FnMut(&mut Wire, i64) -> Result<T, Failure> + Send,
     T: Send,
 {
-    fn manner(&self) -> Manner {
-        self.manner
+    fn options(&self) -> CommandOptions {
+        self.options
     }
 
     fn is_abandoned(&self) -> bool {
-        !self.manner.ends_a_hold() && self.reply.is_closed()
+        !self.options.releases_a_hold() && self.reply.is_closed()
     }
 
     fn run(&mut self, wire: &mut Wire, now: i64) -> Result<(), Failure> {
@@ -65,13 +71,13 @@ where
         Ok(())
     }
 
-    fn answer(self: Box<Self>, committed: Result<(), Failure>) {
-        let answer = match (committed, self.outcome) {
+    fn respond(self: Box<Self>, committed: Result<(), Failure>) {
+        let response = match (committed, self.outcome) {
             (Err(failure), _) => Err(failure),
             // Dropping `reply` signals that the command did not run.
             (Ok(()), None) => return,
             (Ok(()), Some(outcome)) => Ok(outcome),
         };
-        let _ = self.reply.send(answer);
+        let _ = self.reply.send(response);
     }
 }

@@ -9,52 +9,58 @@ use leasehold_store::findings::{Examination, Examine, Examined, Finding};
 use leasehold_system::files::{self, Facts};
 use leasehold_system::filesystem::{self, Filesystem};
 
-use super::command::Manner;
-use super::failure::REPAIR;
-use super::wire::{FileFacts, Wire};
-use super::{POLL, Sqlite, config};
+use super::command::CommandOptions;
+use super::failure::REPAIR_ADVICE;
+use super::wire::{FileStatus, Wire};
+use super::{POLL_INTERVAL, Sqlite, config};
 
 /// With less free space, the log may be unable to grow while a process is reading.
-const ROOM: u64 = 16 << 20;
-const LARGE: u64 = 256 << 20;
+const LOW_SPACE_BYTES: u64 = 16 << 20;
+const LARGE_FILE_BYTES: u64 = 256 << 20;
 
 #[async_trait]
 impl Examine for Sqlite {
     async fn examine(&self, _ttl: Duration) -> Result<Examination> {
         const ATTEMPT: &str = "check the store";
-        let facts = |wire: &mut Wire, _| {
-            wire.be_seen()?;
-            let told = wire.listen();
-            Ok((wire.facts()?, told))
+        let file_status = |wire: &mut Wire, _| {
+            wire.ensure_peer()?;
+            let is_listening = wire.listen();
+            Ok((wire.file_status()?, is_listening))
         };
-        let (facts, told) = self.run(Manner::LONG, ATTEMPT, None, facts).await?;
-        let exchange = || self.run(Manner::BRIEF, ATTEMPT, None, |_, _| Ok(None));
+        let (file_status, is_listening) =
+            self.run(CommandOptions::LONG, ATTEMPT, None, file_status).await?;
+        let exchange = || self.run(CommandOptions::SHORT, ATTEMPT, None, |_, _| Ok(None));
         let file = Examined::new(self.file.path.display().to_string()).measure(exchange).await?;
-        Ok(judge(&self.file.path, file, &facts, told))
+        Ok(evaluate(&self.file.path, file, &file_status, is_listening))
     }
 }
 
-fn judge(path: &Path, file: Examined, facts: &FileFacts, told: bool) -> Examination {
+fn evaluate(
+    path: &Path,
+    file: Examined,
+    file_status: &FileStatus,
+    is_listening: bool,
+) -> Examination {
     let mut found = Examination::default();
     found.servers.push(file);
-    found.add(judge_reach(config::path_of("sqlite:").is_ok_and(|default| default == path)));
-    found.add(judge_filesystem(filesystem::of(path).ok()));
-    found.add(judge_space(filesystem::free_space(path)));
-    found.findings.extend(judge_access(path));
-    found.findings.extend(judge_file(facts));
-    found.add(if told {
+    found.add(check_scope(config::path_of("sqlite:").is_ok_and(|default| default == path)));
+    found.add(check_filesystem(filesystem::of(path).ok()));
+    found.add(check_space(filesystem::free_space(path)));
+    found.findings.extend(check_access(path));
+    found.findings.extend(check_file(file_status));
+    found.add(if is_listening {
         Finding::fine("wake-ups", "Waiters are notified as soon as a lock is free.")
     } else {
-        let says = format!(
-            "Could not bind a socket next to the file (see the log), so waiters cannot be \
-             notified and poll every {POLL:?} instead. Locks are just as safe as with a socket."
+        let message = format!(
+            "Could not bind a socket next to the file (see the log), so waiters cannot be notified \
+             and poll every {POLL_INTERVAL:?} instead. Locks are just as safe as with a socket."
         );
-        Finding::note("wake-ups", says)
+        Finding::note("wake-ups", message)
     });
     found
 }
 
-fn judge_filesystem(filesystem: Option<Filesystem>) -> Finding {
+fn check_filesystem(filesystem: Option<Filesystem>) -> Finding {
     const LOCAL: &str = "a directory on a local disk, or a server-based store";
     match filesystem {
         None => Finding::unknown(
@@ -88,13 +94,13 @@ fn judge_filesystem(filesystem: Option<Filesystem>) -> Finding {
     }
 }
 
-fn judge_space(free: Option<u64>) -> Finding {
+fn check_space(free: Option<u64>) -> Finding {
     match free {
         None => Finding::unknown(
             "space",
             "The system does not report how much space is left for the file.",
         ),
-        Some(free) if free < ROOM => Finding::warning(
+        Some(free) if free < LOW_SPACE_BYTES => Finding::warning(
             "space",
             format!(
                 "The file's filesystem has {} KiB left. Once it is full, no locks can be acquired.",
@@ -109,19 +115,19 @@ fn judge_space(free: Option<u64>) -> Finding {
 }
 
 /// Checks whether other users can release or forge locks.
-fn judge_access(path: &Path) -> Vec<Finding> {
+fn check_access(path: &Path) -> Vec<Finding> {
     if !files::HAVE_MODES {
-        let says = "The access control lists on the file and its directory determine which users \
-                    can release or forge locks. leasehold does not read them, so check them with \
-                    `icacls`.";
-        return vec![Finding::unknown("access", says)];
+        let message = "The access control lists on the file and its directory determine which \
+                    users can release or forge locks. leasehold does not read them, so check them \
+                    with `icacls`.";
+        return vec![Finding::unknown("access", message)];
     }
     let mut found = Vec::new();
     let directory = path.parent().unwrap_or(Path::new("/"));
     let (Ok(file), Ok(parent)) = (Facts::at(path), Facts::at(directory)) else {
-        let says = "Could not read the permissions, so it is unknown which users can write to the \
-                    file.";
-        return vec![Finding::unknown("access", says)];
+        let message = "Could not read the permissions, so it is unknown which users can write to \
+                    the file.";
+        return vec![Finding::unknown("access", message)];
     };
     if file.users.are_everybody() {
         found.push(
@@ -146,54 +152,55 @@ fn judge_access(path: &Path) -> Vec<Finding> {
     }
     if found.is_empty() {
         let who = if file.users.are_a_group() { "its owner, its group" } else { "its owner" };
-        let says = format!("Only {who} and root can write to the file.");
-        found.push(Finding::fine("access", says));
+        let message = format!("Only {who} and root can write to the file.");
+        found.push(Finding::fine("access", message));
     }
     found
 }
 
-fn judge_reach(default: bool) -> Finding {
+fn check_scope(default: bool) -> Finding {
     const REACH: &str = "Locks only coordinate processes that use this file on this machine.";
     if default {
-        let says = format!(
+        let message = format!(
             "{REACH} This is the per-user default store. Other users, including root's cron jobs, \
              have their own files, so these locks do not block them."
         );
-        return Finding::note("reach", says)
+        return Finding::note("reach", message)
             .change("to share locks between users: --system, or the same --store for all of them");
     }
     Finding::note("reach", REACH)
 }
 
-fn judge_file(facts: &FileFacts) -> Vec<Finding> {
-    let mut found = vec![if facts.integrity == "ok" {
+fn check_file(file_status: &FileStatus) -> Vec<Finding> {
+    let mut found = vec![if file_status.integrity == "ok" {
         Finding::fine("integrity", "SQLite's quick check found no corruption.")
     } else {
         Finding::danger(
             "integrity",
-            format!("The file is corrupt: {}.", facts.integrity.escape_debug()),
+            format!("The file is corrupt: {}.", file_status.integrity.escape_debug()),
         )
-        .change(REPAIR)
+        .change(REPAIR_ADVICE)
     }];
-    found.push(if facts.journal == "wal" {
+    found.push(if file_status.journal == "wal" {
         Finding::fine(
             "durability",
             "The journal is in WAL mode, and fencing tokens are reserved by synced commits. A \
              power failure therefore stops every holder, and never makes a token go backward.",
         )
     } else {
-        let says = format!("The journal mode is {} instead of WAL.", facts.journal.escape_debug());
+        let message =
+            format!("The journal mode is {} instead of WAL.", file_status.journal.escape_debug());
         Finding::danger(
             "durability",
-            format!("{says} The mode was changed while the file was in use."),
+            format!("{message} The mode was changed while the file was in use."),
         )
         .change("PRAGMA journal_mode = WAL;")
     });
-    let size = facts.pages.saturating_mul(facts.page_size);
-    if size > LARGE {
-        let says = format!("The file is {} MiB, which slows down every lock.", size >> 20);
+    let size = file_status.pages.saturating_mul(file_status.page_size);
+    if size > LARGE_FILE_BYTES {
+        let message = format!("The file is {} MiB, which slows down every lock.", size >> 20);
         found.push(
-            Finding::note("size", says).change("sqlite3 FILE VACUUM   # while it is not in use"),
+            Finding::note("size", message).change("sqlite3 FILE VACUUM   # while it is not in use"),
         );
     }
     found
@@ -215,28 +222,29 @@ mod tests {
             (Some(Filesystem::Local("ext4".to_owned())), Fine),
             (None, Unknown),
         ] {
-            assert_eq!(judge_filesystem(filesystem).severity, severity);
+            assert_eq!(check_filesystem(filesystem).severity, severity);
         }
     }
 
     #[test]
     fn little_space_and_damage_are_seen() {
-        assert_eq!(judge_space(Some(ROOM - 1)).severity, Warning);
-        assert_eq!(judge_space(Some(ROOM)).severity, Fine);
-        assert_eq!(judge_space(None).severity, Unknown);
-        let good = FileFacts {
+        assert_eq!(check_space(Some(LOW_SPACE_BYTES - 1)).severity, Warning);
+        assert_eq!(check_space(Some(LOW_SPACE_BYTES)).severity, Fine);
+        assert_eq!(check_space(None).severity, Unknown);
+        let good = FileStatus {
             journal: "wal".to_owned(),
             integrity: "ok".to_owned(),
             pages: 10,
             page_size: 1024,
         };
-        let severities = |facts: &FileFacts| {
-            judge_file(facts).iter().map(|found| found.severity).collect::<Vec<_>>()
+        let severities = |file_status: &FileStatus| {
+            check_file(file_status).iter().map(|found| found.severity).collect::<Vec<_>>()
         };
         assert_eq!(severities(&good), [Fine, Fine]);
-        let damaged = FileFacts { integrity: "row 1 missing".to_owned(), ..good.clone() };
+        let damaged = FileStatus { integrity: "row 1 missing".to_owned(), ..good.clone() };
         assert_eq!(severities(&damaged), [Danger, Fine]);
-        let other = FileFacts { journal: "delete".to_owned(), pages: LARGE / 1024 + 1, ..good };
+        let other =
+            FileStatus { journal: "delete".to_owned(), pages: LARGE_FILE_BYTES / 1024 + 1, ..good };
         assert_eq!(severities(&other), [Fine, Danger, Note]);
     }
 }

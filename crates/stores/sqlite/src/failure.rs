@@ -8,9 +8,9 @@ use leasehold_store::error::ErrorKind;
 /// A failure that can be reported to every command of a batch.
 pub(super) type Failure = leasehold_store::failure::Failure;
 
-pub(super) const REPAIR: &str = "Do not delete it, because it records which jobs are done and \
-                                 which keys are held. Stop all processes that use it, and follow \
-                                 \"A damaged file\" on leasehold's SQLite page";
+pub(super) const REPAIR_ADVICE: &str = "Do not delete it, because it records which jobs are done \
+                                 and which keys are held. Stop all processes that use it, and \
+                                 follow \"A damaged file\" on leasehold's SQLite page";
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {

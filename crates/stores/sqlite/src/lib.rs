@@ -1,14 +1,14 @@
 #![doc = include_str!("../README.md")]
 
-mod beside;
+mod aux_files;
 mod boot;
 mod command;
 mod config;
+mod database_file;
 mod examine;
+mod executor;
 mod failure;
-mod keeper;
 mod peers;
-mod place;
 mod store;
 mod wake;
 mod watch;
@@ -37,11 +37,11 @@ use parking_lot::Mutex;
 
 // The `leasehold` crate's fencing token ledger is also a SQLite file, and needs the same checks.
 #[doc(hidden)]
-pub use self::beside::{FileIdentity, FilesInUse};
+pub use self::aux_files::{FileIdentity, FilesInUse};
 #[doc(hidden)]
-pub use self::keeper::refuse_fork;
+pub use self::database_file::{check_place, prepare_directory, refuse_share};
 #[doc(hidden)]
-pub use self::place::{check_place, prepare_directory, refuse_share};
+pub use self::executor::refuse_fork;
 use self::watch::PeerWatches;
 use self::writer::Writer;
 
@@ -80,7 +80,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A lock store in a SQLite file, shared by the processes on one machine.
 ///
@@ -113,7 +113,7 @@ struct LockFile {
     lifelines: Mutex<HashMap<SessionId, Weak<Lifeline>>>,
     sole: Mutex<SoleSessions>,
     /// Until then, single-claim sessions skip cleaning up after other processes.
-    tidy_until: Mutex<Moment>,
+    next_sweep_at: Mutex<Moment>,
 }
 
 impl LockFile {
@@ -126,7 +126,7 @@ impl LockFile {
             watches: PeerWatches::default(),
             lifelines: Mutex::default(),
             sole: Mutex::default(),
-            tidy_until: Mutex::new(Moment::ORIGIN),
+            next_sweep_at: Mutex::new(Moment::ORIGIN),
         }
     }
 
@@ -135,7 +135,7 @@ impl LockFile {
         self.mailbox.forget(claim);
     }
 
-    fn is_over(&self, session: &SessionId) -> bool {
+    fn is_session_dead(&self, session: &SessionId) -> bool {
         self.lifelines.lock().get(session).is_some_and(|lifeline| lifeline.strong_count() == 0)
     }
 }

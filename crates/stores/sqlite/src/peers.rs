@@ -22,13 +22,13 @@ use leasehold_store::random;
 use leasehold_system::Lifeline;
 use leasehold_system::peers::{Announcement, Folder, LOCK, PeerEnd, Seized};
 
-use super::beside::{self, FileIdentity};
+use super::aux_files::{self, FileIdentity};
+use super::database_file::DatabaseFile;
 use super::failure::{Failure, FailureExt as _};
-use super::place::DatabaseFile;
 use super::wake::WakeListener;
 
 /// Keeps opening a session fast.
-const SWEEP: usize = 32;
+const MAX_PEERS_PER_SWEEP: usize = 32;
 
 #[derive(Debug)]
 pub(super) struct Directory {
@@ -39,7 +39,7 @@ pub(super) struct Directory {
 
 impl Directory {
     pub(super) fn open(database: &DatabaseFile) -> Result<Arc<Self>, Failure> {
-        let path = beside::peers(&database.path);
+        let path = aux_files::peers(&database.path);
         match Folder::create(&path, database.users) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             made => made,
@@ -57,7 +57,7 @@ impl Directory {
     ///
     /// A layout 2 peer's name does not identify its files. Such a peer is accepted if the database
     /// `was_migrated` from that layout.
-    pub(super) fn refuse_strangers(
+    pub(super) fn reject_mismatched_peers(
         database: &DatabaseFile,
         was_migrated: impl Fn() -> Result<bool, Failure>,
     ) -> Result<(), Failure> {
@@ -68,8 +68,8 @@ impl Directory {
         for peer in directory.peers()?.iter().filter(|peer| !peer.ends_with(&known)) {
             // The peer may have just opened the file for the first time, which creates the log.
             let now = FileIdentity::at(&database.path).to_string();
-            let is_stranger = !peer.ends_with(&now) && directory.may_live(peer);
-            if is_stranger && (peer.contains('-') || !was_migrated()?) {
+            let is_mismatched = !peer.ends_with(&now) && directory.may_be_alive(peer);
+            if is_mismatched && (peer.contains('-') || !was_migrated()?) {
                 return Err(Failure::new(
                     ErrorKind::Unavailable,
                     format!(
@@ -86,12 +86,12 @@ impl Directory {
     }
 
     fn existing(database: &DatabaseFile) -> Result<Option<Self>, Failure> {
-        let path = beside::peers(&database.path);
+        let path = aux_files::peers(&database.path);
         let folder = match Folder::open(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened.map_err(|error| Failure::io("open the directory", &path, error))?,
         };
-        super::place::refuse_private_copy(&path)?;
+        super::database_file::reject_private_copy(&path)?;
         let is_private = folder
             .keep_out_others(database.users)
             .map_err(|error| Failure::io("inspect the directory", &path, error))?;
@@ -115,7 +115,7 @@ impl Directory {
 
     /// A peer's state can be unknown if, for example, this process has too many open files. A peer
     /// without a file is not counted as alive.
-    fn may_live(&self, peer: &str) -> bool {
+    fn may_be_alive(&self, peer: &str) -> bool {
         match self.folder.is_dead(peer) {
             Ok(is_dead) => !is_dead,
             Err(error) => error.kind() != io::ErrorKind::NotFound,
@@ -123,9 +123,9 @@ impl Directory {
     }
 
     /// Returns the file of any peer other than `own` that may be alive.
-    pub(super) fn find_living(&self, own: Option<&str>) -> Result<Option<PathBuf>, Failure> {
+    pub(super) fn find_live_peer(&self, own: Option<&str>) -> Result<Option<PathBuf>, Failure> {
         let mut others = self.peers()?.into_iter().filter(|peer| own != Some(peer.as_str()));
-        let living = others.find(|peer| self.may_live(peer));
+        let living = others.find(|peer| self.may_be_alive(peer));
         Ok(living.map(|peer| self.path.join(format!("{peer}{LOCK}"))))
     }
 
@@ -138,23 +138,23 @@ impl Directory {
 
     /// Returns `None` if the peer's file is gone. In that case, it either shut down cleanly and
     /// notified everyone concerned, or its state is unknown.
-    pub(super) fn end_of(&self, peer: &str) -> Option<PeerEnd> {
+    pub(super) fn exit_handle(&self, peer: &str) -> Option<PeerEnd> {
         self.folder.end_of(peer)
     }
 
     /// Returns dead peers whose files still exist. Other processes may see them as alive until the
     /// result is dropped.
-    pub(super) fn dead(&self) -> Vec<Dead> {
+    pub(super) fn dead(&self) -> Vec<DeadPeer> {
         let mut peers = self.peers().unwrap_or_default();
-        if peers.len() > SWEEP {
+        if peers.len() > MAX_PEERS_PER_SWEEP {
             // Start at a random peer, so that every peer is eventually checked.
             let start = random::below(peers.len());
             peers.rotate_left(start);
         }
         peers
             .into_iter()
-            .take(SWEEP)
-            .filter_map(|peer| Some(Dead { _seized: self.folder.seize(&peer)?, peer }))
+            .take(MAX_PEERS_PER_SWEEP)
+            .filter_map(|peer| Some(DeadPeer { _seized: self.folder.seize(&peer)?, peer }))
             .collect()
     }
 
@@ -169,7 +169,7 @@ impl Directory {
 }
 
 #[derive(Debug)]
-pub(super) struct Dead {
+pub(super) struct DeadPeer {
     pub(super) peer: String,
     _seized: Seized,
 }
@@ -207,8 +207,8 @@ impl OwnPeer {
         &self.name
     }
 
-    pub(super) fn fits(&self, place: &DatabaseFile) -> bool {
-        self.directory.identity == place.identity
+    pub(super) fn fits(&self, database: &DatabaseFile) -> bool {
+        self.directory.identity == database.identity
     }
 
     /// Other processes see this handle as alive while any copy of this descriptor is open.

@@ -31,8 +31,8 @@ fn an_unlocked_file_is_a_dead_peer_and_a_missing_file_is_not() {
     std::fs::write(directory.path.join("00ff.lock"), "").unwrap();
     assert!(directory.is_dead("00ff"));
     assert!(!directory.is_dead("00fe"));
-    assert!(directory.end_of("00ff").unwrap().has_come());
-    assert!(directory.end_of("00fe").is_none());
+    assert!(directory.exit_handle("00ff").unwrap().has_come());
+    assert!(directory.exit_handle("00fe").is_none());
 
     let dead = directory.dead();
     assert_eq!(dead.len(), 1);
@@ -47,19 +47,20 @@ fn an_unlocked_file_is_a_dead_peer_and_a_missing_file_is_not() {
 fn the_dead_behind_a_crowd_of_the_living_are_swept_as_well() {
     let root = tempfile::tempdir().unwrap();
     let directory = directory(root.path());
-    let _living: Vec<_> = (0..=SWEEP).map(|_| OwnPeer::new(&directory).unwrap()).collect();
+    let _living: Vec<_> =
+        (0..=MAX_PEERS_PER_SWEEP).map(|_| OwnPeer::new(&directory).unwrap()).collect();
     // Create more files than one sweep checks. The system may list them in any order.
-    for number in 0..SWEEP {
+    for number in 0..MAX_PEERS_PER_SWEEP {
         std::fs::write(directory.path.join(format!("dead{number}.lock")), "").unwrap();
     }
     let (mut swept, mut looks) = (0, 0);
-    while swept < SWEEP {
+    while swept < MAX_PEERS_PER_SWEEP {
         for dead in directory.dead() {
             directory.remove(&dead.peer);
             swept += 1;
         }
         looks += 1;
-        assert!(looks < 10_000, "{swept} of {SWEEP} were found");
+        assert!(looks < 10_000, "{swept} of {MAX_PEERS_PER_SWEEP} were found");
     }
 }
 

@@ -16,60 +16,62 @@ use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 use leasehold_system::Lifeline;
 
-use super::command::Manner;
+use super::command::CommandOptions;
 use super::failure::{Failure, FailureExt as _};
 use super::peers::Directory;
-use super::wire::operations::{Entered, Refusal};
-use super::wire::{OnDisk, Wire};
-use super::{GUARANTEES, POLL, Sqlite};
+use super::wire::operations::{Entered, Rejection};
+use super::wire::{Durability, Wire};
+use super::{GUARANTEES, POLL_INTERVAL, Sqlite};
 
 /// How old a session must be before it binds a socket for messages about its holds.
-const SETTLED: Duration = Duration::from_millis(100);
+const LISTEN_DELAY: Duration = Duration::from_millis(100);
 
-const RECHECK: Duration = Duration::from_secs(1);
-const SELDOM: Duration = Duration::from_secs(10);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
+const SLOW_RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How often a single-claim session is opened the regular way, which also cleans up after dead
 /// processes but is too slow for the caller's thread.
-const TIDY: Duration = Duration::from_secs(1);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-const FEW: usize = 8;
+const MAX_INLINE_CLAIMS: usize = 8;
 
 const ENTER: &str = "request the lock on";
 
 /// The first waiter rechecks in case a wake-up was lost. Only it watches the holders, and every
 /// other waiter watches the claim ahead. Those can recheck rarely, so the load barely grows with
 /// the number of waiters.
-const fn longest_wait(is_first: bool, told: bool) -> Duration {
-    match (is_first, told) {
-        (true, false) => POLL,
-        (false, true) => SELDOM,
-        _ => RECHECK,
+const fn max_recheck_interval(is_first: bool, is_listening: bool) -> Duration {
+    match (is_first, is_listening) {
+        (true, false) => POLL_INTERVAL,
+        (false, true) => SLOW_RECHECK_INTERVAL,
+        _ => RECHECK_INTERVAL,
     }
 }
 
 impl Sqlite {
     pub(super) async fn run<T: Send + 'static>(
         &self,
-        manner: Manner,
+        options: CommandOptions,
         attempt: &'static str,
         key: Option<&Key>,
         work: impl FnMut(&mut Wire, i64) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T> {
-        let answer = self.file.writer.send(manner, work).await;
-        answer.map_err(|failure| failure.during(attempt, self, key))
+        let response = self.file.writer.send(options, work).await;
+        response.map_err(|failure| failure.during(attempt, self, key))
     }
 
-    fn no_entry(&self, claim: &Claim, refusal: Refusal) -> Error {
-        let (kind, detail) = match refusal {
-            Refusal::Disagrees { limit } => return Error::disagrees(claim, limit).at(self),
-            Refusal::NoSession => (ErrorKind::SessionEnded, "the session expired. Open a new one"),
-            Refusal::NoClaim => return Error::no_entry(claim, NoEntry::NoClaim).at(self),
-            Refusal::NotYours => (
+    fn rejection_error(&self, claim: &Claim, rejection: Rejection) -> Error {
+        let (kind, detail) = match rejection {
+            Rejection::Disagrees { limit } => return Error::disagrees(claim, limit).at(self),
+            Rejection::NoSession => {
+                (ErrorKind::SessionEnded, "the session expired. Open a new one")
+            }
+            Rejection::NoClaim => return Error::no_entry(claim, NoEntry::NoClaim).at(self),
+            Rejection::OtherSession => (
                 ErrorKind::Invalid,
                 "another session has a request with this id. Generate a new id",
             ),
-            Refusal::NoFences => {
+            Rejection::NoFences => {
                 (ErrorKind::Unavailable, "no fencing tokens are reserved. Try again")
             }
         };
@@ -78,43 +80,50 @@ impl Sqlite {
 
     /// Requests a lock, and also returns whether this handle will get wake-ups for it. With
     /// `terms`, the same transaction opens the session.
-    async fn ask_line(
+    async fn request_entry(
         &self,
         session: &SessionId,
         claim: &Claim,
         enter: Enter,
-        on_disk: OnDisk,
+        durability: Durability,
         terms: Option<Terms>,
-    ) -> Result<Result<(Entered, bool, Arc<Directory>), Refusal>> {
-        let (id, asked) = (session.clone(), claim.clone());
+    ) -> Result<Result<(Entered, bool, Arc<Directory>), Rejection>> {
+        let (id, requested) = (session.clone(), claim.clone());
         let work = move |wire: &mut Wire, now| {
             let entered = match &terms {
-                Some(terms) => wire.enter_sole(now, &id, terms, &asked, enter)?,
-                None => wire.enter(now, &id, &asked, enter)?,
+                Some(terms) => wire.enter_sole(now, &id, terms, &requested, enter)?,
+                None => wire.enter(now, &id, &requested, enter)?,
             };
             let waits = entered.as_ref().is_ok_and(|it| matches!(it.place, Place::Waiting(_)));
             // Listen before the commit makes the claim visible, so that no wake-up is missed.
-            let told = waits && wire.part.has(&id) && wire.listen();
-            Ok(entered.map(|entered| (entered, told, Arc::clone(&wire.directory))))
+            let is_listening = waits && wire.state.has(&id) && wire.listen();
+            Ok(entered.map(|entered| (entered, is_listening, Arc::clone(&wire.directory))))
         };
-        self.run(Manner { on_disk, ..Manner::BRIEF }, ENTER, Some(&claim.key), work).await
+        self.run(
+            CommandOptions { durability, ..CommandOptions::SHORT },
+            ENTER,
+            Some(&claim.key),
+            work,
+        )
+        .await
     }
 
-    async fn enter_line(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+    async fn enter_queue(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         let terms = self.file.sole.lock().begin(session, claim.id);
         let begins = terms.is_some();
-        let on_disk = if enter == Enter::Try || begins { OnDisk::Fences } else { OnDisk::Nothing };
-        let mut entered = self.ask_line(session, claim, enter, on_disk, terms).await?;
+        let durability =
+            if enter == Enter::Try || begins { Durability::Fences } else { Durability::Nothing };
+        let mut entered = self.request_entry(session, claim, enter, durability, terms).await?;
         if begins && matches!(entered, Ok((Entered { place: Place::Refused(_), .. }, ..))) {
             self.file.sole.lock().ended(session);
         }
-        if matches!(entered, Err(Refusal::NoFences)) {
-            entered = self.ask_line(session, claim, enter, OnDisk::Fences, None).await?;
+        if matches!(entered, Err(Rejection::NoFences)) {
+            entered = self.request_entry(session, claim, enter, Durability::Fences, None).await?;
         }
-        let (mut entered, told, directory) =
-            entered.map_err(|refusal| self.no_entry(claim, refusal))?;
+        let (mut entered, is_listening, directory) =
+            entered.map_err(|rejection| self.rejection_error(claim, rejection))?;
         if let Place::Waiting(waiting) = &mut entered.place {
-            let longest = longest_wait(waiting.ahead.rank == Some(0), told);
+            let longest = max_recheck_interval(waiting.ahead.rank == Some(0), is_listening);
             waiting.recheck = waiting.recheck.min(longest);
             let mailbox = &self.file.mailbox;
             self.file.watches.watch(claim.id, entered.watch, &directory, mailbox);
@@ -134,15 +143,15 @@ impl Store for Sqlite {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         let session = SessionId::new(&random::token()?);
         let (id, terms) = (session.clone(), terms.clone());
-        let work = move |wire: &mut Wire, now| match wire.be_seen() {
+        let work = move |wire: &mut Wire, now| match wire.ensure_peer() {
             Ok(peer) => {
                 wire.open_session(now, &id, &terms, &peer)?;
-                Ok(Ok(wire.part.lifeline()))
+                Ok(Ok(wire.state.lifeline()))
             }
             // Nothing was written, so the transaction's other commands can continue.
             Err(failure) => Ok(Err(failure)),
         };
-        let opened = self.run(Manner::LONG, attempt, None, work).await?;
+        let opened = self.run(CommandOptions::LONG, attempt, None, work).await?;
         let lifeline = opened.map_err(|failure| failure.during(attempt, self, None))?;
         self.file.lifelines.lock().insert(session.clone(), lifeline);
         self.file.mailbox.expect_session(&session);
@@ -151,8 +160,8 @@ impl Store for Sqlite {
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
         let now = clock::now();
-        if !terms.detached || *self.file.tidy_until.lock() <= now {
-            *self.file.tidy_until.lock() = now + TIDY;
+        if !terms.detached || *self.file.next_sweep_at.lock() <= now {
+            *self.file.next_sweep_at.lock() = now + SWEEP_INTERVAL;
             return self.open(terms).await;
         }
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
@@ -163,22 +172,23 @@ impl Store for Sqlite {
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         // Another request may be opening the new file, which would block this renewal.
-        if self.file.is_over(session) {
+        if self.file.is_session_dead(session) {
             return Ok(Renewed::Ended);
         }
         let (id, roll) = (session.clone(), roll.to_vec());
-        let manner = Manner { brief: roll.len() <= FEW, ..Manner::RENEWAL };
+        let options =
+            CommandOptions { short: roll.len() <= MAX_INLINE_CLAIMS, ..CommandOptions::RENEWAL };
         let work = move |wire: &mut Wire, now| wire.renew(now, &id, &roll);
-        let renewed = self.run(manner, "renew the session", None, work).await;
+        let renewed = self.run(options, "renew the session", None, work).await;
         // If files were removed or replaced, others may acquire this session's locks. Report the
         // loss even if the file still has the session or cannot be reopened.
-        if self.file.is_over(session) { Ok(Renewed::Ended) } else { renewed }
+        if self.file.is_session_dead(session) { Ok(Renewed::Ended) } else { renewed }
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (id, waiter) = (session.clone(), claim.clone());
         let work = move |wire: &mut Wire, now| wire.shorten(now, &id, &waiter);
-        self.run(Manner::LOOK, "wait for", Some(&claim.key), work).await
+        self.run(CommandOptions::NON_GRANTING, "wait for", Some(&claim.key), work).await
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
@@ -187,8 +197,13 @@ impl Store for Sqlite {
         }
         let id = session.clone();
         let work = move |wire: &mut Wire, now| wire.end_session(now, &id);
-        self.run(Manner { brief: false, ..Manner::RELEASE }, "close the session", None, work)
-            .await?;
+        self.run(
+            CommandOptions { short: false, ..CommandOptions::RELEASE },
+            "close the session",
+            None,
+            work,
+        )
+        .await?;
         self.file.lifelines.lock().remove(session);
         self.file.mailbox.forget_session(session);
         Ok(())
@@ -196,7 +211,7 @@ impl Store for Sqlite {
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         self.file.mailbox.expect(claim.id);
-        let place = self.enter_line(session, claim, enter).await;
+        let place = self.enter_queue(session, claim, enter).await;
         if !matches!(place, Ok(Place::Waiting(_))) {
             self.file.forget(claim.id);
         }
@@ -204,11 +219,12 @@ impl Store for Sqlite {
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
-        let (id, asked) = (session.clone(), claims.to_vec());
-        let manner = Manner { brief: claims.len() <= FEW, ..Manner::BRIEF };
-        let work = move |wire: &mut Wire, now| wire.enter_all(now, &id, &asked);
-        let entered = self.run(manner, "request several locks", None, work).await?;
-        entered.map_err(|(at, refusal)| self.no_entry(&claims[at], refusal))
+        let (id, requested) = (session.clone(), claims.to_vec());
+        let options =
+            CommandOptions { short: claims.len() <= MAX_INLINE_CLAIMS, ..CommandOptions::SHORT };
+        let work = move |wire: &mut Wire, now| wire.enter_all(now, &id, &requested);
+        let entered = self.run(options, "request several locks", None, work).await?;
+        entered.map_err(|(at, rejection)| self.rejection_error(&claims[at], rejection))
     }
 
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
@@ -217,9 +233,9 @@ impl Store for Sqlite {
 
     async fn disturbed(&self, session: &SessionId) {
         // A short-lived program needs no socket, because it exits before its claim can be revoked.
-        tokio::time::sleep(SETTLED).await;
+        tokio::time::sleep(LISTEN_DELAY).await;
         // Without a socket, the next renewal reports a revoked hold.
-        let _ = self.file.writer.send(Manner::LONG, |wire, _| Ok(wire.listen())).await;
+        let _ = self.file.writer.send(CommandOptions::LONG, |wire, _| Ok(wire.listen())).await;
         self.file.mailbox.disturbed(session).await;
     }
 
@@ -239,7 +255,7 @@ impl Store for Sqlite {
         let work = move |wire: &mut Wire, now| {
             if is_sole { wire.leave_sole(now, &id, &left) } else { wire.leave(now, &id, &left) }
         };
-        let left = self.run(Manner::RELEASE, "release", Some(&claim.key), work).await?;
+        let left = self.run(CommandOptions::RELEASE, "release", Some(&claim.key), work).await?;
         if is_sole {
             self.file.sole.lock().ended(session);
         }
@@ -249,7 +265,7 @@ impl Store for Sqlite {
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (id, amended) = (session.clone(), claim.clone());
         let work = move |wire: &mut Wire, now| wire.amend(now, &id, &amended);
-        self.run(Manner::BRIEF, "modify the hold on", Some(&claim.key), work).await
+        self.run(CommandOptions::SHORT, "modify the hold on", Some(&claim.key), work).await
     }
 
     async fn reserve(
@@ -260,7 +276,7 @@ impl Store for Sqlite {
     ) -> Result<Option<Fences>> {
         let (id, held) = (session.clone(), claim.clone());
         let work = move |wire: &mut Wire, now| wire.reserve(now, &id, &held, count);
-        self.run(Manner::BRIEF, "reserve fencing tokens for", Some(&claim.key), work).await
+        self.run(CommandOptions::SHORT, "reserve fencing tokens for", Some(&claim.key), work).await
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
@@ -268,7 +284,7 @@ impl Store for Sqlite {
         let work = move |wire: &mut Wire, now| {
             Ok(Reading { written: wire.read(now, &name)?, at: Some(clock::wall()) })
         };
-        self.run(Manner::LOOK, "read the record of", Some(key), work).await
+        self.run(CommandOptions::NON_GRANTING, "read the record of", Some(key), work).await
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
@@ -279,14 +295,14 @@ impl Store for Sqlite {
                 let work = move |wire: &mut Wire, now| {
                     wire.write(now, clock::wall(), &name, Provided::Unchanged(version), &record)
                 };
-                self.run(Manner::BRIEF, ATTEMPT, Some(key), work).await
+                self.run(CommandOptions::SHORT, ATTEMPT, Some(key), work).await
             }
             Provided::Held(session, claim) => {
                 let (id, claim) = (session.clone(), claim.clone());
                 let work = move |wire: &mut Wire, now| {
                     wire.write(now, clock::wall(), &name, Provided::Held(&id, &claim), &record)
                 };
-                self.run(Manner::LASTING, ATTEMPT, Some(key), work).await
+                self.run(CommandOptions::DURABLE, ATTEMPT, Some(key), work).await
             }
         }
     }
@@ -294,54 +310,72 @@ impl Store for Sqlite {
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
         let (name, order) = (key.clone(), order.clone());
         let work = move |wire: &mut Wire, now| wire.take(now, clock::wall(), &name, &order);
-        self.run(Manner::BRIEF, "take permits from", Some(key), work).await
+        self.run(CommandOptions::SHORT, "take permits from", Some(key), work).await
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let prefix = prefix.to_owned();
         let work = move |wire: &mut Wire, now| wire.records(now, &prefix);
-        self.run(Manner { brief: false, ..Manner::LOOK }, "list the records", None, work).await
+        self.run(
+            CommandOptions { short: false, ..CommandOptions::NON_GRANTING },
+            "list the records",
+            None,
+            work,
+        )
+        .await
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         let (name, id) = (key.clone(), *claim);
         let work = move |wire: &mut Wire, now| wire.revoke(now, &name, &id);
-        self.run(Manner::LONG, "break the lock on", Some(key), work).await
+        self.run(CommandOptions::LONG, "break the lock on", Some(key), work).await
     }
 
     async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         let (name, id) = (key.clone(), *claim);
         let work = move |wire: &mut Wire, now| wire.revoke_waiter(now, &name, &id);
-        self.run(Manner::LONG, "remove a waiter for", Some(key), work).await
+        self.run(CommandOptions::LONG, "remove a waiter for", Some(key), work).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         let name = key.clone();
         let work = move |wire: &mut Wire, now| wire.inspect(now, &name);
-        self.run(Manner::LONG, "inspect", Some(key), work).await
+        self.run(CommandOptions::LONG, "inspect", Some(key), work).await
     }
 
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+    async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
         let name = key.clone();
-        let work = move |wire: &mut Wire, now| wire.head(now, &name, most);
-        self.run(Manner::LONG, "inspect", Some(key), work).await
+        let work = move |wire: &mut Wire, now| wire.head(now, &name, max);
+        self.run(CommandOptions::LONG, "inspect", Some(key), work).await
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let name = key.clone();
         let work = move |wire: &mut Wire, _: i64| wire.is_awaited(&name);
-        self.run(Manner::LOOK, "inspect", Some(key), work).await
+        self.run(CommandOptions::NON_GRANTING, "inspect", Some(key), work).await
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
         let work = move |wire: &mut Wire, now| wire.keys(now, &prefix, false);
-        self.run(Manner { brief: false, ..Manner::LOOK }, "list the keys", None, work).await
+        self.run(
+            CommandOptions { short: false, ..CommandOptions::NON_GRANTING },
+            "list the keys",
+            None,
+            work,
+        )
+        .await
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
         let work = move |wire: &mut Wire, now| wire.keys(now, &prefix, true);
-        self.run(Manner { brief: false, ..Manner::LOOK }, "list the keys", None, work).await
+        self.run(
+            CommandOptions { short: false, ..CommandOptions::NON_GRANTING },
+            "list the keys",
+            None,
+            work,
+        )
+        .await
     }
 }

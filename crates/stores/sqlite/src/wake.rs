@@ -43,14 +43,14 @@ impl WakeMessage {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Letter {
+pub(super) struct OutgoingWake {
     pub(super) peer: String,
-    pub(super) news: WakeMessage,
+    pub(super) message: WakeMessage,
 }
 
-impl Letter {
+impl OutgoingWake {
     pub(super) fn is_about(&self, id: ClaimId) -> bool {
-        match self.news {
+        match self.message {
             WakeMessage::Granted(claim, _) | WakeMessage::Moved(claim) => claim == id,
             WakeMessage::Disturbed(_) => false,
         }
@@ -59,18 +59,18 @@ impl Letter {
 
 /// Call this after the commit. `own` is this handle's peer name.
 pub(super) fn send(
-    letters: Vec<Letter>,
+    wakes: Vec<OutgoingWake>,
     own: Option<&str>,
     address: impl Fn(&str) -> PathBuf,
     mailbox: &Mailbox,
 ) {
     // Send one datagram per peer, because the kernel only queues a few per receiver.
     let mut others: BTreeMap<String, Vec<WakeMessage>> = BTreeMap::new();
-    for letter in letters {
-        if own == Some(letter.peer.as_str()) {
-            letter.news.deliver(mailbox);
+    for outgoing in wakes {
+        if own == Some(outgoing.peer.as_str()) {
+            outgoing.message.deliver(mailbox);
         } else {
-            others.entry(letter.peer).or_default().push(letter.news);
+            others.entry(outgoing.peer).or_default().push(outgoing.message);
         }
     }
     if others.is_empty() {
@@ -79,26 +79,26 @@ pub(super) fn send(
     let Ok(sender) = Sender::new() else {
         return;
     };
-    for (peer, news) in others {
+    for (peer, messages) in others {
         // This fails if the peer is not listening, in which case any waiters it has are polling.
-        let _ = sender.send(encode(&news).as_bytes(), &address(&peer));
+        let _ = sender.send(encode(&messages).as_bytes(), &address(&peer));
     }
 }
 
 /// Exceeds both a datagram's size and a FIFO's capacity.
-const BUFFER: usize = 64 * 1024;
+const READ_BUFFER_SIZE: usize = 64 * 1024;
 
 /// Replaces messages that do not fit in a datagram. It does not parse, so it wakes every waiter.
-const EVERYTHING: &str = "look at everything again";
+const WAKE_ALL: &str = "look at everything again";
 
-fn encode(news: &[WakeMessage]) -> String {
+fn encode(messages: &[WakeMessage]) -> String {
     let line = |message: &WakeMessage| match message {
         WakeMessage::Granted(claim, fence) => format!("granted {} {fence}\n", claim.to_hex()),
         WakeMessage::Moved(claim) => format!("moved {}\n", claim.to_hex()),
         WakeMessage::Disturbed(session) => format!("disturbed {}\n", session.as_str()),
     };
-    let text: String = news.iter().map(line).collect();
-    if text.len() > LONGEST { EVERYTHING.to_owned() } else { text }
+    let text: String = messages.iter().map(line).collect();
+    if text.len() > LONGEST { WAKE_ALL.to_owned() } else { text }
 }
 
 /// Returns `None` if any message in the datagram is invalid.
@@ -143,13 +143,13 @@ impl Drop for WakeListener {
         // The thread checks the flag after each message. If this send fails because the queue is
         // full, a queued message wakes the thread instead.
         if let Ok(sender) = Sender::new() {
-            let _ = sender.send(EVERYTHING.as_bytes(), &self.address);
+            let _ = sender.send(WAKE_ALL.as_bytes(), &self.address);
         }
     }
 }
 
 fn listen(mut receiver: Receiver, ended: &AtomicBool, mailbox: &Mailbox) {
-    let mut buffer = vec![0; BUFFER];
+    let mut buffer = vec![0; READ_BUFFER_SIZE];
     loop {
         let read = receiver.receive(&mut buffer);
         if ended.load(Ordering::Acquire) {
@@ -157,8 +157,8 @@ fn listen(mut receiver: Receiver, ended: &AtomicBool, mailbox: &Mailbox) {
         }
         match read {
             Ok(length) => match decode(&buffer[..length]) {
-                Some(news) if IS_PRIVATE => news.iter().for_each(|it| it.deliver(mailbox)),
-                Some(news) => news.iter().for_each(|it| it.as_hint().deliver(mailbox)),
+                Some(messages) if IS_PRIVATE => messages.iter().for_each(|it| it.deliver(mailbox)),
+                Some(messages) => messages.iter().for_each(|it| it.as_hint().deliver(mailbox)),
                 // Something changed, even if only a newer version can parse the message.
                 None => mailbox.tell_all(),
             },
@@ -182,20 +182,20 @@ mod tests {
 
     #[test]
     fn messages_round_trip_and_the_cut_ones_mean_look_again() {
-        let news = [
+        let messages = [
             WakeMessage::Granted(claim(1), Fence::new(u64::MAX)),
             WakeMessage::Moved(claim(2)),
             WakeMessage::Disturbed(SessionId::new("séance")),
             WakeMessage::Disturbed(SessionId::new("")),
         ];
-        let datagram = encode(&news);
-        assert_eq!(decode(datagram.as_bytes()).unwrap(), news);
+        let datagram = encode(&messages);
+        assert_eq!(decode(datagram.as_bytes()).unwrap(), messages);
         assert_eq!(decode(&datagram.as_bytes()[..datagram.len() - 1]), None);
-        assert_eq!(decode(EVERYTHING.as_bytes()), None);
+        assert_eq!(decode(WAKE_ALL.as_bytes()), None);
         assert_eq!(decode(&[200, 1, 2]), None);
         assert_eq!(decode(b"moved\n"), None);
         let crowd = vec![WakeMessage::Moved(claim(3)); 10_000];
-        assert_eq!(encode(&crowd), EVERYTHING);
+        assert_eq!(encode(&crowd), WAKE_ALL);
     }
 
     #[cfg(unix)]
@@ -211,7 +211,7 @@ mod tests {
         let granted = WakeMessage::Granted(claim(1), Fence::new(7));
         sender.send(encode(&[granted]).as_bytes(), &address).unwrap();
         assert_eq!(mailbox.told(claim(1)).await, Some(Place::Held(Fence::new(7))));
-        sender.send(EVERYTHING.as_bytes(), &address).unwrap();
+        sender.send(WAKE_ALL.as_bytes(), &address).unwrap();
         assert_eq!(mailbox.told(claim(2)).await, None);
         drop(listener);
         // The thread drops the mailbox when it exits.

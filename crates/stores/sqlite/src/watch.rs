@@ -12,15 +12,15 @@ use leasehold_store::mailbox::Mailbox;
 use leasehold_system::peers::{PeerEnd, Stop};
 use parking_lot::Mutex;
 
-use super::keeper::refuse_fork;
+use super::executor::refuse_fork;
 use super::peers::Directory;
 
 /// Waiters for additional processes fall back to periodic checks.
-const MOST: usize = 64;
+const MAX_WATCHED_PEERS: usize = 64;
 
 /// Used for a process that does not signal its exit, because it just started, runs an older
 /// release, or its guardian is still killing its command. Only Linux has such signals.
-const PAUSES: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
+const POLL_BACKOFF: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
 
 /// The claims waiting for each process to exit.
 type Waiting = Arc<Mutex<HashMap<String, HashSet<ClaimId>>>>;
@@ -46,10 +46,10 @@ impl PeerWatches {
                 claims.insert(claim);
                 continue;
             }
-            if waiting.len() >= MOST {
+            if waiting.len() >= MAX_WATCHED_PEERS {
                 continue;
             }
-            let Some(end) = directory.end_of(&peer) else {
+            let Some(end) = directory.exit_handle(&peer) else {
                 continue;
             };
             waiting.insert(peer.clone(), HashSet::from([claim]));
@@ -100,20 +100,20 @@ struct PeerWatch {
 
 impl PeerWatch {
     fn run(self) -> HashSet<ClaimId> {
-        let mut pause = PAUSES.0;
+        let mut pause = POLL_BACKOFF.0;
         loop {
             let sign = self.end.sign();
             if self.end.has_come() {
                 return self.waiting.lock().remove(&self.peer).unwrap_or_default();
             }
-            let may_go_on = self.stop.wait(sign.as_ref(), pause);
+            let should_continue = self.stop.wait(sign.as_ref(), pause);
             let mut waiting = self.waiting.lock();
             let is_needless = waiting.get(&self.peer).is_none_or(HashSet::is_empty);
-            if is_needless || !may_go_on {
+            if is_needless || !should_continue {
                 waiting.remove(&self.peer);
                 return HashSet::new();
             }
-            pause = if sign.is_some() { PAUSES.0 } else { (pause * 2).min(PAUSES.1) };
+            pause = if sign.is_some() { POLL_BACKOFF.0 } else { (pause * 2).min(POLL_BACKOFF.1) };
         }
     }
 }
@@ -123,8 +123,8 @@ mod tests {
     use leasehold_system::{BACKEND, Backend};
 
     use super::*;
+    use crate::database_file::DatabaseFile;
     use crate::peers::OwnPeer;
-    use crate::place::DatabaseFile;
 
     #[tokio::test]
     async fn the_end_of_a_peer_is_told_to_the_waiting_claim() {
@@ -144,7 +144,7 @@ mod tests {
             peer.listen(&Arc::default()).unwrap();
         }
         let has_sign = listens && BACKEND == Backend::Linux;
-        assert_eq!(directory.end_of(peer.name()).unwrap().sign().is_some(), has_sign);
+        assert_eq!(directory.exit_handle(peer.name()).unwrap().sign().is_some(), has_sign);
         for claim in [first, second, gone] {
             mailbox.expect(claim);
             watches.watch(claim, vec![peer.name().to_owned()], &directory, &mailbox);

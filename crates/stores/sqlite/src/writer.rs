@@ -5,7 +5,7 @@
 //! microseconds, with two exceptions. The kernel may stall a write if the disk is overloaded, and
 //! SQLite syncs the first commit to a new log. The checkpoint normally makes that commit, but a
 //! command can beat it by microseconds. At most one call per second pays for a slow disk
-//! ([`SLOW`]).
+//! ([`SLOW_DISK_THRESHOLD`]).
 //!
 //! **All other commands** run on the handle's worker thread: long ones, those that must be synced,
 //! and those that find the file busy. If they arrive faster than the thread can commit, several
@@ -26,73 +26,73 @@ use leasehold_system::thread::waits;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
-use super::command::{ClosureCommand, Command, Manner};
+use super::command::{ClosureCommand, Command, CommandOptions};
+use super::executor::{BatchResult, Executor, MIN_CHECKPOINT_INTERVAL, refuse_fork};
 use super::failure::Failure;
-use super::keeper::{Done, Keeper, REST, refuse_fork};
 use super::wire::Wire;
 
 /// A transaction blocks other processes while it runs.
-const BATCH: usize = 64;
+const MAX_BATCH_SIZE: usize = 64;
 
 /// If a transaction on the caller's thread blocks and takes longer than this, all commands use the
 /// worker thread for the next second.
-const SLOW: Duration = Duration::from_millis(5);
-const SLOW_FOR: Duration = Duration::from_secs(1);
+const SLOW_DISK_THRESHOLD: Duration = Duration::from_millis(5);
+const SLOW_DISK_PERIOD: Duration = Duration::from_secs(1);
 
 /// A busy program may never become idle. The checkpoint syncs the whole log and blocks all
 /// commands, including renewals. After a second of commits, that takes 0.4 s, or several seconds on
 /// a busy disk.
-const LOG_WAITS: Duration = Duration::from_millis(100);
+const MAX_CHECKPOINT_DELAY: Duration = Duration::from_millis(100);
 
 /// Runs commands against the file. The worker thread starts on demand. When this is dropped, the
 /// thread finishes the queued commands and exits.
 pub(super) struct Writer {
     thread: Mutex<Option<JoinHandle<()>>>,
-    desk: Arc<Desk>,
+    shared: Arc<Shared>,
 }
 
-struct Desk {
+struct Shared {
     queue: Mutex<CommandQueue>,
     called: Condvar,
-    keeper: Mutex<Keeper>,
+    executor: Mutex<Executor>,
 }
 
 #[derive(Default)]
 struct CommandQueue {
-    first: VecDeque<Box<dyn Command>>,
+    urgent: VecDeque<Box<dyn Command>>,
     others: VecDeque<Box<dyn Command>>,
-    log_is_long_since: Option<Moment>,
+    checkpoint_due_since: Option<Moment>,
     ended: bool,
 }
 
 enum NextWork {
     Commands,
-    BringInLog,
+    Checkpoint,
     End,
 }
 
 impl Writer {
     pub(super) fn new(path: PathBuf, mailbox: Arc<Mailbox>) -> Self {
-        let desk = Desk {
+        let shared = Shared {
             queue: Mutex::default(),
             called: Condvar::new(),
-            keeper: Mutex::new(Keeper::new(path, mailbox)),
+            executor: Mutex::new(Executor::new(path, mailbox)),
         };
-        Self { thread: Mutex::new(None), desk: Arc::new(desk) }
+        Self { thread: Mutex::new(None), shared: Arc::new(shared) }
     }
 
     /// Submits a command immediately. The future resolves once its transaction has committed.
     pub(super) fn send<T: Send + 'static>(
         &self,
-        manner: Manner,
+        options: CommandOptions,
         work: impl FnMut(&mut Wire, i64) -> Result<T, Failure> + Send + 'static,
     ) -> BoxFuture<'static, Result<T, Failure>> {
-        let (reply, answer) = oneshot::channel();
-        let sent = self.enqueue(Box::new(ClosureCommand { manner, work, outcome: None, reply }));
+        let (reply, response) = oneshot::channel();
+        let sent = self.enqueue(Box::new(ClosureCommand { options, work, outcome: None, reply }));
         async move {
             sent?;
             // The command was dropped, because it or another one in its transaction panicked.
-            answer.await.unwrap_or_else(|_| {
+            response.await.unwrap_or_else(|_| {
                 Err(Failure::new(
                     ErrorKind::Unavailable,
                     "an internal error in the embedded store interrupted the request. Please \
@@ -107,72 +107,78 @@ impl Writer {
     fn enqueue(&self, command: Box<dyn Command>) -> Result<(), Failure> {
         // Check before taking any lock, whose owning thread may not exist in a forked child.
         refuse_fork()?;
-        let Some(command) = self.desk.carry_out_here(command) else {
+        let Some(command) = self.shared.try_execute_inline(command) else {
             return Ok(());
         };
         let mut thread = self.thread.lock();
         // The thread only exits early if its own loop panicked.
         if thread.as_ref().is_none_or(JoinHandle::is_finished) {
-            let desk = Arc::clone(&self.desk);
+            let shared = Arc::clone(&self.shared);
             let started = thread::Builder::new()
                 .name("leasehold-sqlite".into())
-                .spawn(move || desk.serve())
+                .spawn(move || shared.serve())
                 .map_err(|error| {
                     Failure::new(ErrorKind::Unavailable, "could not start a worker thread")
                         .because(error)
                 })?;
             *thread = Some(started);
         }
-        self.desk.put(command);
+        self.shared.put(command);
         Ok(())
     }
 }
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        self.desk.queue.lock().ended = true;
-        self.desk.called.notify_one();
+        self.shared.queue.lock().ended = true;
+        self.shared.called.notify_one();
     }
 }
 
-impl Desk {
+impl Shared {
     /// Returns the command unless it is short and the file is idle.
-    fn carry_out_here(&self, command: Box<dyn Command>) -> Option<Box<dyn Command>> {
-        let Manner { first, brief, on_disk } = command.manner();
-        if !brief || !self.queue.lock().lets_pass(first) {
+    fn try_execute_inline(&self, command: Box<dyn Command>) -> Option<Box<dyn Command>> {
+        let CommandOptions { urgent, short, durability } = command.options();
+        if !short || !self.queue.lock().allows_bypass(urgent) {
             return Some(command);
         }
-        let Some(mut keeper) = self.keeper.try_lock() else {
+        let Some(mut executor) = self.executor.try_lock() else {
             return Some(command);
         };
         let (began, waits_before) = (clock::now(), waits());
-        if began < keeper.slow_until || !keeper.begin_at_once(on_disk) {
+        if began < executor.slow_until || !executor.try_begin(durability) {
             return Some(command);
         }
-        let done = keeper.carry_out(vec![command], true);
+        let done = executor.execute(vec![command], true);
         let ended = clock::now();
         // If the thread never blocked, it was slow because it was preempted, and the worker thread
         // would do no better.
-        if ended.since(began) > SLOW && (waits_before.is_none() || waits() != waits_before) {
-            keeper.slow_until = ended + SLOW_FOR;
+        if ended.since(began) > SLOW_DISK_THRESHOLD
+            && (waits_before.is_none() || waits() != waits_before)
+        {
+            executor.slow_until = ended + SLOW_DISK_PERIOD;
         }
-        self.answer(keeper, [done]);
+        self.respond(executor, [done]);
         None
     }
 
     /// Unlocks the executor first, because a caller may send its next command immediately.
-    fn answer(&self, keeper: MutexGuard<'_, Keeper>, done: impl IntoIterator<Item = Done>) {
-        let log_is_long = keeper.log_is_long();
-        drop(keeper);
-        for Done { commands, outcome, .. } in done {
+    fn respond(
+        &self,
+        executor: MutexGuard<'_, Executor>,
+        done: impl IntoIterator<Item = BatchResult>,
+    ) {
+        let checkpoint_is_due = executor.checkpoint_is_due();
+        drop(executor);
+        for BatchResult { commands, outcome, .. } in done {
             for command in commands {
-                command.answer(outcome.clone());
+                command.respond(outcome.clone());
             }
         }
-        if log_is_long {
+        if checkpoint_is_due {
             let mut queue = self.queue.lock();
-            if queue.log_is_long_since.is_none() {
-                queue.log_is_long_since = Some(clock::now());
+            if queue.checkpoint_due_since.is_none() {
+                queue.checkpoint_due_since = Some(clock::now());
                 self.called.notify_one();
             }
         }
@@ -180,8 +186,8 @@ impl Desk {
 
     fn put(&self, command: Box<dyn Command>) {
         let mut queue = self.queue.lock();
-        if command.manner().first {
-            queue.first.push_back(command);
+        if command.options().urgent {
+            queue.urgent.push_back(command);
         } else {
             queue.others.push_back(command);
         }
@@ -189,42 +195,43 @@ impl Desk {
     }
 
     fn serve(&self) {
-        let mut rested_at = Moment::ORIGIN;
+        let mut cooldown_until = Moment::ORIGIN;
         loop {
-            match self.next(rested_at) {
+            match self.next(cooldown_until) {
                 NextWork::Commands => {
-                    let mut keeper = self.keeper.lock();
+                    let mut executor = self.executor.lock();
                     // Dequeue only after locking, because queued commands cannot be overtaken by
                     // new ones of the same priority.
                     let batch = self.queue.lock().take();
                     if batch.is_empty() {
                         continue;
                     }
-                    let done = keeper.carry_out_batch(batch);
-                    self.answer(keeper, done);
+                    let done = executor.execute_batch(batch);
+                    self.respond(executor, done);
                 }
-                NextWork::BringInLog => {
-                    self.queue.lock().log_is_long_since = None;
-                    let path = self.keeper.lock().count_anew();
+                NextWork::Checkpoint => {
+                    self.queue.lock().checkpoint_due_since = None;
+                    let path = self.executor.lock().reset_commit_count();
                     if let Some(path) = path
-                        && let Err(failure) = super::wire::bring_in(&path)
+                        && let Err(failure) = super::wire::checkpoint_and_restart(&path)
                     {
                         tracing::debug!(?failure, "could not checkpoint the log into the database");
                     }
-                    rested_at = clock::now() + REST;
+                    cooldown_until = clock::now() + MIN_CHECKPOINT_INTERVAL;
                 }
-                NextWork::End => return self.keeper.lock().finish(),
+                NextWork::End => return self.executor.lock().finish(),
             }
         }
     }
 
-    fn next(&self, rested_at: Moment) -> NextWork {
+    fn next(&self, cooldown_until: Moment) -> NextWork {
         let mut queue = self.queue.lock();
         loop {
             let now = clock::now();
-            let long_for = queue.log_is_long_since.map(|since| now.since(since.max(rested_at)));
-            if long_for.is_some_and(|time| time >= LOG_WAITS) {
-                return NextWork::BringInLog;
+            let long_for =
+                queue.checkpoint_due_since.map(|since| now.since(since.max(cooldown_until)));
+            if long_for.is_some_and(|time| time >= MAX_CHECKPOINT_DELAY) {
+                return NextWork::Checkpoint;
             }
             if !queue.is_empty() {
                 return NextWork::Commands;
@@ -232,9 +239,9 @@ impl Desk {
             if queue.ended {
                 return NextWork::End;
             }
-            let rest = rested_at.since(now);
+            let rest = cooldown_until.since(now);
             match (long_for, rest.is_zero()) {
-                (Some(_), true) => return NextWork::BringInLog,
+                (Some(_), true) => return NextWork::Checkpoint,
                 (Some(_), false) => {
                     self.called.wait_for(&mut queue, rest);
                 }
@@ -246,19 +253,19 @@ impl Desk {
 
 impl CommandQueue {
     fn is_empty(&self) -> bool {
-        self.first.is_empty() && self.others.is_empty()
+        self.urgent.is_empty() && self.others.is_empty()
     }
 
-    /// Whether a new command may skip the queue. A renewal or release (`first`) may pass other
+    /// Whether a new command may skip the queue. A renewal or release (`urgent`) may pass other
     /// commands, so that a queued long command does not make it wait for a checkpoint.
-    fn lets_pass(&self, first: bool) -> bool {
-        self.first.is_empty() && (first || self.others.is_empty())
+    fn allows_bypass(&self, urgent: bool) -> bool {
+        self.urgent.is_empty() && (urgent || self.others.is_empty())
     }
 
     fn take(&mut self) -> Vec<Box<dyn Command>> {
-        let Self { first, others, .. } = self;
-        let next = || next_wanted(first).or_else(|| next_wanted(others));
-        std::iter::from_fn(next).take(BATCH).collect()
+        let Self { urgent, others, .. } = self;
+        let next = || next_wanted(urgent).or_else(|| next_wanted(others));
+        std::iter::from_fn(next).take(MAX_BATCH_SIZE).collect()
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use leasehold_store::error::ErrorKind;
 use rusqlite::ErrorCode;
 
-use crate::failure::{Failure, REPAIR};
+use crate::failure::{Failure, REPAIR_ADVICE};
 
 pub(super) const NO_SPACE: &str = "no space is left on the file's filesystem. Free some disk space";
 
@@ -18,12 +18,12 @@ const MISSING_IN_THE_LOG: i32 = rusqlite::ffi::SQLITE_IOERR_SHORT_READ;
 
 /// Replacing a corrupt file would rerun finished jobs and grant keys that are held.
 pub(super) fn damaged(how: &str) -> Failure {
-    Failure::new(ErrorKind::Corrupt, format!("the file is corrupt: {how}. {REPAIR}"))
+    Failure::new(ErrorKind::Corrupt, format!("the file is corrupt: {how}. {REPAIR_ADVICE}"))
 }
 
 /// Some FUSE filesystems cannot map shared memory, so retrying would not help. Once the file is
 /// open, the same error means a shortage of memory, which may be temporary.
-pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
+pub(super) fn open_failure(error: rusqlite::Error) -> Failure {
     if error.sqlite_extended_error_code() != Some(NO_SHARED_MEMORY) {
         return failure_of(error);
     }
@@ -33,10 +33,10 @@ pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
 }
 
 pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
-    let rusqlite::Error::SqliteFailure(refusal, said) = &error else {
+    let rusqlite::Error::SqliteFailure(rejection, said) = &error else {
         return damaged("it contains data that leasehold did not write").because(error);
     };
-    let damage = match refusal.code {
+    let damage = match rejection.code {
         ErrorCode::NotADatabase => Some("it is not a SQLite database (check the path)"),
         ErrorCode::DatabaseCorrupt => Some("SQLite cannot read it"),
         // SQLite has no code for a missing table or column.
@@ -48,7 +48,7 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     if let Some(how) = damage {
         return damaged(how).because(error);
     }
-    let (kind, detail) = match (refusal.code, refusal.extended_code) {
+    let (kind, detail) = match (rejection.code, rejection.extended_code) {
         (_, NO_ROOM_FOR_SHARED_MEMORY) | (ErrorCode::DiskFull, _) => (ErrorKind::Full, NO_SPACE),
         (ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked, _) => (
             ErrorKind::Unavailable,
@@ -77,7 +77,7 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     };
     let failure = Failure::new(kind, detail);
     // A partly failed write may still turn out complete when the file is read again.
-    let failure = if refusal.code == ErrorCode::SystemIoFailure && kind != ErrorKind::Full {
+    let failure = if rejection.code == ErrorCode::SystemIoFailure && kind != ErrorKind::Full {
         failure.outcome_unknown()
     } else {
         failure
@@ -85,7 +85,7 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     failure.because(error)
 }
 
-pub(super) fn kept_open(path: &Path) -> Failure {
+pub(super) fn stale_files_error(path: &Path) -> Failure {
     Failure::new(
         ErrorKind::Unavailable,
         format!(
@@ -104,10 +104,10 @@ mod tests {
     #[test]
     fn a_filesystem_without_shared_memory_ends_the_wait() {
         let error = |code| rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(code), None);
-        let failure = failure_at_opening(error(NO_SHARED_MEMORY));
+        let failure = open_failure(error(NO_SHARED_MEMORY));
         assert_eq!(failure.kind, ErrorKind::Unsupported);
         assert_eq!(failure_of(error(NO_SHARED_MEMORY)).kind, ErrorKind::Unavailable);
-        let full = failure_at_opening(error(NO_ROOM_FOR_SHARED_MEMORY));
+        let full = open_failure(error(NO_ROOM_FOR_SHARED_MEMORY));
         assert_eq!(full.kind, ErrorKind::Full);
     }
 }

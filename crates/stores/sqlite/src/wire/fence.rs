@@ -24,14 +24,14 @@ use crate::failure::Failure;
 
 /// A busy file is synced for tokens at most every two seconds, and processes that open it together
 /// share one sync.
-pub(super) const BLOCK: i64 = 4_000_000;
+pub(super) const RESERVATION_MICROS: i64 = 4_000_000;
 
 /// Tokens catch up with the wall clock once they are this far behind it.
-const SLACK: i64 = 500_000;
+const MAX_LAG_MICROS: i64 = 500_000;
 
 /// How far a hold's spare tokens may be ahead of the clock. A new file starts at the clock, and
 /// creating one takes longer than this.
-const AHEAD: i64 = 4096;
+const MAX_LEAD_MICROS: i64 = 4096;
 
 /// The stored row that maps the clock to fencing tokens. Times are microseconds since boot.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -62,7 +62,7 @@ impl Counter {
     /// Whether at least half a block is left and the tokens are not far behind the wall clock.
     /// `origin` is the wall clock time at boot.
     pub(super) fn has_room(&self, now: i64, origin: i64, block: i64) -> bool {
-        origin.saturating_sub(self.origin) <= SLACK
+        origin.saturating_sub(self.origin) <= MAX_LAG_MICROS
             && self.reserved.saturating_sub(self.reached(now)) >= block / 2
     }
 
@@ -108,7 +108,8 @@ impl Counter {
 
     /// A hold gets at most half of the remaining spare tokens, to leave some for other holds.
     pub(super) fn spare(&self, now: i64, wanted: NonZeroU32) -> Option<NonZeroU32> {
-        let left = self.clock(now).saturating_add(AHEAD).saturating_sub(self.reached(now));
+        let left =
+            self.clock(now).saturating_add(MAX_LEAD_MICROS).saturating_sub(self.reached(now));
         NonZeroU32::new(u32::try_from(left).ok()?.div_ceil(2).min(wanted.get()))
     }
 
@@ -125,7 +126,7 @@ mod tests {
     #[test]
     fn a_lost_tail_is_jumped_over_after_a_boot_and_only_then() {
         let mut counter = Counter::default();
-        counter.reserve(0, 1000, BLOCK, "a").unwrap();
+        counter.reserve(0, 1000, RESERVATION_MICROS, "a").unwrap();
         let synced = counter.clone();
         let given: Vec<i64> = (0..100).map(|now| counter.next(now / 2, 1).unwrap()).collect();
         assert_eq!(given[0], 1001);
@@ -133,20 +134,20 @@ mod tests {
 
         // A power failure loses the unsynced data and the wall clock time.
         let mut restored = synced;
-        restored.reserve(0, 0, BLOCK, "b").unwrap();
+        restored.reserve(0, 0, RESERVATION_MICROS, "b").unwrap();
         assert!(restored.next(0, 1).unwrap() > given[99]);
         // Within one boot, no tokens are skipped.
         let last = restored.last;
-        restored.reserve(0, 0, BLOCK, "b").unwrap();
+        restored.reserve(0, 0, RESERVATION_MICROS, "b").unwrap();
         assert_eq!(restored.next(0, 1).unwrap(), last + 1);
     }
 
     #[test]
     fn a_boot_with_a_clock_that_went_on_jumps_over_nothing() {
         let mut counter = Counter::default();
-        counter.reserve(0, 1_000_000, BLOCK, "a").unwrap();
+        counter.reserve(0, 1_000_000, RESERVATION_MICROS, "a").unwrap();
         counter.next(5, 1).unwrap();
-        counter.reserve(7, 9_000_000, BLOCK, "b").unwrap();
+        counter.reserve(7, 9_000_000, RESERVATION_MICROS, "b").unwrap();
         assert_eq!(counter.next(7, 1).unwrap(), 9_000_008);
     }
 
@@ -158,7 +159,9 @@ mod tests {
         assert!(counter.next(100, 1).is_err());
         assert_eq!(counter.last, 7);
         let last = i64::MAX - 3;
-        assert!(Counter { last, ..counter.clone() }.reserve(0, 0, BLOCK, "a").is_err());
+        assert!(
+            Counter { last, ..counter.clone() }.reserve(0, 0, RESERVATION_MICROS, "a").is_err()
+        );
         let (last, reserved) = (i64::MAX, i64::MAX);
         assert!(Counter { last, reserved, ..counter }.next(0, 1).is_err());
     }
@@ -167,7 +170,7 @@ mod tests {
     #[test]
     fn a_number_ahead_of_the_clock_has_to_be_written_down() {
         let mut counter = Counter::default();
-        counter.reserve(10, 1000, BLOCK, "a").unwrap();
+        counter.reserve(10, 1000, RESERVATION_MICROS, "a").unwrap();
         let written = counter.clone();
         assert_eq!(counter.next(10, 3).unwrap(), 1011);
         assert_eq!(counter.last, 1013);
@@ -179,13 +182,13 @@ mod tests {
     #[test]
     fn fences_follow_a_clock_set_forward_but_not_one_set_back() {
         let mut counter = Counter::default();
-        counter.reserve(0, 1000, BLOCK, "a").unwrap();
-        assert!(counter.has_room(0, 1000 + SLACK, BLOCK));
-        assert!(!counter.has_room(0, 1001 + SLACK, BLOCK));
-        counter.reserve(0, 50_000_000, BLOCK, "a").unwrap();
+        counter.reserve(0, 1000, RESERVATION_MICROS, "a").unwrap();
+        assert!(counter.has_room(0, 1000 + MAX_LAG_MICROS, RESERVATION_MICROS));
+        assert!(!counter.has_room(0, 1001 + MAX_LAG_MICROS, RESERVATION_MICROS));
+        counter.reserve(0, 50_000_000, RESERVATION_MICROS, "a").unwrap();
         assert_eq!(counter.next(3, 1).unwrap(), 50_000_004);
-        assert!(counter.has_room(4, 1000, BLOCK));
-        counter.reserve(4, 1000, BLOCK, "a").unwrap();
+        assert!(counter.has_room(4, 1000, RESERVATION_MICROS));
+        counter.reserve(4, 1000, RESERVATION_MICROS, "a").unwrap();
         assert_eq!(counter.next(4, 1).unwrap(), 50_000_005);
     }
 }

@@ -15,7 +15,7 @@
 use rusqlite::Transaction;
 
 /// The processes of this layout derive fencing tokens only from `last`.
-const COUNTING: i32 = 2;
+const LAYOUT_WITHOUT_ORIGIN: i32 = 2;
 
 /// `counter` is the SQL that creates the current table.
 pub(super) fn migrate(
@@ -25,7 +25,8 @@ pub(super) fn migrate(
     boot: &str,
 ) -> rusqlite::Result<()> {
     // An origin of 0 makes the next transaction reserve new tokens from the clock.
-    let (origin, exact_in) = if earlier == COUNTING { ("0", boot) } else { ("origin", "") };
+    let (origin, exact_in) =
+        if earlier == LAYOUT_WITHOUT_ORIGIN { ("0", boot) } else { ("origin", "") };
     transaction.execute_batch(&format!("ALTER TABLE counter RENAME TO earlier; {counter}"))?;
     let copy =
         format!("INSERT INTO counter SELECT one, {origin}, last, reserved, boot, ?1 FROM earlier");

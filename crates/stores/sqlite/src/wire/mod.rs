@@ -5,15 +5,15 @@
 
 mod failure;
 mod fence;
-mod line;
-mod log;
+mod handle_state;
 mod migration;
 pub(super) mod operations;
-mod part;
+mod queue;
 mod records;
 mod reserve;
 mod schema;
 mod sessions;
+mod wal;
 
 #[cfg(test)]
 mod tests;
@@ -28,19 +28,19 @@ use leasehold_store::mailbox::Mailbox;
 use rusqlite::types::FromSql;
 use rusqlite::{Connection, OptionalExtension as _, Params, Row};
 
-use self::failure::{NO_SPACE, failure_of, kept_open};
+use self::failure::{NO_SPACE, failure_of, stale_files_error};
 use self::fence::Counter;
-pub(super) use self::log::bring_in;
-pub(super) use self::part::Part;
-use super::beside::{self, FilesInUse};
+pub(super) use self::handle_state::HandleState;
+pub(super) use self::wal::checkpoint_and_restart;
+use super::aux_files::{self, FilesInUse};
 use super::boot::Boot;
+use super::database_file::DatabaseFile;
 use super::failure::Failure;
-use super::peers::{Dead, Directory, OwnPeer};
-use super::place::DatabaseFile;
-use super::wake::Letter;
+use super::peers::{DeadPeer, Directory, OwnPeer};
+use super::wake::OutgoingWake;
 
 #[derive(Debug, Clone)]
-pub(super) struct FileFacts {
+pub(super) struct FileStatus {
     pub(super) journal: String,
     /// `ok`, or the first corruption found.
     pub(super) integrity: String,
@@ -50,19 +50,19 @@ pub(super) struct FileFacts {
 
 /// The maximum delay between attempts to take the write lock. Renewals and releases use the shorter
 /// one, which gives them priority over other processes too.
-const PAUSE: u64 = 3200;
-const SHORT_PAUSE: u64 = 200;
+const MAX_BACKOFF_MICROS: u64 = 3200;
+const URGENT_MAX_BACKOFF_MICROS: u64 = 200;
 
 /// Must remain free when the database grows, because other programs may write before it reaches its
 /// new size.
-const SPARE: u64 = 128 << 10;
+const MIN_FREE_BYTES: u64 = 128 << 10;
 
 const SYNCED: &str = "PRAGMA synchronous = FULL";
 const UNSYNCED: &str = "PRAGMA synchronous = NORMAL";
 
 /// What a transaction must make durable. Everything else reaches the disk soon afterwards.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum OnDisk {
+pub(super) enum Durability {
     /// Nothing, so the transaction may be unable to grant. A renewal must not wait for the disk,
     /// which the command under the lock may keep busy for longer than the lease. A claim that waits
     /// for hours must not keep syncing either.
@@ -79,34 +79,34 @@ pub(super) struct Wire {
     _files: FilesInUse,
     /// In microseconds. With 0, the connection spins briefly for the write lock instead of
     /// sleeping.
-    pause: Arc<AtomicU64>,
-    pub(super) place: DatabaseFile,
+    max_backoff: Arc<AtomicU64>,
+    pub(super) database: DatabaseFile,
     boot: Boot,
     /// The wall clock time at boot in microseconds, computed when the file was opened.
     origin: i64,
     /// How many fencing tokens one synced commit reserves.
     block: i64,
     adopted: bool,
-    lasting: bool,
+    durable: bool,
     /// When this transaction began, in microseconds since boot.
     began: i64,
     counter: Counter,
     written: i64,
     grants: bool,
     pub(super) directory: Arc<Directory>,
-    pub(super) part: Part,
+    pub(super) state: HandleState,
     mailbox: Arc<Mailbox>,
     /// A lower bound on the database's size on disk, in pages and excluding the log.
     pages: u64,
     /// Until then, opening a session skips the sweep for dead ones.
     swept_until: i64,
-    long_lines: LongLines,
+    long_queues: LongQueues,
     after: AfterCommit,
 }
 
-/// The queues in which a claim recently had `MOST_COUNTED` waiters ahead of it.
+/// The queues in which a claim recently had `MAX_WAITER_COUNT` waiters ahead of it.
 #[derive(Debug, Default)]
-struct LongLines {
+struct LongQueues {
     since: i64,
     /// The first ticket known to have that many ahead.
     tickets: HashMap<Key, i64>,
@@ -115,79 +115,82 @@ struct LongLines {
 /// Work to do after the commit. A rollback discards it.
 #[derive(Debug, Default)]
 struct AfterCommit {
-    outbox: Vec<Letter>,
+    outbox: Vec<OutgoingWake>,
     /// The opened sessions, and whether each is detached.
     opened: Vec<(SessionId, bool)>,
     ended: Vec<SessionId>,
-    dead: Vec<Dead>,
+    dead: Vec<DeadPeer>,
     left: Vec<(SessionId, ClaimId)>,
 }
 
 impl Wire {
     /// `wall` is the wall clock time in microseconds.
     pub(super) fn open(
-        mut place: DatabaseFile,
+        mut database: DatabaseFile,
         boot: Boot,
         wall: i64,
         mailbox: Arc<Mailbox>,
     ) -> Result<Self, Failure> {
-        Directory::refuse_strangers(&place, || Ok(true))?;
-        let pause = Arc::new(AtomicU64::new(PAUSE));
-        let conn = schema::open(&place, &boot, &pause)?;
+        Directory::reject_mismatched_peers(&database, || Ok(true))?;
+        let max_backoff = Arc::new(AtomicU64::new(MAX_BACKOFF_MICROS));
+        let conn = schema::open(&database, &boot, &max_backoff)?;
         // The log may be new, if this is the database's first use or the log was removed after the
         // check above.
-        place.adopt();
-        Directory::refuse_strangers(&place, || {
+        database.adopt();
+        Directory::reject_mismatched_peers(&database, || {
             let sql = "SELECT exact_in <> '' FROM counter";
             conn.query_row(sql, [], |row| row.get(0)).map_err(failure_of)
         })?;
-        let files = FilesInUse::by_connection(place.identity);
-        let files = files.ok_or_else(|| kept_open(&place.path))?;
-        beside::hand_over_log(&place.path, place.users);
-        beside::keep_room(&place.path);
-        let directory = Directory::open(&place)?;
+        let files = FilesInUse::by_connection(database.identity);
+        let files = files.ok_or_else(|| stale_files_error(&database.path))?;
+        aux_files::grant_wal_access(&database.path, database.users);
+        aux_files::preallocate_wal(&database.path);
+        let directory = Directory::open(&database)?;
         Ok(Self {
             conn,
             _files: files,
-            pause,
-            place,
+            max_backoff,
+            database,
             origin: wall.saturating_sub(boot.micros()),
             boot,
-            block: fence::BLOCK,
+            block: fence::RESERVATION_MICROS,
             adopted: false,
-            lasting: false,
+            durable: false,
             began: 0,
             counter: Counter::default(),
             written: 0,
             grants: false,
             directory,
-            part: Part::default(),
+            state: HandleState::default(),
             mailbox,
             pages: 0,
             swept_until: 0,
-            long_lines: LongLines::default(),
+            long_queues: LongQueues::default(),
             after: AfterCommit::default(),
         })
     }
 
     /// Closes the connection. Keeps the state unless the file was replaced, because this handle
     /// must appear alive for as long as it may believe that it holds a lock.
-    pub(super) fn into_part(self) -> Part {
-        if self.place.is_still_there() { self.part } else { Part::default() }
+    pub(super) fn into_state(self) -> HandleState {
+        if self.database.is_still_there() { self.state } else { HandleState::default() }
     }
 
     pub(super) fn now(&self) -> i64 {
         self.boot.now()
     }
 
-    pub(super) fn hurry(&self, first: bool) {
-        self.pause.store(if first { SHORT_PAUSE } else { PAUSE }, Ordering::Relaxed);
+    pub(super) fn set_urgent(&self, urgent: bool) {
+        self.max_backoff.store(
+            if urgent { URGENT_MAX_BACKOFF_MICROS } else { MAX_BACKOFF_MICROS },
+            Ordering::Relaxed,
+        );
     }
 
     /// Takes the write lock. If this fails, nothing was changed.
-    pub(super) fn begin(&mut self, on_disk: OnDisk) -> Result<(), Failure> {
-        self.set_lasting(on_disk == OnDisk::All)?;
-        let ready = self.take_write_lock().and_then(|()| self.check_in(on_disk));
+    pub(super) fn begin(&mut self, durability: Durability) -> Result<(), Failure> {
+        self.set_durable(durability == Durability::All)?;
+        let ready = self.take_write_lock().and_then(|()| self.prepare_counter(durability));
         if ready.is_err() {
             self.roll_back();
         }
@@ -196,13 +199,13 @@ impl Wire {
 
     /// Takes the write lock if it becomes free almost immediately and nothing needs syncing first.
     /// Errors are left for [`Wire::begin`] to report.
-    pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
-        self.pause.store(0, Ordering::Relaxed);
+    pub(super) fn try_begin(&mut self, durability: Durability) -> bool {
+        self.max_backoff.store(0, Ordering::Relaxed);
         let ready = self
-            .set_lasting(false)
+            .set_durable(false)
             .and_then(|()| self.take_write_lock())
-            .and_then(|()| self.look_at_counter(on_disk));
-        self.hurry(false);
+            .and_then(|()| self.load_counter(durability));
+        self.set_urgent(false);
         let ready = matches!(ready, Ok(true));
         if !ready {
             self.roll_back();
@@ -211,10 +214,10 @@ impl Wire {
     }
 
     /// SQLite does not allow this change within a transaction.
-    fn set_lasting(&mut self, lasting: bool) -> Result<(), Failure> {
-        if lasting != self.lasting {
-            self.batch(if lasting { SYNCED } else { UNSYNCED })?;
-            self.lasting = lasting;
+    fn set_durable(&mut self, durable: bool) -> Result<(), Failure> {
+        if durable != self.durable {
+            self.batch(if durable { SYNCED } else { UNSYNCED })?;
+            self.durable = durable;
         }
         Ok(())
     }
@@ -222,7 +225,7 @@ impl Wire {
     /// Checks the file after locking, because it may have been replaced during the wait.
     fn take_write_lock(&self) -> Result<(), Failure> {
         self.run("BEGIN IMMEDIATE", [])?;
-        if self.place.is_still_there() {
+        if self.database.is_still_there() {
             return Ok(());
         }
         Err(Failure::new(
@@ -242,13 +245,14 @@ impl Wire {
         if wanted <= self.pages {
             return Ok(false);
         }
-        let size = std::fs::metadata(&self.place.path).map_or(0, |file| file.len());
-        self.pages = size / schema::PAGE;
+        let size = std::fs::metadata(&self.database.path).map_or(0, |file| file.len());
+        self.pages = size / schema::PAGE_SIZE;
         if wanted <= self.pages {
             return Ok(false);
         }
-        let free = leasehold_system::filesystem::free_space(&self.place.path).unwrap_or(u64::MAX);
-        if free < (wanted - self.pages) * schema::PAGE + SPARE {
+        let free =
+            leasehold_system::filesystem::free_space(&self.database.path).unwrap_or(u64::MAX);
+        if free < (wanted - self.pages) * schema::PAGE_SIZE + MIN_FREE_BYTES {
             return Err(Failure::new(ErrorKind::Full, NO_SPACE));
         }
         Ok(true)
@@ -260,23 +264,23 @@ impl Wire {
             self.roll_back();
             return committed;
         }
-        let letters = std::mem::take(&mut self.after.outbox);
+        let wakes = std::mem::take(&mut self.after.outbox);
         let address = |peer: &str| self.directory.address(peer);
-        super::wake::send(letters, self.part.name(), address, &self.mailbox);
+        super::wake::send(wakes, self.state.name(), address, &self.mailbox);
         for dead in self.after.dead.drain(..) {
             self.directory.remove(&dead.peer);
         }
         for (session, detached) in self.after.opened.drain(..) {
-            self.part.open(session, detached);
+            self.state.open(session, detached);
         }
         for (session, claim) in self.after.left.drain(..) {
-            self.part.forget(&session, claim);
+            self.state.forget(&session, claim);
         }
         for session in self.after.ended.drain(..) {
-            self.part.close(&session);
+            self.state.close(&session);
         }
-        if !self.part.is_in_use() {
-            self.part.remove_peer();
+        if !self.state.is_in_use() {
+            self.state.remove_peer();
         }
         Ok(())
     }
@@ -299,29 +303,29 @@ impl Wire {
         }
     }
 
-    pub(super) fn is_sound(&self) -> bool {
-        self.conn.is_autocommit() && self.place.is_still_there()
+    pub(super) fn is_usable(&self) -> bool {
+        self.conn.is_autocommit() && self.database.is_still_there()
     }
 
-    pub(super) fn be_seen(&mut self) -> Result<String, Failure> {
-        if let Some(peer) = &self.part.peer {
+    pub(super) fn ensure_peer(&mut self) -> Result<String, Failure> {
+        if let Some(peer) = &self.state.peer {
             return Ok(peer.name().to_owned());
         }
         let peer = match OwnPeer::new(&self.directory) {
             // The directory may have been removed.
             Err(failure) if failure.kind == ErrorKind::Unavailable => {
-                self.directory = Directory::open(&self.place)?;
+                self.directory = Directory::open(&self.database)?;
                 OwnPeer::new(&self.directory)?
             }
             made => made?,
         };
-        Ok(self.part.peer.insert(peer).name().to_owned())
+        Ok(self.state.peer.insert(peer).name().to_owned())
     }
 
     /// Starts receiving wake-ups if a session may need them. Must be called before the commit that
     /// lets other processes send them.
     pub(super) fn listen(&mut self) -> bool {
-        let Some(peer) = &mut self.part.peer else {
+        let Some(peer) = &mut self.state.peer else {
             return false;
         };
         let listens = peer.listen(&self.mailbox);
@@ -331,8 +335,8 @@ impl Wire {
         listens.is_ok()
     }
 
-    pub(super) fn facts(&self) -> Result<FileFacts, Failure> {
-        Ok(FileFacts {
+    pub(super) fn file_status(&self) -> Result<FileStatus, Failure> {
+        Ok(FileStatus {
             journal: self.value("PRAGMA journal_mode", [])?,
             integrity: self.value("PRAGMA quick_check(1)", [])?,
             pages: self.value::<u32>("PRAGMA page_count", [])?.into(),

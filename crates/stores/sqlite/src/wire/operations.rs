@@ -10,20 +10,20 @@ use leasehold_core::{
 };
 use rusqlite::params;
 
-use super::line::{ClaimRow, Head, Side, fence_of, key_of, span};
+use super::queue::{ClaimRow, Head, Side, fence_of, key_of, span};
 use super::{Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::WakeMessage;
 
 /// Limits the search for the claim that a waiter watches.
-const MOST_PASSED: u32 = 16;
+const MAX_DETACHED_SKIPPED: u32 = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in super::super) enum Refusal {
+pub(in super::super) enum Rejection {
     /// The session has expired or was never opened.
     NoSession,
     /// Another session has a claim with this id on this key.
-    NotYours,
+    OtherSession,
     /// A queued claim has a different limit.
     Disagrees { limit: u32 },
     /// The claim no longer exists, although the request expected it to.
@@ -58,34 +58,34 @@ impl Wire {
         id: &SessionId,
         claim: &Claim,
         enter: Enter,
-    ) -> Result<Result<Entered, Refusal>, Failure> {
+    ) -> Result<Result<Entered, Rejection>, Failure> {
         if !(self.grants || self.is_alive(now, id)? && self.keeps_waiting(now, claim)?) {
-            return Ok(Err(Refusal::NoFences));
+            return Ok(Err(Rejection::NoFences));
         }
         if !self.is_alive(now, id)? {
             self.end_session(now, id)?;
-            return Ok(Err(Refusal::NoSession));
+            return Ok(Err(Rejection::NoSession));
         }
         let key = &claim.key;
         let found = self.find(id, key, claim.id)?;
         let head = self.settle_for(now, claim)?;
         // The response makes these wake-ups redundant.
-        self.after.outbox.retain(|letter| !letter.is_about(claim.id));
+        self.after.outbox.retain(|outgoing| !outgoing.is_about(claim.id));
         if let Some(entry) = head.holder(claim.id) {
             if entry.session != *id {
-                return Ok(Err(Refusal::NotYours));
+                return Ok(Err(Rejection::OtherSession));
             }
             let place = Place::Held(fence_of(entry.fence.unwrap_or_default()));
             return Ok(Ok(Entered::at(place)));
         }
         if enter == Enter::Stay && found.is_none() {
-            return Ok(Err(Refusal::NoClaim));
+            return Ok(Err(Rejection::NoClaim));
         }
         let ticket = if let Some(found) = found {
             found.ticket
         } else {
-            if let Some(limit) = head.other_limit(claim) {
-                return Ok(Err(Refusal::Disagrees { limit }));
+            if let Some(limit) = head.conflicting_limit(claim) {
+                return Ok(Err(Rejection::Disagrees { limit }));
             }
             let last = match &head.next {
                 Some(_) => self.last_ticket(key)?,
@@ -106,7 +106,7 @@ impl Wire {
         };
         // Do this before counting the waiters ahead, because it expires those of dead processes.
         let waits = match enter {
-            Enter::Wait | Enter::Stay => Some(self.look_out(now, claim, ticket, &head)?),
+            Enter::Wait | Enter::Stay => Some(self.watch_targets(now, claim, ticket, &head)?),
             Enter::Try => None,
         };
         let rank = match &head.next {
@@ -130,7 +130,7 @@ impl Wire {
     /// Each waiter watches the nearest claim ahead of it, so that a process's exit wakes only one
     /// waiter. The first waiter watches all holders, because with a limit above 1, any release may
     /// let it in.
-    fn look_out(
+    fn watch_targets(
         &self,
         now: i64,
         claim: &Claim,
@@ -150,10 +150,10 @@ impl Wire {
             // A detached claim's process may be dead, leaving the claims ahead of it unwatched.
             // Look further ahead, but only so far, because this read blocks all processes.
             passed += 1;
-            entry.fence.is_some() || !entry.detached || passed == MOST_PASSED
+            entry.fence.is_some() || !entry.detached || passed == MAX_DETACHED_SKIPPED
         })?;
         for peer in &dead {
-            self.condemn(peer)?;
+            self.expire_peer(peer)?;
         }
         let mut peers: Vec<String> = match ahead {
             // A waiter ahead in this process watches for both.
@@ -178,7 +178,7 @@ impl Wire {
         now: i64,
         id: &SessionId,
         claims: &[Claim],
-    ) -> Result<Result<Together, (usize, Refusal)>, Failure> {
+    ) -> Result<Result<Together, (usize, Rejection)>, Failure> {
         // Holds from an earlier request have older tokens, and are kept.
         let before = fence_of(self.counter.reached(self.began));
         let (mut fences, mut fresh) = (Vec::with_capacity(claims.len()), Vec::new());
@@ -193,7 +193,7 @@ impl Wire {
                 Ok(Place::Refused(ahead) | Place::Waiting(Waiting { ahead, .. })) => {
                     Ok(Together::Refused { at, ahead })
                 }
-                Err(refusal) => Err((at, refusal)),
+                Err(rejection) => Err((at, rejection)),
             };
             for claim in fresh {
                 self.leave(now, id, claim)?;
@@ -236,7 +236,7 @@ impl Wire {
         self.delete(key, ticket)?;
         if !held && let Some(next) = self.nearest(now, key, Side::Behind, ticket, |_| true)? {
             // This claim was watching the deleted one.
-            self.tell(&next.peer, WakeMessage::Moved(next.id));
+            self.notify(&next.peer, WakeMessage::Moved(next.id));
         }
         self.settle(now, key).map(drop)
     }
@@ -299,7 +299,7 @@ impl Wire {
         claim: &ClaimId,
     ) -> Result<bool, Failure> {
         let (line, _) = self.first_claims(now, key, usize::MAX)?;
-        self.end_by_force(now, key, line.into_iter().find(|entry| entry.id == *claim))
+        self.force_remove(now, key, line.into_iter().find(|entry| entry.id == *claim))
     }
 
     pub(in super::super) fn revoke_waiter(
@@ -310,10 +310,10 @@ impl Wire {
     ) -> Result<bool, Failure> {
         let (line, _) = self.first_claims(now, key, usize::MAX)?;
         let waiter = line.into_iter().find(|entry| entry.id == *claim && entry.fence.is_none());
-        self.end_by_force(now, key, waiter)
+        self.force_remove(now, key, waiter)
     }
 
-    fn end_by_force(
+    fn force_remove(
         &mut self,
         now: i64,
         key: &Key,
@@ -321,8 +321,8 @@ impl Wire {
     ) -> Result<bool, Failure> {
         let Some(entry) = entry else { return Ok(false) };
         self.drop_claim(now, key, entry.ticket, entry.fence.is_some())?;
-        self.tell(&entry.peer, WakeMessage::Disturbed(entry.session));
-        self.tell(&entry.peer, WakeMessage::Moved(entry.id));
+        self.notify(&entry.peer, WakeMessage::Disturbed(entry.session));
+        self.notify(&entry.peer, WakeMessage::Moved(entry.id));
         Ok(true)
     }
 
@@ -330,17 +330,17 @@ impl Wire {
         Ok(self.head(now, key, usize::MAX)?.line)
     }
 
-    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest. The
+    /// Returns a key's first `max` holders and first `max` waiters, and counts the rest. The
     /// count of remaining waiters includes dead ones.
     pub(in super::super) fn head(
         &mut self,
         now: i64,
         key: &Key,
-        most: usize,
+        max: usize,
     ) -> Result<LineHead, Failure> {
-        let (living, read) = self.first_claims(now, key, most)?;
+        let (living, read) = self.first_claims(now, key, max)?;
         let all: u32 = self.value("SELECT count(*) FROM claims WHERE key = ?1", [key.as_str()])?;
-        let mut head = shown(now, &living).head(most);
+        let mut head = to_line(now, &living).head(max);
         head.more_waiters += (all as usize).saturating_sub(read);
         Ok(head)
     }
@@ -359,7 +359,7 @@ impl Wire {
         prefix: &str,
         awaited: bool,
     ) -> Result<Vec<Key>, Failure> {
-        self.condemn_orphans(now)?;
+        self.expire_dead_peers(now)?;
         let mut statement = self
             .conn
             .prepare_cached(
@@ -388,7 +388,7 @@ impl Wire {
         key: &Key,
         claim: ClaimId,
     ) -> Result<Option<FoundClaim>, Failure> {
-        let Some(tickets) = self.part.tickets(id, claim) else { return Ok(None) };
+        let Some(tickets) = self.state.tickets(id, claim) else { return Ok(None) };
         let (first, last) = tickets.into_inner();
         self.row(
             "SELECT ticket, fence IS NOT NULL FROM claims
@@ -399,7 +399,7 @@ impl Wire {
     }
 }
 
-fn shown(now: i64, line: &[ClaimRow]) -> Line {
+fn to_line(now: i64, line: &[ClaimRow]) -> Line {
     let parties = |holds: bool| {
         let side = line.iter().filter(|entry| entry.fence.is_some() == holds);
         side.map(|entry| entry.party(now)).collect()

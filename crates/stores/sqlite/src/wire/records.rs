@@ -6,11 +6,11 @@ use leasehold_core::{Key, Order, Provided, Record, Taken, Version, Written};
 use rusqlite::params;
 
 use super::Wire;
-use super::line::key_of;
+use super::queue::key_of;
 use crate::failure::Failure;
 
 /// Deleting more than one makes the backlog shrink.
-const FEW: i64 = 4;
+const EXPIRED_DELETES_PER_INSERT: i64 = 4;
 
 impl Wire {
     pub(in super::super) fn read(&self, now: i64, key: &Key) -> Result<Option<Written>, Failure> {
@@ -87,18 +87,18 @@ impl Wire {
         )?;
         if replaced == 0 {
             self.run("INSERT INTO records VALUES (?1, ?2, ?3, ?4, ?5)", row)?;
-            self.sweep_records(now, FEW)?;
+            self.sweep_records(now, EXPIRED_DELETES_PER_INSERT)?;
         }
         Ok(())
     }
 
-    pub(super) fn sweep_records(&self, now: i64, few: i64) -> Result<(), Failure> {
+    pub(super) fn sweep_records(&self, now: i64, limit: i64) -> Result<(), Failure> {
         // Usually nothing has expired. Check first, because the deletion needs a temporary table.
         if self.value("SELECT EXISTS (SELECT 1 FROM records WHERE until <= ?1)", [now])? {
             self.run(
                 "DELETE FROM records WHERE rowid IN (
                      SELECT rowid FROM records WHERE until <= ?1 ORDER BY until LIMIT ?2)",
-                [now, few],
+                [now, limit],
             )?;
         }
         Ok(())

@@ -4,23 +4,23 @@ use leasehold_store::error::ErrorKind;
 
 use super::failure::damaged;
 use super::fence::Counter;
-use super::{OnDisk, Wire, schema};
+use super::{Durability, Wire, schema};
 use crate::failure::Failure;
 
 impl Wire {
-    pub(super) fn check_in(&mut self, on_disk: OnDisk) -> Result<(), Failure> {
-        if !self.look_at_counter(on_disk)? {
+    pub(super) fn prepare_counter(&mut self, durability: Durability) -> Result<(), Failure> {
+        if !self.load_counter(durability)? {
             self.run("ROLLBACK", [])?;
             self.reserve_on_disk()?;
             self.take_write_lock()?;
-            self.look_at_counter(on_disk)?;
+            self.load_counter(durability)?;
         }
         self.adopted = true;
         Ok(())
     }
 
     /// Returns whether this transaction can proceed without a new reservation.
-    pub(super) fn look_at_counter(&mut self, on_disk: OnDisk) -> Result<bool, Failure> {
+    pub(super) fn load_counter(&mut self, durability: Durability) -> Result<bool, Failure> {
         self.began = self.boot.micros();
         self.counter = self.read_counter()?;
         self.written = self.counter.last;
@@ -33,18 +33,18 @@ impl Wire {
             ));
         }
         let has_room = self.counter.has_room(self.began, self.origin, self.block);
-        self.grants = has_room || on_disk != OnDisk::Nothing;
-        Ok(is_ours && (has_room || on_disk == OnDisk::Nothing))
+        self.grants = has_room || durability != Durability::Nothing;
+        Ok(is_ours && (has_room || durability == Durability::Nothing))
     }
 
     /// Reserves tokens with a synced commit. After a reboot, also clears the old boot's sessions.
     pub(super) fn reserve_on_disk(&mut self) -> Result<(), Failure> {
-        let lasting = self.lasting;
+        let durable = self.durable;
         // If a later step fails, the next transaction resets this.
-        self.set_lasting(true)?;
+        self.set_durable(true)?;
         self.take_write_lock()?;
         // When many processes start together, only the first needs to sync.
-        if !self.look_at_counter(OnDisk::Fences)? {
+        if !self.load_counter(Durability::Fences)? {
             self.check_that_commits_are_synced()?;
             let mut counter = self.counter.clone();
             if counter.boot != self.boot.id() {
@@ -57,7 +57,7 @@ impl Wire {
             self.write_counter(&counter)?;
         }
         self.run("COMMIT", [])?;
-        self.set_lasting(lasting)
+        self.set_durable(durable)
     }
 
     /// Clears the sessions of an earlier boot, whose processes are dead and whose times are
@@ -70,7 +70,7 @@ impl Wire {
     /// Detached sessions are kept, because their clients may run on other machines. They were last
     /// renewed before this boot, so they expire at most one TTL after it.
     fn end_other_boot(&self) -> Result<(), Failure> {
-        if let Some(living) = self.directory.find_living(self.part.name())? {
+        if let Some(living) = self.directory.find_live_peer(self.state.name())? {
             return Err(Failure::new(
                 ErrorKind::Unsupported,
                 format!(
@@ -84,7 +84,7 @@ impl Wire {
             ));
         }
         let now = self.now();
-        self.condemn_orphans(now)?;
+        self.expire_dead_peers(now)?;
         self.run("UPDATE sessions SET expires = ttl WHERE detached AND expires - ttl > ?1", [now])?;
         self.run("DELETE FROM sessions WHERE expires <= ?1 OR expires - ttl > ?1", [now])?;
         self.batch("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)")
@@ -132,7 +132,7 @@ impl Wire {
         });
         // A newer leasehold may have migrated the file since it was opened.
         counter.map_err(|failure| {
-            schema::layout_of(&self.conn, &self.place.path).err().unwrap_or(failure)
+            schema::layout_of(&self.conn, &self.database.path).err().unwrap_or(failure)
         })
     }
 

@@ -13,29 +13,29 @@ use leasehold_store::error::ErrorKind;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode};
 
-use super::failure::{damaged, failure_at_opening, failure_of, kept_open};
-use super::log::{PATIENCE, SETTINGS, connect};
+use super::failure::{damaged, failure_of, open_failure, stale_files_error};
 use super::migration::migrate;
-use crate::beside::FilesInUse;
+use super::wal::{BUSY_TIMEOUT, SETTINGS, connect};
+use crate::aux_files::FilesInUse;
 use crate::boot::Boot;
+use crate::database_file::DatabaseFile;
 use crate::failure::Failure;
-use crate::place::DatabaseFile;
 
 /// Rows are small, and a commit writes whole pages.
-pub(super) const PAGE: u64 = 1024;
+pub(super) const PAGE_SIZE: u64 = 1024;
 
 /// How long a transaction that must not sleep spins for the lock. Another process's transaction
 /// finishes faster than a switch to a thread that can sleep.
-const SPIN: Duration = Duration::from_micros(250);
+const SPIN_TIMEOUT: Duration = Duration::from_micros(250);
 
 /// "lhld" in ASCII.
-const APPLICATION: i32 = 0x6c68_6c64;
+const APPLICATION_ID: i32 = 0x6c68_6c64;
 
 /// The current layout version. Numbers are never reused. See `migration.rs` for earlier ones.
 const VERSION: i32 = 4;
 
 /// The counter's times are in microseconds, like fencing tokens.
-const COUNTER: &str = "
+const COUNTER_SCHEMA: &str = "
 CREATE TABLE counter (
     one INTEGER PRIMARY KEY CHECK (one = 1),
     origin INTEGER NOT NULL,
@@ -85,15 +85,15 @@ CREATE INDEX records_until ON records (until);
 INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 ";
 
-/// Opens the database, creating or migrating its tables if necessary. See `Wire` for `pause`.
+/// Opens the database, creating or migrating its tables if necessary. See `Wire` for `max_backoff`.
 pub(super) fn open(
-    place: &DatabaseFile,
+    database: &DatabaseFile,
     boot: &Boot,
-    pause: &Arc<AtomicU64>,
+    max_backoff: &Arc<AtomicU64>,
 ) -> Result<Connection, Failure> {
-    let mut conn = connect(&place.path)?;
-    let (mut since, pause) = (clock::now(), Arc::clone(pause));
-    let wait = move |calls| wait_for_others(calls, &mut since, pause.load(Ordering::Relaxed));
+    let mut conn = connect(&database.path)?;
+    let (mut since, max_backoff) = (clock::now(), Arc::clone(max_backoff));
+    let wait = move |calls| on_busy(calls, &mut since, max_backoff.load(Ordering::Relaxed));
     conn.busy_handler(Some(wait)).map_err(failure_of)?;
     conn.set_prepared_statement_cache_capacity(64);
     // Otherwise SQLite recompiles some statements on every use, in case other values allow a better
@@ -101,38 +101,40 @@ pub(super) fn open(
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true).map_err(failure_of)?;
     // Otherwise the last process to exit would sync, and the next would have to start a new log.
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).map_err(failure_of)?;
-    refuse_read_only(&conn, &place.path)?;
-    let is_ready = layout_of(&conn, &place.path)? == (VERSION, true);
+    reject_read_only(&conn, &database.path)?;
+    let is_ready = layout_of(&conn, &database.path)? == (VERSION, true);
     // The next steps may write to the log or checkpoint it.
-    if FilesInUse::are_replaced_at(&place.path) {
-        return Err(kept_open(&place.path));
+    if FilesInUse::are_replaced_at(&database.path) {
+        return Err(stale_files_error(&database.path));
     }
     if !is_ready {
-        lay_out(&mut conn, &place.path, boot)?;
+        init_schema(&mut conn, &database.path, boot)?;
     }
     conn.execute_batch(SETTINGS).map_err(failure_of)?;
-    super::log::shorten(&conn)?;
+    super::wal::checkpoint_if_long(&conn)?;
     Ok(conn)
 }
 
 /// SQLite's default busy handler sleeps for up to 100 ms, but our transactions take microseconds.
-fn wait_for_others(calls: i32, since: &mut Moment, longest: u64) -> bool {
+fn on_busy(calls: i32, since: &mut Moment, max_backoff_micros: u64) -> bool {
     if calls == 0 {
         *since = clock::now();
     }
-    if clock::now().since(*since) > if longest == 0 { SPIN } else { PATIENCE } {
+    if clock::now().since(*since)
+        > if max_backoff_micros == 0 { SPIN_TIMEOUT } else { BUSY_TIMEOUT }
+    {
         return false;
     }
-    if longest == 0 {
+    if max_backoff_micros == 0 {
         thread::yield_now();
         return true;
     }
     let micros = 50_u64 << calls.clamp(0, 6);
-    thread::sleep(Duration::from_micros(micros.min(longest)));
+    thread::sleep(Duration::from_micros(micros.min(max_backoff_micros)));
     true
 }
 
-fn refuse_read_only(conn: &Connection, path: &Path) -> Result<(), Failure> {
+fn reject_read_only(conn: &Connection, path: &Path) -> Result<(), Failure> {
     if !conn.is_readonly("main").map_err(failure_of)? {
         return Ok(());
     }
@@ -160,12 +162,12 @@ pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), F
             [],
             |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?)),
         )
-        .map_err(failure_at_opening)?;
+        .map_err(open_failure)?;
     let shown = path.display();
     match (application, version) {
-        (APPLICATION, 1..=VERSION) => Ok((version, journal == "wal")),
-        (APPLICATION, ..1) => Err(damaged(&format!("it has the layout {version}"))),
-        (APPLICATION, _) => Err(Failure::new(
+        (APPLICATION_ID, 1..=VERSION) => Ok((version, journal == "wal")),
+        (APPLICATION_ID, ..1) => Err(damaged(&format!("it has the layout {version}"))),
+        (APPLICATION_ID, _) => Err(Failure::new(
             ErrorKind::Corrupt,
             format!(
                 "{shown} has layout {version} from a newer leasehold, but this version only \
@@ -184,15 +186,15 @@ pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), F
 
 /// Sets the journal mode, and creates or migrates the tables in one transaction. If several
 /// processes race, the first changes the tables and the others find them ready.
-fn lay_out(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failure> {
+fn init_schema(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failure> {
     // SQLite does not always call the busy handler when the journal mode changes.
     let since = clock::now();
     loop {
-        match try_lay_out(conn, path, boot) {
-            Err(error) if is_busy(&error) && clock::now().since(since) < PATIENCE => {
+        match try_init_schema(conn, path, boot) {
+            Err(error) if is_busy(&error) && clock::now().since(since) < BUSY_TIMEOUT => {
                 thread::sleep(Duration::from_millis(1));
             }
-            Err(error) => return Err(failure_at_opening(error)),
+            Err(error) => return Err(open_failure(error)),
             Ok(Err(refused)) => return Err(refused),
             // Grow the database to its full size now, so that it stays writable on a full disk.
             Ok(Ok(())) => return conn.execute_batch("PRAGMA wal_checkpoint").map_err(failure_of),
@@ -201,12 +203,12 @@ fn lay_out(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failur
 }
 
 /// The inner error is permanent.
-fn try_lay_out(
+fn try_init_schema(
     conn: &mut Connection,
     path: &Path,
     boot: &Boot,
 ) -> rusqlite::Result<Result<(), Failure>> {
-    conn.execute_batch(&format!("PRAGMA page_size = {PAGE}"))?;
+    conn.execute_batch(&format!("PRAGMA page_size = {PAGE_SIZE}"))?;
     let mode: String = conn.query_row("PRAGMA journal_mode = WAL", [], |row| row.get(0))?;
     if mode != "wal" {
         return Ok(Err(Failure::new(
@@ -223,11 +225,11 @@ fn try_lay_out(
     match layout_of(&transaction, path) {
         Err(refused) => return Ok(Err(refused)),
         Ok((VERSION, _)) => return Ok(Ok(())),
-        Ok((0, _)) => transaction.execute_batch(&[COUNTER, LAYOUT].concat())?,
-        Ok((earlier, _)) => migrate(&transaction, earlier, COUNTER, boot.id())?,
+        Ok((0, _)) => transaction.execute_batch(&[COUNTER_SCHEMA, LAYOUT].concat())?,
+        Ok((earlier, _)) => migrate(&transaction, earlier, COUNTER_SCHEMA, boot.id())?,
     }
     transaction.execute_batch(&format!(
-        "PRAGMA application_id = {APPLICATION}; PRAGMA user_version = {VERSION};"
+        "PRAGMA application_id = {APPLICATION_ID}; PRAGMA user_version = {VERSION};"
     ))?;
     transaction.commit()?;
     Ok(Ok(()))

@@ -5,17 +5,17 @@ use leasehold_core::{Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms};
 use rusqlite::params;
 
 use super::Wire;
-use super::line::key_of;
-use super::operations::{Entered, Refusal};
+use super::operations::{Entered, Rejection};
+use super::queue::key_of;
 use crate::failure::Failure;
 
-const SWEEP: i64 = 64;
+const MAX_ROWS_PER_SWEEP: i64 = 64;
 
 /// A sweep reads all sessions.
-const SWEPT_FOR: i64 = 1_000_000_000;
+const SWEEP_INTERVAL_NANOS: i64 = 1_000_000_000;
 
 /// A session with more claims is closed by scanning the claims table.
-const FEW: usize = 16;
+const MAX_CLAIMS_WITHOUT_SCAN: usize = 16;
 
 impl Wire {
     pub(in super::super) fn open_session(
@@ -28,7 +28,7 @@ impl Wire {
         if now >= self.swept_until {
             self.sweep(now)?;
         }
-        self.sweep_records(now, SWEEP)?;
+        self.sweep_records(now, MAX_ROWS_PER_SWEEP)?;
         self.add_session(now, id, terms, peer)
     }
 
@@ -41,15 +41,15 @@ impl Wire {
         terms: &Terms,
         claim: &Claim,
         enter: Enter,
-    ) -> Result<Result<Entered, Refusal>, Failure> {
+    ) -> Result<Result<Entered, Rejection>, Failure> {
         self.add_session(now, id, terms, "")?;
         // The session must be registered before its claim can be.
-        self.part.open(id.clone(), true);
+        self.state.open(id.clone(), true);
         let entered = self.enter(now, id, claim, enter)?;
         match entered.as_ref().map(|entered| &entered.place) {
             Ok(Place::Refused(_)) => self.end_session(now, id)?,
             // Without a peer, the waiter polls.
-            Ok(Place::Waiting(_)) if let Ok(peer) = self.be_seen() => {
+            Ok(Place::Waiting(_)) if let Ok(peer) = self.ensure_peer() => {
                 self.run("UPDATE sessions SET peer = ?2 WHERE id = ?1", [id.as_str(), &peer])?;
             }
             _ => {}
@@ -151,7 +151,7 @@ impl Wire {
         if known == 0 {
             return Ok(());
         }
-        let Some(claims) = self.part.few_claims(id, FEW) else {
+        let Some(claims) = self.state.claims_up_to(id, MAX_CLAIMS_WITHOUT_SCAN) else {
             return self.clear_claims(now);
         };
         for (key, claim) in claims {
@@ -164,7 +164,7 @@ impl Wire {
     /// This scans all claims.
     fn clear_claims(&mut self, now: i64) -> Result<(), Failure> {
         for key in self.keys_to_hand_over()? {
-            self.comb(now, &key)?;
+            self.purge_expired(now, &key)?;
             self.settle(now, &key)?;
         }
         // Uncontended claims are deleted in bulk.
@@ -184,20 +184,20 @@ impl Wire {
         keys.iter().map(|key| key_of(key)).collect()
     }
 
-    pub(super) fn condemn_orphans(&self, now: i64) -> Result<(), Failure> {
+    pub(super) fn expire_dead_peers(&self, now: i64) -> Result<(), Failure> {
         let sql = "SELECT DISTINCT peer FROM sessions WHERE detached = 0 AND expires > ?1";
         let peers: Vec<String> = self.rows(sql, [now], |row| row.get(0))?;
-        let own = self.part.name();
+        let own = self.state.name();
         for peer in &peers {
             if own != Some(peer.as_str()) && self.directory.is_dead(peer) {
-                self.condemn(peer)?;
+                self.expire_peer(peer)?;
             }
         }
         Ok(())
     }
 
     /// This is final, because expired sessions cannot be renewed.
-    pub(super) fn condemn(&self, peer: &str) -> Result<(), Failure> {
+    pub(super) fn expire_peer(&self, peer: &str) -> Result<(), Failure> {
         self.run("UPDATE sessions SET expires = 0 WHERE peer = ?1 AND detached = 0", [peer])
     }
 
@@ -206,7 +206,7 @@ impl Wire {
     fn sweep(&mut self, now: i64) -> Result<(), Failure> {
         self.after.dead = self.directory.dead();
         for dead in &self.after.dead {
-            self.condemn(&dead.peer)?;
+            self.expire_peer(&dead.peer)?;
         }
         // Usually nothing has expired. Check first, because the deletion needs a temporary table.
         let any = "SELECT EXISTS (SELECT 1 FROM sessions WHERE expires <= ?1)";
@@ -214,7 +214,7 @@ impl Wire {
             self.change(
                 "DELETE FROM sessions WHERE id IN (
                      SELECT id FROM sessions WHERE expires <= ?1 LIMIT ?2)",
-                params![now, SWEEP],
+                params![now, MAX_ROWS_PER_SWEEP],
             )?
         } else {
             0
@@ -223,8 +223,8 @@ impl Wire {
             self.clear_claims(now)?;
         }
         // If more remain, the next session to open continues the sweep.
-        let was_last = i64::try_from(lapsed).is_ok_and(|lapsed| lapsed < SWEEP);
-        self.swept_until = if was_last { now.saturating_add(SWEPT_FOR) } else { now };
+        let was_last = i64::try_from(lapsed).is_ok_and(|lapsed| lapsed < MAX_ROWS_PER_SWEEP);
+        self.swept_until = if was_last { now.saturating_add(SWEEP_INTERVAL_NANOS) } else { now };
         Ok(())
     }
 

@@ -13,9 +13,9 @@ use leasehold_core::{
     Ahead, Claim, ClaimId, Enter, Key, Left, Note, Place, Renewed, SessionId, Terms,
 };
 
-use super::operations::Refusal;
+use super::operations::Rejection;
 use super::*;
-use crate::beside::with_suffix;
+use crate::aux_files::with_suffix;
 use crate::wake::WakeMessage;
 
 fn open(path: &Path, boot: &str, floor: i64) -> Wire {
@@ -29,7 +29,7 @@ fn try_open(place: DatabaseFile, boot: &str, floor: i64) -> Result<Wire, Failure
 const TTL: Duration = Duration::from_secs(10);
 
 fn step<T>(wire: &mut Wire, work: impl FnOnce(&mut Wire) -> Result<T, Failure>) -> T {
-    wire.begin(OnDisk::Fences).unwrap();
+    wire.begin(Durability::Fences).unwrap();
     let outcome = work(wire).unwrap();
     wire.commit().unwrap();
     outcome
@@ -47,7 +47,7 @@ fn exclusive(id: u8, key: &str) -> Claim {
 fn open_session(wire: &mut Wire, now: i64, name: &str, ttl: Duration) -> SessionId {
     let session = SessionId::new(name);
     step(wire, |wire| {
-        let peer = wire.be_seen()?;
+        let peer = wire.ensure_peer()?;
         wire.open_session(now, &session, &terms(ttl), &peer)
     });
     session
@@ -74,7 +74,7 @@ fn a_claim_that_lands_in_the_transaction_of_its_leave_can_be_left() {
         wire.enter(now, &session, &claim, Enter::Try)
     };
     step(&mut wire, |wire| overtaken(wire, 2)).unwrap();
-    wire.begin(OnDisk::Fences).unwrap();
+    wire.begin(Durability::Fences).unwrap();
     overtaken(&mut wire, 3).unwrap().unwrap();
     wire.roll_back();
     assert_eq!(step(&mut wire, |wire| wire.leave(4, &session, &claim)), Left::Released);
@@ -118,7 +118,7 @@ fn the_reservation_is_on_disk_before_a_fence_is_given() {
             wire.counter.last = wire.counter.reserved - 1;
             Ok(())
         });
-        assert!(!wire.begin_at_once(OnDisk::Fences), "a caller's thread does not sync");
+        assert!(!wire.try_begin(Durability::Fences), "a caller's thread does not sync");
     }
     let level: i64 = wire.conn.query_row("PRAGMA synchronous", [], |row| row.get(0)).unwrap();
     assert_eq!(level, 1, "back to NORMAL");
@@ -146,7 +146,7 @@ fn commits_are_not_synced_after_a_failed_reservation() {
     let counter = wire.read_counter().unwrap();
     let full = Counter { last: i64::MAX, reserved: i64::MAX, ..counter.clone() };
     wire.write_counter(&full).unwrap();
-    assert!(wire.begin(OnDisk::Fences).is_err());
+    assert!(wire.begin(Durability::Fences).is_err());
     // Another process reserves tokens.
     wire.write_counter(&counter).unwrap();
     step(&mut wire, |wire| {
@@ -261,16 +261,16 @@ fn two_machines_at_once_are_noticed_and_nothing_is_deleted() {
     let claim = exclusive(1, "k");
     step(&mut before, |wire| wire.enter(1_000, &session, &claim, Enter::Wait)).unwrap();
     let mut after = open(&file, "second", 0);
-    assert_eq!(after.begin(OnDisk::Fences).unwrap_err().kind, ErrorKind::Unsupported);
+    assert_eq!(after.begin(Durability::Fences).unwrap_err().kind, ErrorKind::Unsupported);
     let renewed =
         step(&mut before, |wire| wire.renew(1_000, &session, std::slice::from_ref(&claim)));
     assert_eq!(renewed, Renewed::Extended { lost: Vec::new() });
 
     // With no holders, the second process may start. The first notices on its next transaction.
     step(&mut before, |wire| wire.end_session(1_000, &session));
-    after.begin(OnDisk::Fences).unwrap();
+    after.begin(Durability::Fences).unwrap();
     after.commit().unwrap();
-    assert_eq!(before.begin(OnDisk::Fences).unwrap_err().kind, ErrorKind::Unsupported);
+    assert_eq!(before.begin(Durability::Fences).unwrap_err().kind, ErrorKind::Unsupported);
 }
 
 /// SQLite gives both connections the same shared memory, so the second would grant locks that other
@@ -333,7 +333,7 @@ fn a_claim_id_of_another_session_is_not_taken_for_ones_own() {
     let claim = exclusive(1, "k");
     step(&mut wire, |wire| wire.enter(1, &mine, &claim, Enter::Wait)).unwrap();
     let entered = step(&mut wire, |wire| wire.enter(1, &theirs, &claim, Enter::Wait));
-    assert_eq!(entered, Err(Refusal::NotYours));
+    assert_eq!(entered, Err(Rejection::OtherSession));
     assert_eq!(step(&mut wire, |wire| wire.leave(1, &theirs, &claim)), Left::Gone);
     assert_eq!(step(&mut wire, |wire| wire.leave(1, &mine, &claim)), Left::Released);
 }
@@ -341,7 +341,7 @@ fn a_claim_id_of_another_session_is_not_taken_for_ones_own() {
 fn lasting_session(wire: &mut Wire, name: &str) -> SessionId {
     let session = SessionId::new(name);
     step(wire, |wire| {
-        let peer = wire.be_seen()?;
+        let peer = wire.ensure_peer()?;
         wire.open_session(1, &session, &Terms { detached: false, ..terms(TTL) }, &peer)
     });
     session
@@ -359,7 +359,7 @@ fn each_waiter_watches_the_claim_ahead_and_moves_up_after_it() {
         .map(|(at, it)| lasting_session(it, &format!("s{at}")))
         .collect();
     let claims = [1, 2, 3].map(|id| exclusive(id, "k"));
-    let names: Vec<String> = wires.iter().map(|it| it.part.name().unwrap().to_owned()).collect();
+    let names: Vec<String> = wires.iter().map(|it| it.state.name().unwrap().to_owned()).collect();
     let enter = |wires: &mut Vec<Wire>, at: usize| {
         let (session, claim) = (&sessions[at], &claims[at]);
         step(&mut wires[at], |wire| wire.enter(2, session, claim, Enter::Wait)).unwrap().watch
@@ -373,7 +373,10 @@ fn each_waiter_watches_the_claim_ahead_and_moves_up_after_it() {
         wire.leave(3, &sessions[1], &claims[1])?;
         Ok(wire.after.outbox.clone())
     });
-    assert_eq!(told, [Letter { peer: names[2].clone(), news: WakeMessage::Moved(claims[2].id) }]);
+    assert_eq!(
+        told,
+        [OutgoingWake { peer: names[2].clone(), message: WakeMessage::Moved(claims[2].id) }]
+    );
     assert_eq!(enter(&mut wires, 2), names[..1]);
 
     // The holder's process dies, and the last claim is granted.
@@ -423,7 +426,7 @@ fn the_end_of_a_session_with_many_holds_tells_the_next_claims() {
         wire.end_session(1, &ends)?;
         Ok(wire.after.outbox.clone())
     });
-    let granted = told.iter().filter(|it| matches!(it.news, WakeMessage::Granted(..)));
+    let granted = told.iter().filter(|it| matches!(it.message, WakeMessage::Granted(..)));
     assert_eq!(granted.count(), 20);
 }
 
@@ -447,7 +450,7 @@ fn a_waiter_watches_the_claim_before_a_dead_waiter() {
     drop(second);
 
     let entered = step(&mut third, |wire| wire.enter(2, &c, &last, Enter::Wait)).unwrap();
-    assert_eq!(entered.watch, [first.part.name().unwrap().to_owned()]);
+    assert_eq!(entered.watch, [first.state.name().unwrap().to_owned()]);
     assert!(
         matches!(
             entered.place,
@@ -472,7 +475,7 @@ fn a_dead_waiter_keeps_nobody_from_free_units() {
 
     let late = claim(3, NonZeroU32::MIN);
     let mut attempt = |grants: bool| {
-        third.begin(OnDisk::Fences).unwrap();
+        third.begin(Durability::Fences).unwrap();
         third.grants = grants;
         let entered = third.enter(2, &c, &late, Enter::Try).unwrap();
         third.commit().unwrap();
@@ -480,7 +483,7 @@ fn a_dead_waiter_keeps_nobody_from_free_units() {
     };
     assert!(matches!(attempt(true), Ok(Place::Refused(_))));
     drop(second);
-    assert_eq!(attempt(false), Err(Refusal::NoFences));
+    assert_eq!(attempt(false), Err(Rejection::NoFences));
     assert!(matches!(attempt(true), Ok(Place::Held(_))));
 }
 
@@ -494,7 +497,7 @@ fn a_log_in_the_database_has_begun_anew() {
     // The header's two salts, which change for each new log (section 4.1 of the file format).
     let salt = || std::fs::read(with_suffix(&file, "-wal")).unwrap()[16..24].to_vec();
     let (before, counter) = (salt(), wire.read_counter().unwrap());
-    bring_in(&file).unwrap();
+    checkpoint_and_restart(&file).unwrap();
     assert_ne!(salt(), before);
     assert_eq!(wire.read_counter().unwrap(), counter);
     take(&mut wire, 2, &session, &exclusive(1, "k"));
@@ -510,7 +513,7 @@ fn a_log_that_grew_is_cut_when_it_begins_anew() {
     let other = Connection::open(&file).unwrap();
     other.execute_batch("CREATE TABLE large AS SELECT zeroblob(3 << 20) AS zeros").unwrap();
     assert!(size() > 3 << 20);
-    bring_in(&file).unwrap();
+    checkpoint_and_restart(&file).unwrap();
     assert_eq!(size(), 1 << 20);
 }
 
@@ -526,8 +529,8 @@ fn a_reader_does_not_keep_the_writers_waiting() {
     take(&mut wire, 2, &session, &exclusive(1, "k"));
     let began = leasehold_store::clock::now();
     // This holds the write lock while it waits for the reader.
-    bring_in(&file).unwrap();
-    assert!(leasehold_store::clock::now().since(began) < log::PATIENCE);
+    checkpoint_and_restart(&file).unwrap();
+    assert!(leasehold_store::clock::now().since(began) < wal::BUSY_TIMEOUT);
 }
 
 /// Recompiling it on every use would dominate the cost of a lock.
@@ -539,7 +542,7 @@ fn the_statement_that_reads_a_line_is_compiled_once() {
     for key in ["a", "b", "a"] {
         take(&mut wire, 2, &session, &exclusive(1, key));
     }
-    let statement = wire.conn.prepare_cached(line::LINE).unwrap();
+    let statement = wire.conn.prepare_cached(queue::SELECT_QUEUE).unwrap();
     assert!(statement.get_status(rusqlite::StatementStatus::Run) > 0, "it is the statement");
     assert_eq!(statement.get_status(rusqlite::StatementStatus::RePrepare), 0);
 }

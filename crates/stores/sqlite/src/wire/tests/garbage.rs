@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::super::operations::Entered;
-use super::super::{OnDisk, Wire};
+use super::super::{Durability, Wire};
 use super::{TTL, exclusive, open, open_session, step, terms};
 
 /// A value for a column. One in ten does not fit.
@@ -99,12 +99,12 @@ fn any_rows_of_a_file_can_be_read() {
         let mut wire = wire.borrow_mut();
         // Nothing is committed, so all cases can use one file.
         wire.roll_back();
-        wire.begin(OnDisk::Fences).unwrap();
+        wire.begin(Durability::Fences).unwrap();
         for row in &rows {
             // SQLite itself refuses some of them.
             let _ = wire.batch(row);
         }
-        if matches!(wire.look_at_counter(OnDisk::Fences), Ok(true)) {
+        if matches!(wire.load_counter(Durability::Fences), Ok(true)) {
             use_rows(&mut wire, &session);
         }
     });
@@ -133,7 +133,7 @@ fn no_claim_comes_after_the_greatest_ticket() {
     let [first, second] = [1, 2].map(|id| exclusive(id, "k"));
     step(&mut wire, |wire| wire.enter(1, &session, &first, Enter::Wait)).unwrap();
     wire.batch("UPDATE claims SET ticket = 9223372036854775807").unwrap();
-    wire.begin(OnDisk::Fences).unwrap();
+    wire.begin(Durability::Fences).unwrap();
     assert!(wire.enter(1, &session, &second, Enter::Wait).is_err());
     wire.roll_back();
 }

@@ -14,7 +14,7 @@ use leasehold_core::{
 };
 
 use super::super::Wire;
-use super::super::operations::Refusal;
+use super::super::operations::Rejection;
 use super::{TTL, open, open_session, step, terms};
 
 /// The file and the model.
@@ -147,9 +147,9 @@ impl Pair {
         let expected = self.table.enter(moment, &session, &claim, enter);
         let found = step(&mut self.wire, |wire| wire.enter(now, &session, &claim, enter));
         match (expected, found.map(|entered| entered.place)) {
-            (Err(NoEntry::NoSession), Err(Refusal::NoSession))
-            | (Err(NoEntry::NoClaim), Err(Refusal::NoClaim)) => {}
-            (Err(NoEntry::Disagrees { limit }), Err(Refusal::Disagrees { limit: found })) => {
+            (Err(NoEntry::NoSession), Err(Rejection::NoSession))
+            | (Err(NoEntry::NoClaim), Err(Rejection::NoClaim)) => {}
+            (Err(NoEntry::Disagrees { limit }), Err(Rejection::Disagrees { limit: found })) => {
                 assert_eq!(found, limit);
                 self.seen.disagreements += 1;
             }
@@ -174,12 +174,12 @@ impl Pair {
             let expected = self.table.enter_all(moment, &session, &claims);
             let found = step(&mut self.wire, |wire| wire.enter_all(now, &session, &claims));
             match (expected, found) {
-                (Err((at, NoEntry::NoSession)), Err((found, Refusal::NoSession))) => {
+                (Err((at, NoEntry::NoSession)), Err((found, Rejection::NoSession))) => {
                     assert_eq!(found, at);
                 }
                 (
                     Err((at, NoEntry::Disagrees { limit })),
-                    Err((found_at, Refusal::Disagrees { limit: found })),
+                    Err((found_at, Rejection::Disagrees { limit: found })),
                 ) => assert_eq!((found_at, found), (at, limit)),
                 (
                     Ok(Together::Refused { at, ahead }),

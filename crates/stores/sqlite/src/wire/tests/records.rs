@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold_core::{Key, Provided, Record, Version};
 
-use super::super::{OnDisk, Wire};
+use super::super::{Durability, Wire};
 use super::{TTL, open, open_session, step};
 
 const SECOND: i64 = 1_000_000_000;
@@ -119,11 +119,11 @@ fn only_writes_under_a_hold_are_synced() {
     let level = |wire: &Wire| -> i64 {
         wire.conn.query_row("PRAGMA synchronous", [], |row| row.get(0)).unwrap()
     };
-    for on_disk in [OnDisk::Fences, OnDisk::All, OnDisk::All, OnDisk::Fences] {
-        wire.begin(on_disk).unwrap();
+    for durability in [Durability::Fences, Durability::All, Durability::All, Durability::Fences] {
+        wire.begin(durability).unwrap();
         // This also works if fences must be reserved first.
         wire.counter.last = wire.counter.reserved;
-        assert_eq!(level(&wire), if on_disk == OnDisk::All { 2 } else { 1 });
+        assert_eq!(level(&wire), if durability == Durability::All { 2 } else { 1 });
         wire.commit().unwrap();
     }
 }

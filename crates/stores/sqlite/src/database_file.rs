@@ -10,9 +10,12 @@ use leasehold_system::files::{self, Facts, Users};
 use leasehold_system::filesystem::{self, Filesystem};
 use leasehold_system::sqlite::OPEN_FILES_CAN_GO;
 
-use super::beside::{self, FileIdentity};
+use super::aux_files::{self, FileIdentity};
 use super::config;
 use super::failure::{Failure, FailureExt as _};
+
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold_sqlite::place";
 
 /// An existing database file, with its real path and enough data to detect its replacement.
 #[derive(Debug, Clone)]
@@ -34,7 +37,7 @@ impl DatabaseFile {
         refuse_share(named)?;
         let found = std::fs::metadata(named);
         if matches!(&found, Err(error) if error.kind() == io::ErrorKind::NotFound) {
-            refuse_dangling(named)?;
+            reject_dangling_symlink(named)?;
             create(named)?;
         }
         // All names for a file must lead to the same peer directory and log.
@@ -61,7 +64,7 @@ impl DatabaseFile {
     }
 
     fn is_at(&self, path: &Path) -> bool {
-        Facts::at(path).is_ok_and(|found| self.identity.is_of(found.id))
+        Facts::at(path).is_ok_and(|found| self.identity.is_database(found.id))
     }
 
     /// Whether the path still leads to this file, with the same log and shared memory. If any was
@@ -74,7 +77,7 @@ impl DatabaseFile {
 }
 
 /// The target is not created, because a mount may just be missing.
-fn refuse_dangling(path: &Path) -> Result<(), Failure> {
+fn reject_dangling_symlink(path: &Path) -> Result<(), Failure> {
     if !path.is_symlink() {
         return Ok(());
     }
@@ -91,7 +94,7 @@ fn create(path: &Path) -> Result<(), Failure> {
         Failure::new(ErrorKind::Unavailable, "could not generate a name").because(error)
     })?;
     files::create_empty(path, &directory.join(format!(".leasehold-{unique}")))
-        .map_err(|error| cannot_make("create a file in", directory, error))
+        .map_err(|error| creation_failure("create a file in", directory, error))
 }
 
 /// Creates the directory (mode 0700) for a file that does not exist yet.
@@ -102,16 +105,17 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     let directory = file.parent().unwrap_or(Path::new("/"));
     let is_default = config::path_of("sqlite:").is_ok_and(|it| it.parent() == Some(directory));
     if is_default {
-        refuse_home_of_another(directory)?;
+        reject_other_users_home(directory)?;
     }
     if !matches!(directory.try_exists(), Ok(false)) {
         return Ok(());
     }
     let made = files::create_private_directory(directory);
-    made.map_err(|error| cannot_make("create the directory", directory, error))?;
+    made.map_err(|error| creation_failure("create the directory", directory, error))?;
     if !is_default {
         let users = if files::HAVE_MODES { ", private to this user" } else { "" };
         tracing::warn!(
+            target: LOG_TARGET,
             ?directory,
             "created a new directory for the SQLite file{users}. If the path has a typo or a \
              mount is missing, other processes will not see these locks"
@@ -122,7 +126,7 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
 
 /// Under `sudo -E`, root could create the default directory in another user's home. Only root could
 /// access it, which would lock that user out.
-fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
+fn reject_other_users_home(directory: &Path) -> Result<(), Failure> {
     // In a container, root's home is often mounted from outside, and no other user takes locks.
     let Some(owner) = files::owner_under_sudo(directory) else {
         return Ok(());
@@ -139,7 +143,7 @@ fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
 }
 
 /// procfs, for example, reports "not found" for a path where no file can be created.
-fn cannot_make(doing: &str, path: &Path, error: io::Error) -> Failure {
+fn creation_failure(doing: &str, path: &Path, error: io::Error) -> Failure {
     // "Already exists" means that a dangling symlink is in the way.
     if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::AlreadyExists) {
         return Failure::io(doing, path, error);
@@ -157,8 +161,8 @@ fn cannot_make(doing: &str, path: &Path, error: io::Error) -> Failure {
 /// mounts. The file need not exist.
 pub fn check_place(path: &Path) -> Result<(), Failure> {
     check_filesystem(path)?;
-    refuse_private_copy(path)?;
-    beside::check(path)
+    reject_private_copy(path)?;
+    aux_files::check(path)
 }
 
 fn check_file(path: &Path, found: &Facts) -> Result<(), Failure> {
@@ -184,6 +188,7 @@ fn check_file(path: &Path, found: &Facts) -> Result<(), Failure> {
     }
     if found.users.are_everybody() {
         tracing::warn!(
+            target: LOG_TARGET,
             file = %shown,
             "every user on this machine can write to the lock file, and can therefore release or \
              forge locks. Consider chmod 600"
@@ -198,7 +203,7 @@ pub fn refuse_share(path: &Path) -> Result<(), Failure> {
 }
 
 /// The locks of a file that other programs cannot see would not exclude them.
-pub(super) fn refuse_private_copy(path: &Path) -> Result<(), Failure> {
+pub(super) fn reject_private_copy(path: &Path) -> Result<(), Failure> {
     let Some(real) = filesystem::private_copy(path) else { return Ok(()) };
     let message = format!(
         "Windows keeps {} private to this app, because it is a packaged app like Python from the \
@@ -221,6 +226,7 @@ fn accept(path: &Path, found: Filesystem) -> Result<(), Failure> {
         Filesystem::Local(_) | Filesystem::InMemory | Filesystem::Overlay => Ok(()),
         Filesystem::Doubtful(name) => {
             tracing::warn!(
+                target: LOG_TARGET,
                 file = %path.display(),
                 filesystem = name,
                 "if other machines can write to this filesystem, locks do not work between them. \

@@ -7,30 +7,30 @@ use std::sync::Weak;
 use leasehold_core::{Claim, ClaimId, Key, SessionId};
 use leasehold_system::Lifeline;
 
+use crate::database_file::DatabaseFile;
 use crate::peers::OwnPeer;
-use crate::place::DatabaseFile;
 
 #[derive(Debug, Default)]
-pub(in super::super) struct Part {
+pub(in super::super) struct HandleState {
     pub(super) peer: Option<OwnPeer>,
-    sessions: HashMap<SessionId, SessionPart>,
+    sessions: HashMap<SessionId, SessionState>,
 }
 
 #[derive(Debug)]
-struct SessionPart {
+struct SessionState {
     detached: bool,
     /// The claims that may be in the file, with their keys and tickets. These allow a direct
     /// lookup, so closing a session needs no table scan.
     claims: HashMap<ClaimId, (Key, RangeInclusive<i64>)>,
 }
 
-impl Part {
-    pub(in super::super) fn fits(&self, place: &DatabaseFile) -> bool {
-        self.peer.as_ref().is_none_or(|peer| peer.fits(place))
+impl HandleState {
+    pub(in super::super) fn fits(&self, database: &DatabaseFile) -> bool {
+        self.peer.as_ref().is_none_or(|peer| peer.fits(database))
     }
 
     pub(super) fn open(&mut self, session: SessionId, detached: bool) {
-        self.sessions.entry(session).or_insert(SessionPart { detached, claims: HashMap::new() });
+        self.sessions.entry(session).or_insert(SessionState { detached, claims: HashMap::new() });
     }
 
     pub(super) fn close(&mut self, session: &SessionId) {
@@ -78,14 +78,14 @@ impl Part {
         own.claims.get(&claim).map(|(_, tickets)| tickets.clone())
     }
 
-    /// The session's claims that may be in the file, or `None` if there are more than `most` or
+    /// The session's claims that may be in the file, or `None` if there are more than `max` or
     /// another handle opened the session.
-    pub(super) fn few_claims(
+    pub(super) fn claims_up_to(
         &self,
         session: &SessionId,
-        most: usize,
+        max: usize,
     ) -> Option<Vec<(Key, ClaimId)>> {
-        let own = self.sessions.get(session).filter(|own| own.claims.len() <= most)?;
+        let own = self.sessions.get(session).filter(|own| own.claims.len() <= max)?;
         Some(own.claims.iter().map(|(id, (key, _))| (key.clone(), *id)).collect())
     }
 

@@ -11,14 +11,14 @@ use leasehold_core::{Claim, ClaimId, Fence, Key, Note, Party, SessionId};
 use leasehold_store::error::ErrorKind;
 use rusqlite::{Row, params};
 
-use super::{LongLines, Wire, failure_of};
+use super::{LongQueues, Wire, failure_of};
 use crate::failure::Failure;
-use crate::wake::{Letter, WakeMessage};
+use crate::wake::{OutgoingWake, WakeMessage};
 
-const MOST_COUNTED: u32 = 1000;
+const MAX_WAITER_COUNT: u32 = 1000;
 
 /// Only a count that reached the maximum is cached.
-const COUNTED_FOR: i64 = 1_000_000_000;
+const WAITER_COUNT_TTL_NANOS: i64 = 1_000_000_000;
 
 /// A queued claim, joined with its session.
 #[derive(Debug, Clone)]
@@ -52,7 +52,7 @@ impl Head {
 
     /// Checking the holders is enough, because a claim with a conflicting limit never enters the
     /// queue.
-    pub(super) fn other_limit(&self, claim: &Claim) -> Option<u32> {
+    pub(super) fn conflicting_limit(&self, claim: &Claim) -> Option<u32> {
         disagreement(self.holders.iter().map(|entry| entry.share), claim.limit())
     }
 
@@ -85,7 +85,7 @@ macro_rules! read_claims {
     };
 }
 
-pub(super) const LINE: &str = read_claims!("ORDER BY c.ticket");
+pub(super) const SELECT_QUEUE: &str = read_claims!("ORDER BY c.ticket");
 
 impl Wire {
     /// Deletes any number of dead claims from the front of a queue, and grants those that now fit.
@@ -99,11 +99,11 @@ impl Wire {
             if let Some(next) = &head.next
                 && lapsed.iter().any(|entry| entry.fence.is_none())
             {
-                self.tell(&next.peer, WakeMessage::Moved(next.id));
+                self.notify(&next.peer, WakeMessage::Moved(next.id));
             }
             let orphan = head.holders.iter().find(|entry| self.is_orphan(entry));
             match orphan.map(|entry| entry.peer.clone()) {
-                Some(peer) => self.condemn(&peer)?,
+                Some(peer) => self.expire_peer(&peer)?,
                 None => break head,
             }
         };
@@ -118,7 +118,7 @@ impl Wire {
             && granted
             && head.holders.len() > 1
         {
-            self.tell(&next.peer, WakeMessage::Moved(next.id));
+            self.notify(&next.peer, WakeMessage::Moved(next.id));
         }
         Ok(head)
     }
@@ -128,15 +128,15 @@ impl Wire {
     pub(super) fn settle_for(&mut self, now: i64, claim: &Claim) -> Result<Head, Failure> {
         loop {
             let head = self.settle(now, &claim.key)?;
-            match self.dead_in_the_way(&head, claim) {
-                Some(peer) => self.condemn(peer)?,
+            match self.dead_blocking_peer(&head, claim) {
+                Some(peer) => self.expire_peer(peer)?,
                 None => return Ok(head),
             }
         }
     }
 
     /// Returns the first waiter's peer if it is dead and `claim` would fit without it.
-    fn dead_in_the_way<'a>(&self, head: &'a Head, claim: &Claim) -> Option<&'a str> {
+    fn dead_blocking_peer<'a>(&self, head: &'a Head, claim: &Claim) -> Option<&'a str> {
         let next = head.next.as_ref().filter(|_| head.fits(claim))?;
         self.is_orphan(next).then_some(next.peer.as_str())
     }
@@ -146,12 +146,12 @@ impl Wire {
         let (head, lapsed) = self.read_head(now, &claim.key)?;
         let holds = |entry: &ClaimRow| entry.fence.is_some() && !self.is_orphan(entry);
         let stays = lapsed.is_empty() && head.holders.iter().all(holds) && !head.has_room(claim);
-        Ok(stays && self.dead_in_the_way(&head, claim).is_none())
+        Ok(stays && self.dead_blocking_peer(&head, claim).is_none())
     }
 
     /// Returns the live claims at the front of a queue, and the expired ones found among them.
     fn read_head(&self, now: i64, key: &Key) -> Result<(Head, Vec<ClaimRow>), Failure> {
-        let mut statement = self.conn.prepare_cached(LINE).map_err(failure_of)?;
+        let mut statement = self.conn.prepare_cached(SELECT_QUEUE).map_err(failure_of)?;
         let mut rows = statement.query_map([key.as_str()], entry).map_err(failure_of)?;
         let (mut living, mut lapsed, mut failed) = (Vec::new(), Vec::new(), Ok(()));
         // `holders` reads claims until one does not fit.
@@ -177,33 +177,33 @@ impl Wire {
     }
 
     /// Also wakes the claim behind each deleted waiter, because it was watching that waiter.
-    pub(super) fn comb(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
+    pub(super) fn purge_expired(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
         let mut moved_up = false;
-        for entry in self.rows(LINE, [key.as_str()], entry)? {
+        for entry in self.rows(SELECT_QUEUE, [key.as_str()], entry)? {
             if entry.expires <= now {
                 self.delete(key, entry.ticket)?;
                 moved_up |= entry.fence.is_none();
                 continue;
             }
             if moved_up && entry.fence.is_none() {
-                self.tell(&entry.peer, WakeMessage::Moved(entry.id));
+                self.notify(&entry.peer, WakeMessage::Moved(entry.id));
                 moved_up = false;
             }
         }
         Ok(())
     }
 
-    /// Lists a queue's live claims up to its `most`th waiter, skipping those of dead processes.
+    /// Lists a queue's live claims up to its `max`th waiter, skipping those of dead processes.
     /// Also returns the number of rows read. This serves operator commands.
     pub(super) fn first_claims(
         &mut self,
         now: i64,
         key: &Key,
-        most: usize,
+        max: usize,
     ) -> Result<(Vec<ClaimRow>, usize), Failure> {
         loop {
             self.settle(now, key)?;
-            let (living, read) = self.read_first(now, key, most)?;
+            let (living, read) = self.read_first(now, key, max)?;
             let orphans = living.iter().filter(|entry| self.is_orphan(entry));
             let mut orphans: Vec<String> = orphans.map(|entry| entry.peer.clone()).collect();
             if orphans.is_empty() {
@@ -211,7 +211,7 @@ impl Wire {
             }
             orphans.dedup();
             for peer in &orphans {
-                self.condemn(peer)?;
+                self.expire_peer(peer)?;
             }
         }
     }
@@ -220,9 +220,9 @@ impl Wire {
         &self,
         now: i64,
         key: &Key,
-        most: usize,
+        max: usize,
     ) -> Result<(Vec<ClaimRow>, usize), Failure> {
-        let mut statement = self.conn.prepare_cached(LINE).map_err(failure_of)?;
+        let mut statement = self.conn.prepare_cached(SELECT_QUEUE).map_err(failure_of)?;
         let rows = statement.query_map([key.as_str()], entry).map_err(failure_of)?;
         let (mut living, mut read, mut waiting) = (Vec::new(), 0, 0);
         for row in rows {
@@ -233,7 +233,7 @@ impl Wire {
             }
             waiting += usize::from(entry.fence.is_none());
             living.push(entry);
-            if waiting == most {
+            if waiting == max {
                 break;
             }
         }
@@ -268,19 +268,19 @@ impl Wire {
         key: &Key,
         ticket: i64,
     ) -> Result<u32, Failure> {
-        if now.saturating_sub(self.long_lines.since) >= COUNTED_FOR {
-            self.long_lines = LongLines { since: now, tickets: HashMap::new() };
+        if now.saturating_sub(self.long_queues.since) >= WAITER_COUNT_TTL_NANOS {
+            self.long_queues = LongQueues { since: now, tickets: HashMap::new() };
         }
-        if self.long_lines.tickets.get(key).is_some_and(|first| *first <= ticket) {
-            return Ok(MOST_COUNTED);
+        if self.long_queues.tickets.get(key).is_some_and(|first| *first <= ticket) {
+            return Ok(MAX_WAITER_COUNT);
         }
         let count: u32 = self.value(
             "SELECT count(*) FROM (SELECT 1 FROM claims c JOIN sessions s ON s.id = c.session
              WHERE c.key = ?1 AND c.ticket < ?2 AND c.fence IS NULL AND s.expires > ?3 LIMIT ?4)",
-            params![key.as_str(), ticket, now, MOST_COUNTED],
+            params![key.as_str(), ticket, now, MAX_WAITER_COUNT],
         )?;
-        if count >= MOST_COUNTED {
-            self.long_lines.tickets.insert(key.clone(), ticket);
+        if count >= MAX_WAITER_COUNT {
+            self.long_queues.tickets.insert(key.clone(), ticket);
         }
         Ok(count)
     }
@@ -297,7 +297,7 @@ impl Wire {
 
     /// Whether the claim's lifetime is tied to another process.
     pub(super) fn is_foreign(&self, entry: &ClaimRow) -> bool {
-        !entry.detached && self.part.name() != Some(entry.peer.as_str())
+        !entry.detached && self.state.name() != Some(entry.peer.as_str())
     }
 
     pub(super) fn delete(&self, key: &Key, ticket: i64) -> Result<(), Failure> {
@@ -329,7 +329,7 @@ impl Wire {
                 fence.map(|_| now)
             ],
         )?;
-        self.part.remember(session, claim, ticket);
+        self.state.remember(session, claim, ticket);
         // A late request may follow its claim's release within the same transaction.
         self.after.left.retain(|(left_by, left)| (left_by, *left) != (session, claim.id));
         Ok(())
@@ -343,12 +343,12 @@ impl Wire {
         )?;
         entry.fence = Some(fence);
         entry.granted = Some(now);
-        self.tell(&entry.peer, WakeMessage::Granted(entry.id, fence_of(fence)));
+        self.notify(&entry.peer, WakeMessage::Granted(entry.id, fence_of(fence)));
         Ok(())
     }
 
-    pub(super) fn tell(&mut self, peer: &str, news: WakeMessage) {
-        self.after.outbox.push(Letter { peer: peer.to_owned(), news });
+    pub(super) fn notify(&mut self, peer: &str, message: WakeMessage) {
+        self.after.outbox.push(OutgoingWake { peer: peer.to_owned(), message });
     }
 }
 

@@ -15,7 +15,7 @@ use rusqlite::{Connection, OpenFlags};
 use super::failure::failure_of;
 use crate::failure::Failure;
 
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Applied to every connection. Only checkpoints sync. The connection that restarts the log also
 /// truncates it to its own `journal_size_limit`.
@@ -27,7 +27,7 @@ PRAGMA journal_size_limit = 1048576;
 
 /// A no-op write that syncs a new log's header. Otherwise the next lock would do that on its
 /// caller's thread.
-const BEGIN_LOG: &str = "
+const PRIME_WAL: &str = "
 BEGIN IMMEDIATE;
 UPDATE counter SET last = last + 1;
 UPDATE counter SET last = last - 1;
@@ -36,10 +36,10 @@ COMMIT;
 
 /// How long a checkpoint waits for readers before restarting the log. It blocks all writers while
 /// it waits, and someone may have left a transaction open in a shell.
-const READERS: Duration = Duration::from_millis(20);
+const READER_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// A process that opens an otherwise unused file has to read the whole log.
-const LONG: i64 = 256;
+const CHECKPOINT_ON_OPEN_PAGES: i64 = 256;
 
 /// Opens a connection without reading anything yet.
 pub(super) fn connect(path: &Path) -> Result<Connection, Failure> {
@@ -49,9 +49,9 @@ pub(super) fn connect(path: &Path) -> Result<Connection, Failure> {
     Ok(conn)
 }
 
-pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
+pub(super) fn checkpoint_if_long(conn: &Connection) -> Result<(), Failure> {
     let (_, pages, done) = checkpoint(conn, "NOOP")?;
-    if pages - done >= LONG {
+    if pages - done >= CHECKPOINT_ON_OPEN_PAGES {
         checkpoint(conn, "PASSIVE")?;
     }
     Ok(())
@@ -59,14 +59,14 @@ pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
 
 /// Keeps the log within its preallocated space. Other processes are only blocked while the last
 /// pages are copied. SQLite only allows the restart once the whole log is in the database.
-pub(in super::super) fn bring_in(path: &Path) -> Result<(), Failure> {
+pub(in super::super) fn checkpoint_and_restart(path: &Path) -> Result<(), Failure> {
     let conn = connect(path)?;
-    conn.busy_timeout(READERS).map_err(failure_of)?;
+    conn.busy_timeout(READER_TIMEOUT).map_err(failure_of)?;
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).map_err(failure_of)?;
     conn.execute_batch(SETTINGS).map_err(failure_of)?;
     checkpoint(&conn, "PASSIVE")?;
     let (is_blocked, ..) = checkpoint(&conn, "RESTART")?;
-    if is_blocked { Ok(()) } else { conn.execute_batch(BEGIN_LOG).map_err(failure_of) }
+    if is_blocked { Ok(()) } else { conn.execute_batch(PRIME_WAL).map_err(failure_of) }
 }
 
 /// Returns whether the checkpoint was blocked, the log's page count, and how many of those pages

@@ -17,9 +17,12 @@ use parking_lot::Mutex;
 
 use super::failure::Failure;
 
-const LOG: &str = "-wal";
-const SHARED: &str = "-shm";
-const PEERS: &str = "-peers";
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold_sqlite::beside";
+
+const WAL_SUFFIX: &str = "-wal";
+const SHM_SUFFIX: &str = "-shm";
+const PEERS_SUFFIX: &str = "-peers";
 
 /// The inode numbers of the database, its log and its shared memory, with 0 for a missing file. An
 /// inode number is not reused while a process has the file open.
@@ -31,18 +34,19 @@ pub struct FileIdentity {
 }
 
 impl FileIdentity {
+    /// Identifies the database at `path` and its current auxiliary files.
     #[must_use]
     pub fn at(path: &Path) -> Self {
-        let [log, shared] = [LOG, SHARED].map(|suffix| inode_beside(path, suffix));
+        let [log, shared] = [WAL_SUFFIX, SHM_SUFFIX].map(|suffix| aux_inode(path, suffix));
         Self { file: Facts::at(path).map(|found| found.id).unwrap_or_default(), log, shared }
     }
 
-    fn replace_any_of(self, others: &[Self]) -> bool {
+    fn conflicts_with_any(self, others: &[Self]) -> bool {
         let is_same = |other: &&Self| other.file == self.file;
         others.iter().filter(is_same).any(|other| *other != self)
     }
 
-    pub(super) fn is_of(self, found: FileId) -> bool {
+    pub(super) fn is_database(self, found: FileId) -> bool {
         self.file == found
     }
 }
@@ -61,7 +65,7 @@ impl FilesInUse {
     /// Returns `None` if an older connection uses this database with different auxiliary files.
     pub fn by_connection(files: FileIdentity) -> Option<Self> {
         let mut all = IN_USE.lock();
-        if files.replace_any_of(&all) {
+        if files.conflicts_with_any(&all) {
             return None;
         }
         all.push(files);
@@ -71,9 +75,10 @@ impl FilesInUse {
     pub(super) fn are_replaced_at(path: &Path) -> bool {
         let all = IN_USE.lock();
         // Check under the lock, because another thread may be creating the files.
-        FileIdentity::at(path).replace_any_of(&all)
+        FileIdentity::at(path).conflicts_with_any(&all)
     }
 
+    /// Whether the database at `path` and its auxiliary files are still these files.
     #[must_use]
     pub fn are_still_at(&self, path: &Path) -> bool {
         FileIdentity::at(path) == self.0
@@ -89,7 +94,7 @@ impl Drop for FilesInUse {
     }
 }
 
-fn inode_beside(path: &Path, suffix: &str) -> u64 {
+fn aux_inode(path: &Path, suffix: &str) -> u64 {
     Facts::of_name(&with_suffix(path, suffix)).map_or(0, |found| found.id.number)
 }
 
@@ -100,7 +105,7 @@ impl fmt::Display for FileIdentity {
 }
 
 pub(super) fn peers(path: &Path) -> PathBuf {
-    with_suffix(path, PEERS)
+    with_suffix(path, PEERS_SUFFIX)
 }
 
 pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
@@ -110,44 +115,56 @@ pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
 }
 
 /// An auxiliary file older than this has its final owner and mode.
-const FINAL: Duration = Duration::from_secs(10);
+const CREATION_WINDOW: Duration = Duration::from_secs(10);
 
 /// Whether a permission error may be temporary. SQLite creates the log and the shared memory as
 /// private files, and their creator then grants access to other users. The database itself is
 /// created with its final owner and mode.
-pub(super) fn are_being_made(path: &Path) -> bool {
+pub(super) fn are_being_created(path: &Path) -> bool {
     files::HAVE_MODES
         && !files::is_write_denied(path)
-        && [LOG, SHARED, PEERS].iter().any(|suffix| is_new(&with_suffix(path, suffix)))
+        && [WAL_SUFFIX, SHM_SUFFIX, PEERS_SUFFIX]
+            .iter()
+            .any(|suffix| is_new(&with_suffix(path, suffix)))
 }
 
 fn is_new(path: &Path) -> bool {
     match std::fs::symlink_metadata(path).and_then(|found| found.created()) {
-        Ok(made) => made.elapsed().is_ok_and(|age| age < FINAL),
+        Ok(made) => made.elapsed().is_ok_and(|age| age < CREATION_WINDOW),
         // Some filesystems do not record creation times.
         Err(error) => error.kind() != io::ErrorKind::NotFound,
     }
 }
 
 /// Gives the database's `users` access to the auxiliary files that SQLite created.
-pub(super) fn hand_over_log(path: &Path, users: Users) {
-    for part in [LOG, SHARED].map(|suffix| with_suffix(path, suffix)) {
+pub(super) fn grant_wal_access(path: &Path, users: Users) {
+    for part in [WAL_SUFFIX, SHM_SUFFIX].map(|suffix| with_suffix(path, suffix)) {
         if let Err(error) = users.hand_over(&part) {
-            tracing::debug!(%error, file = %part.display(), "leaving its mode unchanged");
+            tracing::debug!(
+                target: LOG_TARGET,
+                %error,
+                file = %part.display(),
+                "leaving its mode unchanged"
+            );
         }
     }
 }
 
 /// The space that the log may need before it restarts, including one large transaction.
-const ROOM: u64 = 512 << 10;
+const WAL_PREALLOCATION_BYTES: u64 = 512 << 10;
 
 /// Keeps a full disk from blocking renewals and releases. Only some Linux filesystems support this.
 /// Elsewhere, they fail on a full disk like any other write.
-pub(super) fn keep_room(path: &Path) {
-    let log = with_suffix(path, LOG);
+pub(super) fn preallocate_wal(path: &Path) {
+    let log = with_suffix(path, WAL_SUFFIX);
     // SQLite holds no locks on its log, so closing another descriptor for it is safe.
-    if let Err(error) = files::keep_room(&log, ROOM) {
-        tracing::debug!(%error, file = %log.display(), "could not reserve space for the log");
+    if let Err(error) = files::keep_room(&log, WAL_PREALLOCATION_BYTES) {
+        tracing::debug!(
+            target: LOG_TARGET,
+            %error,
+            file = %log.display(),
+            "could not reserve space for the log"
+        );
     }
 }
 
@@ -156,7 +173,7 @@ pub(super) fn keep_room(path: &Path) {
 pub(super) fn check(path: &Path) -> Result<(), Failure> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let home = mount_of(directory);
-    for part in ["", LOG, SHARED, PEERS].map(|suffix| with_suffix(path, suffix)) {
+    for part in ["", WAL_SUFFIX, SHM_SUFFIX, PEERS_SUFFIX].map(|suffix| with_suffix(path, suffix)) {
         if part.is_symlink() {
             return Err(Failure::new(
                 ErrorKind::Invalid,
