@@ -12,24 +12,24 @@ use super::cluster::EtcdCluster;
 use super::layout::{self, Contender, LeaseId};
 use super::procedure::{RANGE, TIME_TO_LIVE};
 use super::proto::{KeyValue, LeaseRequest, RangeRequest};
-use super::{line, txn};
+use super::{queue, txn};
 
-const KEYS: i64 = 1000;
+const LIST_PAGE_SIZE: i64 = 1000;
 /// A holder runs the check for waiters once per quantum.
-const FEW: i64 = 8;
-const AT_ONCE: usize = 8;
+const WAITER_CHECK_LIMIT: i64 = 8;
+const MAX_CONCURRENT_LOOKUPS: usize = 8;
 
 const INSPECT: &str = "inspect";
 
 impl EtcdCluster {
-    /// Reads the whole queue, which the server would have to sort anyway. Only the first `most`
+    /// Reads the whole queue, which the server would have to sort anyway. Only the first `max`
     /// holders and waiters are returned and have their leases looked up, because each costs a
     /// request.
-    pub(super) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        let line = line::read(&self.wire, INSPECT, key).await?;
+    pub(super) async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
+        let line = queue::read(&self.wire, INSPECT, key).await?;
         let (held, waiting) = line.split_at(holders(line.iter().map(Contender::share)));
-        let (held, more_holders) = held.split_at(held.len().min(most));
-        let (waiting, more_waiters) = waiting.split_at(waiting.len().min(most));
+        let (held, more_holders) = held.split_at(held.len().min(max));
+        let (waiting, more_waiters) = waiting.split_at(waiting.len().min(max));
         let shown = held.iter().chain(waiting);
         let left = self.times_left(shown.map(|contender| contender.lease.0).collect()).await?;
         let party = |contender: &Contender| {
@@ -43,12 +43,16 @@ impl EtcdCluster {
         Ok(LineHead { line, more_holders, more_waiters })
     }
 
-    /// Whether the key may have a waiter. Only [`FEW`] keys under its name are read, so the result
-    /// is `true` if there are more, even if they are all holders or belong to other locks.
+    /// Whether the key may have a waiter. Only [`WAITER_CHECK_LIMIT`] keys under its name are read,
+    /// so the result is `true` if there are more, even if they are all holders or belong to other
+    /// locks.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
-        let few = RangeRequest { limit: FEW, ..txn::glance(&layout::below(key)) };
+        let few = RangeRequest {
+            limit: WAITER_CHECK_LIMIT,
+            ..txn::first_page(&layout::child_range(key))
+        };
         let page = self.wire.call(INSPECT, &RANGE, few).await?.body;
-        let line = line::contenders(key, page.kvs);
+        let line = queue::contenders(key, page.kvs);
         Ok(page.more || holders(line.iter().map(Contender::share)) < line.len())
     }
 
@@ -56,10 +60,10 @@ impl EtcdCluster {
         &self,
         leases: BTreeSet<i64>,
     ) -> Result<HashMap<LeaseId, Option<Duration>>> {
-        let asked = leases
+        let lookups = leases
             .into_iter()
             .map(|id| async move { Ok((LeaseId(id), self.time_left(LeaseId(id)).await?)) });
-        stream::iter(asked).buffer_unordered(AT_ONCE).try_collect().await
+        stream::iter(lookups).buffer_unordered(MAX_CONCURRENT_LOOKUPS).try_collect().await
     }
 
     /// A lease's remaining time in whole seconds. Returns zero if the lease is gone, and `None` if
@@ -69,7 +73,7 @@ impl EtcdCluster {
             return Ok(None);
         }
         match self.wire.call(INSPECT, &TIME_TO_LIVE, LeaseRequest { id: lease.0 }).await {
-            Ok(reply) => Ok(counted(reply.body.ttl)),
+            Ok(reply) => Ok(remaining_time(reply.body.ttl)),
             Err(error) if error.kind() == ErrorKind::SessionEnded => Ok(Some(Duration::ZERO)),
             Err(error) => Err(error),
         }
@@ -78,12 +82,12 @@ impl EtcdCluster {
     /// Lists the keys that have a leasehold claim and `at_least` this many contenders. Unrelated
     /// data under the prefix is skipped, but the server still has to list it.
     pub(super) async fn keys(&self, prefix: &str, at_least: usize) -> Result<Vec<Key>> {
-        let (mut first, end) = layout::beginning_with(prefix);
+        let (mut first, end) = layout::prefix_range(prefix);
         let (mut keys, mut in_line) = (BTreeSet::new(), HashMap::<Vec<u8>, usize>::new());
         loop {
-            let request = txn::names(first.clone(), end.clone(), KEYS);
+            let request = txn::names(first.clone(), end.clone(), LIST_PAGE_SIZE);
             let page = self.wire.call("list the keys", &RANGE, request).await?.body;
-            let named = page.kvs.iter().filter_map(|kv| layout::read_claim_key(&kv.key));
+            let named = page.kvs.iter().filter_map(|kv| layout::parse_claim_key(&kv.key));
             keys.extend(named.map(|(key, _)| key).filter(|key| key.as_str().starts_with(prefix)));
             for kv in page.kvs.iter().filter(|_| at_least > 1) {
                 if let Some(slash) = kv.key.iter().rposition(|byte| *byte == b'/') {
@@ -121,10 +125,12 @@ impl EtcdCluster {
         prefix: &str,
         with_values: bool,
     ) -> Result<Vec<KeyValue>> {
-        let ((mut first, end), mut all) = (layout::beginning_with(prefix), Vec::new());
+        let ((mut first, end), mut all) = (layout::prefix_range(prefix), Vec::new());
         loop {
-            let request =
-                RangeRequest { keys_only: !with_values, ..txn::names(first, end.clone(), KEYS) };
+            let request = RangeRequest {
+                keys_only: !with_values,
+                ..txn::names(first, end.clone(), LIST_PAGE_SIZE)
+            };
             let page = self.wire.call(attempt, &RANGE, request).await?.body;
             all.extend(page.kvs);
             match all.last() {
@@ -138,10 +144,10 @@ impl EtcdCluster {
 /// `seconds` is negative if the lease is gone. A new leader starts the countdown shortly after its
 /// election, and until then reports Go's maximum duration (`Lease.Remaining` in etcd's
 /// `lessor.go`).
-fn counted(seconds: i64) -> Option<Duration> {
-    const UNCOUNTED: i64 = i64::MAX / 1_000_000_000;
+fn remaining_time(seconds: i64) -> Option<Duration> {
+    const COUNTDOWN_NOT_STARTED: i64 = i64::MAX / 1_000_000_000;
     let left = Duration::from_secs(u64::try_from(seconds).unwrap_or_default());
-    (seconds < UNCOUNTED).then_some(left)
+    (seconds < COUNTDOWN_NOT_STARTED).then_some(left)
 }
 
 #[cfg(test)]
@@ -150,8 +156,11 @@ mod tests {
 
     #[test]
     fn a_lease_whose_time_nobody_counts_has_no_known_end() {
-        assert_eq!(counted(9_223_372_036), None, "292 years");
-        assert_eq!(counted(7), Some(Duration::from_secs(7)));
-        assert_eq!((counted(0), counted(-1)), (Some(Duration::ZERO), Some(Duration::ZERO)));
+        assert_eq!(remaining_time(9_223_372_036), None, "292 years");
+        assert_eq!(remaining_time(7), Some(Duration::from_secs(7)));
+        assert_eq!(
+            (remaining_time(0), remaining_time(-1)),
+            (Some(Duration::ZERO), Some(Duration::ZERO))
+        );
     }
 }

@@ -9,27 +9,27 @@ use leasehold_store::error::Result;
 use parking_lot::Mutex;
 
 use super::layout::LeaseId;
-use super::line::InTheWay;
+use super::queue::WatchTargets;
 use super::watch::WatchHandle;
 
 /// Why claims were rejected together: the blocked claim's index and what is ahead of it, or an
 /// error for a conflicting limit.
-pub(super) type Refusal = Result<(usize, Ahead)>;
+pub(super) type Rejection = Result<(usize, Ahead)>;
 
 #[derive(Debug)]
-struct RememberedClaim {
+struct ClaimState {
     lease: LeaseId,
     /// Whether a copy of an `enter` request may still arrive.
-    doubtful: bool,
+    in_doubt: bool,
     waiting: Option<WaitingClaim>,
-    refusal: Option<Box<Refusal>>,
+    rejection: Option<Box<Rejection>>,
     /// Whether the grant's spare fencing tokens were handed to this process's tasks.
-    passed: bool,
+    spares_taken: bool,
 }
 
-impl RememberedClaim {
+impl ClaimState {
     const fn new(lease: LeaseId) -> Self {
-        Self { lease, doubtful: false, waiting: None, refusal: None, passed: false }
+        Self { lease, in_doubt: false, waiting: None, rejection: None, spares_taken: false }
     }
 }
 
@@ -39,34 +39,34 @@ struct WaitingClaim {
     created: i64,
     /// Set once, so that a repeated request gets the same fencing token.
     fence: Option<Fence>,
-    watch: Option<(InTheWay, Vec<WatchHandle>)>,
+    watch: Option<(WatchTargets, Vec<WatchHandle>)>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Claims(Mutex<HashMap<ClaimId, RememberedClaim>>);
+pub(super) struct Claims(Mutex<HashMap<ClaimId, ClaimState>>);
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Ending {
-    pub(super) doubtful: bool,
+pub(super) struct RemovalState {
+    pub(super) in_doubt: bool,
     pub(super) created: Option<i64>,
     pub(super) fence: Option<Fence>,
 }
 
 impl Claims {
     /// Must be called before sending an `enter`. The claim stays in doubt until
-    /// [`Claims::answered`]. Returns whether it already was.
-    pub(super) fn sending(&self, claim: ClaimId, lease: LeaseId) -> bool {
+    /// [`Claims::clear_doubt`]. Returns whether it already was.
+    pub(super) fn mark_in_doubt(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
-        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
-        std::mem::replace(&mut memory.doubtful, true)
+        let state = claims.entry(claim).or_insert(ClaimState::new(lease));
+        std::mem::replace(&mut state.in_doubt, true)
     }
 
     /// Call this once the `enter` got a response and no copy can still arrive.
-    pub(super) fn answered(&self, claim: ClaimId) {
+    pub(super) fn clear_doubt(&self, claim: ClaimId) {
         let mut claims = self.0.lock();
-        if let Some(memory) = claims.get_mut(&claim) {
-            memory.doubtful = false;
-            if memory.waiting.is_none() && memory.refusal.is_none() && !memory.passed {
+        if let Some(state) = claims.get_mut(&claim) {
+            state.in_doubt = false;
+            if state.waiting.is_none() && state.rejection.is_none() && !state.spares_taken {
                 claims.remove(&claim);
             }
         }
@@ -76,18 +76,18 @@ impl Claims {
         self.0.lock().get(&claim)?.waiting.as_ref().map(|waiting| waiting.created)
     }
 
-    pub(super) fn waits(&self, claim: ClaimId, lease: LeaseId, created: i64) {
+    pub(super) fn mark_waiting(&self, claim: ClaimId, lease: LeaseId, created: i64) {
         let mut claims = self.0.lock();
-        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
+        let state = claims.entry(claim).or_insert(ClaimState::new(lease));
         // A recreated key starts a new wait.
-        if memory.waiting.as_ref().is_none_or(|waiting| waiting.created != created) {
-            memory.waiting = Some(WaitingClaim { created, ..WaitingClaim::default() });
+        if state.waiting.as_ref().is_none_or(|waiting| waiting.created != created) {
+            state.waiting = Some(WaitingClaim { created, ..WaitingClaim::default() });
         }
     }
 
     pub(super) fn forget_wait(&self, claim: ClaimId) {
-        if let Some(memory) = self.0.lock().get_mut(&claim) {
-            memory.waiting = None;
+        if let Some(state) = self.0.lock().get_mut(&claim) {
+            state.waiting = None;
         }
     }
 
@@ -110,20 +110,20 @@ impl Claims {
 
     /// Keeps the rejection of a claim that etcd has or may still receive, until it is certainly
     /// gone.
-    pub(super) fn refuse(&self, claim: ClaimId, lease: LeaseId, refusal: Refusal) {
+    pub(super) fn record_rejection(&self, claim: ClaimId, lease: LeaseId, rejection: Rejection) {
         let mut claims = self.0.lock();
-        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
-        memory.refusal = Some(Box::new(refusal));
+        let state = claims.entry(claim).or_insert(ClaimState::new(lease));
+        state.rejection = Some(Box::new(rejection));
     }
 
-    pub(super) fn refusal(&self, claim: ClaimId) -> Option<Refusal> {
-        self.0.lock().get(&claim)?.refusal.as_deref().cloned()
+    pub(super) fn rejection(&self, claim: ClaimId) -> Option<Rejection> {
+        self.0.lock().get(&claim)?.rejection.as_deref().cloned()
     }
 
     /// Whether etcd has a rejected claim or may still receive it.
-    pub(super) fn must_end(&self, claim: ClaimId) -> bool {
+    pub(super) fn needs_removal(&self, claim: ClaimId) -> bool {
         let claims = self.0.lock();
-        claims.get(&claim).is_some_and(|memory| memory.doubtful || memory.refusal.is_some())
+        claims.get(&claim).is_some_and(|state| state.in_doubt || state.rejection.is_some())
     }
 
     pub(super) fn fence(&self, claim: ClaimId, created: i64) -> Option<Fence> {
@@ -132,38 +132,38 @@ impl Claims {
         waiting.fence.filter(|_| waiting.created == created)
     }
 
-    pub(super) fn has_passed(&self, claim: ClaimId) -> bool {
-        self.0.lock().get(&claim).is_some_and(|memory| memory.passed)
+    pub(super) fn spares_taken(&self, claim: ClaimId) -> bool {
+        self.0.lock().get(&claim).is_some_and(|state| state.spares_taken)
     }
 
     /// Returns `false` if the spare fencing tokens were already taken.
-    pub(super) fn pass(&self, claim: ClaimId, lease: LeaseId) -> bool {
+    pub(super) fn take_spares(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
-        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
-        !std::mem::replace(&mut memory.passed, true)
+        let state = claims.entry(claim).or_insert(ClaimState::new(lease));
+        !std::mem::replace(&mut state.spares_taken, true)
     }
 
-    pub(super) fn is_watching(&self, claim: ClaimId, watch: &InTheWay) -> bool {
+    pub(super) fn is_watching(&self, claim: ClaimId, watch: &WatchTargets) -> bool {
         let claims = self.0.lock();
-        let waiting = claims.get(&claim).and_then(|memory| memory.waiting.as_ref());
+        let waiting = claims.get(&claim).and_then(|state| state.waiting.as_ref());
         waiting.and_then(|waiting| waiting.watch.as_ref()).is_some_and(|(now, _)| now == watch)
     }
 
     /// Replaces a waiting claim's watches, which cancels the old ones.
-    pub(super) fn watch(&self, claim: ClaimId, watch: Option<(InTheWay, Vec<WatchHandle>)>) {
+    pub(super) fn watch(&self, claim: ClaimId, watch: Option<(WatchTargets, Vec<WatchHandle>)>) {
         let mut claims = self.0.lock();
-        if let Some(waiting) = claims.get_mut(&claim).and_then(|memory| memory.waiting.as_mut()) {
+        if let Some(waiting) = claims.get_mut(&claim).and_then(|state| state.waiting.as_mut()) {
             waiting.watch = watch;
         }
     }
 
-    pub(super) fn ending(&self, claim: ClaimId) -> Ending {
+    pub(super) fn removal_state(&self, claim: ClaimId) -> RemovalState {
         let claims = self.0.lock();
-        let Some(memory) = claims.get(&claim) else { return Ending::default() };
-        Ending {
-            doubtful: memory.doubtful,
-            created: memory.waiting.as_ref().map(|waiting| waiting.created),
-            fence: memory.waiting.as_ref().and_then(|waiting| waiting.fence),
+        let Some(state) = claims.get(&claim) else { return RemovalState::default() };
+        RemovalState {
+            in_doubt: state.in_doubt,
+            created: state.waiting.as_ref().map(|waiting| waiting.created),
+            fence: state.waiting.as_ref().and_then(|waiting| waiting.fence),
         }
     }
 
@@ -173,7 +173,7 @@ impl Claims {
 
     pub(super) fn forget_all(&self, lease: LeaseId) -> Vec<ClaimId> {
         let mut claims = self.0.lock();
-        claims.extract_if(|_, memory| memory.lease == lease).map(|(claim, _)| claim).collect()
+        claims.extract_if(|_, state| state.lease == lease).map(|(claim, _)| claim).collect()
     }
 }
 
@@ -184,13 +184,13 @@ mod tests {
     #[test]
     fn the_spare_fences_of_a_grant_are_given_once() {
         let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
-        assert!(!claims.has_passed(claim) && claims.pass(claim, lease));
+        assert!(!claims.spares_taken(claim) && claims.take_spares(claim, lease));
         // The holder repeats its request.
-        claims.sending(claim, lease);
-        claims.answered(claim);
-        assert!(claims.has_passed(claim) && !claims.pass(claim, lease));
+        claims.mark_in_doubt(claim, lease);
+        claims.clear_doubt(claim);
+        assert!(claims.spares_taken(claim) && !claims.take_spares(claim, lease));
         claims.forget(claim);
-        assert!(!claims.has_passed(claim));
+        assert!(!claims.spares_taken(claim));
     }
 
     /// The holder keeps using the first fencing token that it received.
@@ -198,15 +198,15 @@ mod tests {
     fn a_claim_keeps_its_fence_as_long_as_its_key() {
         let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
         let [first, later] = [7, 9].map(Fence::new);
-        claims.waits(claim, lease, 5);
+        claims.mark_waiting(claim, lease, 5);
         assert_eq!(claims.grant(claim, 5, first), Some((first, true)));
         // The claim repeats its request.
-        claims.sending(claim, lease);
-        claims.answered(claim);
-        claims.waits(claim, lease, 5);
+        claims.mark_in_doubt(claim, lease);
+        claims.clear_doubt(claim);
+        claims.mark_waiting(claim, lease, 5);
         assert_eq!(claims.grant(claim, 5, later), Some((first, false)));
         // The key was deleted, and the claim waits again.
-        claims.waits(claim, lease, 6);
+        claims.mark_waiting(claim, lease, 6);
         assert_eq!(claims.grant(claim, 6, later), Some((later, true)));
     }
 
@@ -214,8 +214,8 @@ mod tests {
     #[test]
     fn a_claim_whose_line_changed_needs_another_watch() {
         let (claims, claim) = (Claims::default(), ClaimId::from_random([1; 16]));
-        let any = |key: &str| InTheWay::Any(vec![key.into()]);
-        claims.waits(claim, LeaseId(1), 5);
+        let any = |key: &str| WatchTargets::Any(vec![key.into()]);
+        claims.mark_waiting(claim, LeaseId(1), 5);
         claims.watch(claim, Some((any("k/1"), Vec::new())));
         assert_eq!(["k/1", "k/2"].map(|key| claims.is_watching(claim, &any(key))), [true, false]);
     }
@@ -224,8 +224,8 @@ mod tests {
     fn the_end_of_a_session_forgets_its_own_claims() {
         let claims = Claims::default();
         let [ended, other] = [1, 2].map(|n| ClaimId::from_random([n; 16]));
-        claims.waits(ended, LeaseId(1), 5);
-        claims.waits(other, LeaseId(2), 6);
+        claims.mark_waiting(ended, LeaseId(1), 5);
+        claims.mark_waiting(other, LeaseId(2), 6);
         assert_eq!(claims.forget_all(LeaseId(1)), [ended]);
         assert_eq!([ended, other].map(|claim| claims.created(claim)), [None, Some(6)]);
     }

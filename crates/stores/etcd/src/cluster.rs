@@ -10,8 +10,8 @@ use tokio::sync::OnceCell;
 use super::claims::Claims;
 use super::config::Config;
 use super::layout::LeaseId;
+use super::lease_pool::LeasePool;
 use super::sessions::Sessions;
-use super::shelves::Shelves;
 use super::watch::Watches;
 use super::wire::Wire;
 
@@ -23,7 +23,7 @@ pub(super) struct EtcdCluster {
     pub(super) mailbox: Mailbox,
     pub(super) claims: Claims,
     pub(super) sessions: Sessions,
-    pub(super) shelves: Shelves,
+    pub(super) lease_pool: LeasePool,
     pub(super) checked: OnceCell<()>,
     /// Distinguishes this handle's writes to a session key from other clients' writes.
     nonce: String,
@@ -37,7 +37,7 @@ impl EtcdCluster {
             mailbox: Mailbox::default(),
             claims: Claims::default(),
             sessions: Sessions::default(),
-            shelves: Shelves::default(),
+            lease_pool: LeasePool::default(),
             checked: OnceCell::new(),
             nonce: random::token().unwrap_or_default(),
         })
@@ -60,7 +60,7 @@ impl EtcdCluster {
     /// If the lost claim's request may still arrive, the claim is kept until its release, which
     /// makes that request harmless.
     pub(super) fn forget_lost(&self, claim: ClaimId) {
-        if !self.claims.ending(claim).doubtful {
+        if !self.claims.removal_state(claim).in_doubt {
             self.forget(claim);
         }
     }

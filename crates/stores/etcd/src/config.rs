@@ -9,9 +9,9 @@ use leasehold_store::error::Result;
 use leasehold_store::tls::Tls;
 use leasehold_store::url::{self, Member, StoreUrl, invalid};
 
-const PORT: u16 = 2379;
-const TIMEOUT: Duration = Duration::from_secs(3);
-const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(10)..=Duration::from_mins(1);
+const DEFAULT_PORT: u16 = 2379;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
+const TIMEOUT_RANGE: RangeInclusive<Duration> = Duration::from_millis(10)..=Duration::from_mins(1);
 pub(crate) const OPTIONS: &[&str] =
     &["timeout", "ca", "cert", "key", "password_file", "credentials_file"];
 
@@ -41,10 +41,10 @@ impl Config {
         }
         let mut options = url.options(OPTIONS)?;
         Ok(Self {
-            members: url.members(PORT)?,
+            members: url.members(DEFAULT_PORT)?,
             login: Authenticator::of_user(&url, &mut options, provider)?,
             tls: options.tls()?,
-            timeout: options.duration("timeout", TIMEOUTS)?.unwrap_or(TIMEOUT),
+            timeout: options.duration("timeout", TIMEOUT_RANGE)?.unwrap_or(DEFAULT_TIMEOUT),
         })
     }
 

@@ -16,13 +16,13 @@ use super::session::version_numbers;
 use super::wire::{Failure, FailureExt as _, Wire};
 
 const EXAMINE: &str = "check the store";
-const QUOTA: i64 = 2 << 30;
-const NEAR: i64 = 80;
-const UNTOLD: &str = " (the default quota, because etcd before 3.6 does not report it)";
+const DEFAULT_QUOTA: i64 = 2 << 30;
+const QUOTA_WARNING_PERCENT: i64 = 80;
+const DEFAULT_QUOTA_NOTE: &str = " (the default quota, because etcd before 3.6 does not report it)";
 
 struct MemberStatus {
     examined: Examined,
-    answer: Result<StatusResponse, Failure>,
+    response: Result<StatusResponse, Failure>,
 }
 
 #[async_trait]
@@ -35,18 +35,18 @@ impl Examine for Etcd {
 async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination> {
     // This fails if no member is available. Any available member knows all the others.
     let members = wire.call(EXAMINE, &MEMBERS, ()).await?.body.members;
-    let asked = join_all((0..wire.config().members.len()).map(|at| ask(wire, at))).await;
+    let queried = join_all((0..wire.config().members.len()).map(|at| query_member(wire, at))).await;
     let mut found = Examination::default();
-    let statuses = asked.iter().filter_map(|asked| asked.answer.as_ref().ok());
+    let statuses = queried.iter().filter_map(|queried| queried.response.as_ref().ok());
     let statuses: Vec<StatusResponse> = statuses.cloned().collect();
-    for MemberStatus { examined, answer } in asked {
-        let findings = match answer {
-            Ok(status) => judge_member(&status),
+    for MemberStatus { examined, response } in queried {
+        let findings = match response {
+            Ok(status) => check_member(&status),
             Err(failure) => vec![silent(&failure)],
         };
         found.add_server(examined, findings);
     }
-    found.findings.extend(judge_cluster(&members, &statuses, wire.config().members.len()));
+    found.findings.extend(check_cluster(&members, &statuses, wire.config().members.len()));
     if ttl.subsec_nanos() > 0 {
         found.add(Finding::note(
             "rounding",
@@ -59,10 +59,10 @@ async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination> {
     Ok(found)
 }
 
-async fn ask(wire: &Wire, at: usize) -> MemberStatus {
+async fn query_member(wire: &Wire, at: usize) -> MemberStatus {
     let mut examined = Examined::new(wire.config().members[at].to_string());
-    let answer = wire.ask(at, &STATUS, ()).await;
-    let Ok(status) = &answer else { return MemberStatus { examined, answer } };
+    let response = wire.call_member(at, &STATUS, ()).await;
+    let Ok(status) = &response else { return MemberStatus { examined, response } };
     examined.version = Some(status.version.clone());
     let own = status.header.map(|header| header.member);
     let role = match (status.learner, own == Some(status.leader)) {
@@ -71,46 +71,47 @@ async fn ask(wire: &Wire, at: usize) -> MemberStatus {
         _ => "follower",
     };
     examined.role = Some(role.to_owned());
-    let exchange = || async { wire.ask(at, &STATUS, ()).await.map(|_| None) };
+    let exchange = || async { wire.call_member(at, &STATUS, ()).await.map(|_| None) };
     match examined.clone().measure(exchange).await {
-        Ok(examined) => MemberStatus { examined, answer },
-        Err(failure) => MemberStatus { examined, answer: Err(failure) },
+        Ok(examined) => MemberStatus { examined, response },
+        Err(failure) => MemberStatus { examined, response: Err(failure) },
     }
 }
 
 fn silent(failure: &Failure) -> Finding {
     let reason = failure.in_full();
     let reason = reason.escape_debug();
-    if !failure.is_of_member() {
-        let says = format!("Could not read the member's state: {reason}.");
-        return Finding::unknown("member", says).change("etcdctl endpoint status   # as root");
+    if !failure.is_member_failure() {
+        let message = format!("Could not read the member's state: {reason}.");
+        return Finding::unknown("member", message).change("etcdctl endpoint status   # as root");
     }
     majority::silent(&reason.to_string()).change("etcdctl endpoint health --cluster")
 }
 
-fn judge_member(status: &StatusResponse) -> Vec<Finding> {
-    let mut found = vec![judge_version(&status.version)];
-    found.extend(status.errors.iter().map(|error| judge_error(error)));
+fn check_member(status: &StatusResponse) -> Vec<Finding> {
+    let mut found = vec![check_version(&status.version)];
+    found.extend(status.errors.iter().map(|error| check_alarm(error)));
     if status.leader == 0 {
         found.push(Finding::danger(
             "leader",
             "The member has no leader, so locks cannot be acquired or renewed there.",
         ));
     }
-    let (quota, told) = if status.quota > 0 { (status.quota, true) } else { (QUOTA, false) };
+    let (quota, is_reported) =
+        if status.quota > 0 { (status.quota, true) } else { (DEFAULT_QUOTA, false) };
     let size = status.size >> 20;
-    if status.size.saturating_mul(100) / quota >= NEAR {
+    if status.size.saturating_mul(100) / quota >= QUOTA_WARNING_PERCENT {
         let quota = quota >> 20;
-        let says = format!(
+        let message = format!(
             "The database uses {size} of {quota} MiB{}. Once it is full, no sessions can be \
              opened.",
-            if told { "" } else { UNTOLD }
+            if is_reported { "" } else { DEFAULT_QUOTA_NOTE }
         );
         let defrag = "etcdctl compact REVISION; etcdctl defrag   # or raise --quota-backend-bytes";
-        found.push(Finding::warning("space", says).change(defrag));
-    } else if told {
-        let says = format!("The database uses {size} of {} MiB.", quota >> 20);
-        found.push(Finding::fine("space", says));
+        found.push(Finding::warning("space", message).change(defrag));
+    } else if is_reported {
+        let message = format!("The database uses {size} of {} MiB.", quota >> 20);
+        found.push(Finding::fine("space", message));
     } else {
         found.push(Finding::note(
             "space",
@@ -125,12 +126,12 @@ fn judge_member(status: &StatusResponse) -> Vec<Finding> {
 
 /// Uses the status text, because listing alarms directly is a write, after which versions 3.5.0 to
 /// 3.5.4 may fail to restart (etcd#14429).
-fn judge_error(error: &str) -> Finding {
+fn check_alarm(error: &str) -> Finding {
     if error.contains("NOSPACE") {
-        let says = "The NOSPACE alarm is active because the database reached its quota, so no \
+        let message = "The NOSPACE alarm is active because the database reached its quota, so no \
                     sessions can be opened.";
         let repair = "etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
-        return Finding::danger("alarm", says).change(repair);
+        return Finding::danger("alarm", message).change(repair);
     }
     if error.contains("CORRUPT") {
         return Finding::danger(
@@ -139,11 +140,11 @@ fn judge_error(error: &str) -> Finding {
              two holders. Replace the member with the wrong data.",
         );
     }
-    let says = format!("The member reports an error: {}.", error.escape_debug());
-    Finding::warning("alarm", says)
+    let message = format!("The member reports an error: {}.", error.escape_debug());
+    Finding::warning("alarm", message)
 }
 
-fn judge_version(version: &str) -> Finding {
+fn check_version(version: &str) -> Finding {
     let shown = version.escape_debug();
     let newer = "upgrade to 3.4.31, 3.5.13, 3.6 or newer";
     match version_numbers(version) {
@@ -173,25 +174,25 @@ fn judge_version(version: &str) -> Finding {
     }
 }
 
-fn judge_cluster(
+fn check_cluster(
     members: &[MemberInfo],
     statuses: &[StatusResponse],
     named: usize,
 ) -> Vec<Finding> {
     let voters: Vec<&MemberInfo> = members.iter().filter(|member| !member.learner).collect();
-    let heard: BTreeSet<u64> =
+    let responded: BTreeSet<u64> =
         statuses.iter().filter_map(|status| Some(status.header?.member)).collect();
-    let unheard: Vec<&str> = voters
+    let missing: Vec<&str> = voters
         .iter()
-        .filter(|member| !heard.contains(&member.id))
+        .filter(|member| !responded.contains(&member.id))
         .map(|member| member.addresses.first().unwrap_or(&member.name).as_str())
         .collect();
     // An unresponsive member in the URL already has its own finding.
     let silent = named.saturating_sub(statuses.len());
     let mut found = vec![majority::judge_size(voters.len(), silent, "etcdctl member add")];
-    if unheard.len() > silent {
-        let unnamed = unheard.len() - silent;
-        found.push(majority::unnamed(unnamed, voters.len(), &unheard.join(", ")));
+    if missing.len() > silent {
+        let unnamed = missing.len() - silent;
+        found.push(majority::unnamed(unnamed, voters.len(), &missing.join(", ")));
     }
     let leaders: BTreeSet<u64> = statuses.iter().map(|status| status.leader).collect();
     if leaders.len() > 1 {
@@ -246,21 +247,24 @@ mod tests {
             ("3.6.0-rc.1", Fine),
             ("nonsense", Unknown),
         ] {
-            assert_eq!(judge_version(version).severity, severity, "{version}");
+            assert_eq!(check_version(version).severity, severity, "{version}");
         }
     }
 
     #[test]
     fn alarms_space_and_the_lack_of_a_leader_are_seen() {
-        let judged = |status: StatusResponse| judge_member(&status);
-        assert_eq!(judge_error("memberID:1 alarm:NOSPACE ").severity, Danger);
-        assert_eq!(judge_error("memberID:1 alarm:CORRUPT ").severity, Danger);
-        assert_eq!(judge_error("etcdserver: no leader").severity, Warning);
+        let judged = |status: StatusResponse| check_member(&status);
+        assert_eq!(check_alarm("memberID:1 alarm:NOSPACE ").severity, Danger);
+        assert_eq!(check_alarm("memberID:1 alarm:CORRUPT ").severity, Danger);
+        assert_eq!(check_alarm("etcdserver: no leader").severity, Warning);
         let lost = StatusResponse { leader: 0, ..status(1) };
         assert_eq!(worst(&judged(lost), "leader"), Some(Danger));
-        for (size, quota, severity) in
-            [(100, 0, Note), (QUOTA / 10 * 8 + 8, 0, Warning), (79, 100, Fine), (80, 100, Warning)]
-        {
+        for (size, quota, severity) in [
+            (100, 0, Note),
+            (DEFAULT_QUOTA / 10 * 8 + 8, 0, Warning),
+            (79, 100, Fine),
+            (80, 100, Warning),
+        ] {
             let status = StatusResponse { size, quota, ..status(1) };
             assert_eq!(worst(&judged(status), "space"), Some(severity), "{size} of {quota}");
         }
@@ -268,13 +272,13 @@ mod tests {
 
     #[test]
     fn a_member_under_two_names_counts_once() {
-        let found = judge_cluster(&cluster(3), &[status(1), status(1)], 2);
+        let found = check_cluster(&cluster(3), &[status(1), status(1)], 2);
         assert_eq!(worst(&found, "members"), Some(Unknown));
     }
 
     #[test]
     fn members_that_follow_different_leaders_are_told() {
         let split = [status(1), StatusResponse { leader: 2, ..status(2) }, status(3)];
-        assert_eq!(worst(&judge_cluster(&cluster(3), &split, 3), "leader"), Some(Warning));
+        assert_eq!(worst(&check_cluster(&cluster(3), &split, 3), "leader"), Some(Warning));
     }
 }

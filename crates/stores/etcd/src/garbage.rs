@@ -7,9 +7,9 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use prost::Message as _;
 
-use super::layout::{self, read_claim_key};
+use super::layout::{self, parse_claim_key};
 use super::proto::{KeyValue, RangeResponse};
-use super::{line, txn};
+use super::{queue, txn};
 
 fn bytes(texts: Vec<&'static str>) -> impl Strategy<Value = Vec<u8>> {
     let text = select(texts).prop_map(|text| text.as_bytes().to_vec());
@@ -50,18 +50,18 @@ fn data() -> impl Strategy<Value = KeyValue> {
 fn read(kvs: Vec<KeyValue>) {
     let key = Key::new("k").unwrap();
     for kv in &kvs {
-        let _ = read_claim_key(&kv.key);
-        let _ = line::ended(&key, false, kv.mod_revision, Some(kv.clone()));
-        let _ = line::amended(&key, kvs.first().cloned(), kv.clone());
-        let _ = txn::none_after(&layout::below(&key), kv.create_revision);
+        let _ = parse_claim_key(&kv.key);
+        let _ = queue::fence_after_deletion(&key, false, kv.mod_revision, Some(kv.clone()));
+        let _ = queue::share_changed(&key, kvs.first().cloned(), kv.clone());
+        let _ = txn::none_after(&layout::child_range(&key), kv.create_revision);
     }
     let own = kvs[0].key.clone();
-    let (ahead, _) = line::place(&key, kvs, &own);
+    let (ahead, _) = queue::place(&key, kvs, &own);
     for contender in &ahead {
-        let _ = (contender.party(), contender.held_alone());
+        let _ = (contender.party(), contender.is_sole_holder());
     }
     for share in [Share::MUTEX, Share::READER, Share::WRITER] {
-        let _ = (line::judge(&ahead, share), line::disagreement(&ahead, share.limit));
+        let _ = (queue::admission(&ahead, share), queue::disagreement(&ahead, share.limit));
     }
 }
 

@@ -50,7 +50,7 @@ impl LeaseId {
     ///
     /// Five bytes of a server's id are its start time in milliseconds (etcd's `pkg/idutil`). A
     /// start time in or after that release's year is considered plausible.
-    fn may_be_of_a_server(self, now: Duration) -> bool {
+    fn may_be_server_chosen(self, now: Duration) -> bool {
         const YEAR_2026: u128 = 1_767_225_600_000;
         let started = u128::from(self.0.unsigned_abs() >> 8).wrapping_sub(YEAR_2026) % (1 << 40);
         YEAR_2026 + started <= (now + Duration::from_hours(24)).as_millis()
@@ -78,26 +78,26 @@ pub(super) fn record_key(key: &Key) -> Vec<u8> {
 
 /// Like [`record_key`], but also works for a key prefix.
 pub(super) fn record_name(key: &str) -> String {
-    format!("{RECORDS}{}", key.replace('%', "%25").replace('/', "%2F"))
+    format!("{RECORD_PREFIX}{}", key.replace('%', "%25").replace('/', "%2F"))
 }
 
 pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
-    let own = str::from_utf8(name).ok().filter(|name| !name.starts_with(OFFSETS))?;
-    Key::new(&own.strip_prefix(RECORDS)?.replace("%2F", "/").replace("%25", "%")).ok()
+    let own = str::from_utf8(name).ok().filter(|name| !name.starts_with(OFFSET_PREFIX))?;
+    Key::new(&own.strip_prefix(RECORD_PREFIX)?.replace("%2F", "/").replace("%25", "%")).ok()
 }
 
-const RECORDS: &str = "leasehold:record:";
+const RECORD_PREFIX: &str = "leasehold:record:";
 
 /// The keys for fencing token offsets cannot collide with a record, but the permission for records
 /// covers them.
-pub(super) const OFFSETS: &str = "leasehold:record:%fences:";
+pub(super) const OFFSET_PREFIX: &str = "leasehold:record:%fences:";
 
 /// The range of all keys under `K/`.
-pub(super) fn below(key: &Key) -> (Vec<u8>, Vec<u8>) {
+pub(super) fn child_range(key: &Key) -> (Vec<u8>, Vec<u8>) {
     (format!("{key}/").into_bytes(), format!("{key}0").into_bytes())
 }
 
-pub(super) fn beginning_with(prefix: &str) -> (Vec<u8>, Vec<u8>) {
+pub(super) fn prefix_range(prefix: &str) -> (Vec<u8>, Vec<u8>) {
     if prefix.is_empty() {
         // In etcd, this range means all keys.
         return (vec![0], vec![0]);
@@ -111,7 +111,7 @@ pub(super) fn beginning_with(prefix: &str) -> (Vec<u8>, Vec<u8>) {
     (first, end)
 }
 
-pub(super) fn read_claim_key(key: &[u8]) -> Option<(Key, ClaimId)> {
+pub(super) fn parse_claim_key(key: &[u8]) -> Option<(Key, ClaimId)> {
     let text = std::str::from_utf8(key).ok()?;
     let (key, segment) = text.rsplit_once('/')?;
     let (lease, claim) = segment.split_once('-')?;
@@ -210,7 +210,7 @@ impl Contender {
         if !is_contender(key, &kv.key) {
             return None;
         }
-        let claim = read_claim_key(&kv.key).map(|(_, claim)| claim);
+        let claim = parse_claim_key(&kv.key).map(|(_, claim)| claim);
         let text = std::str::from_utf8(&kv.value).ok().filter(|_| claim.is_none());
         let label = claim.and_then(|_| Label::from_bytes(&kv.value));
         Some(Self {
@@ -247,14 +247,14 @@ impl Contender {
     pub(super) fn fences(&self) -> (Option<Fence>, Option<Fence>) {
         let is_open = |it: &Label| it.granted == Some(FenceMark::Here) && it.fences.is_none();
         let plain = self.label.as_ref().is_some_and(is_open).then(|| block::plain(self.changed));
-        if plain.is_some() && self.lease.may_be_of_a_server(clock::wall()) {
+        if plain.is_some() && self.lease.may_be_server_chosen(clock::wall()) {
             return (plain, self.fence());
         }
         (self.fence(), plain)
     }
 
     /// Whether the contender was certainly the only holder, at the front of the queue.
-    pub(super) fn held_alone(&self) -> bool {
+    pub(super) fn is_sole_holder(&self) -> bool {
         let Share { units, limit } = self.share();
         units == limit && self.fence().is_some()
     }
@@ -306,9 +306,9 @@ mod tests {
         let written = names.map(|name| record_key(&key(name)));
         for (n, record) in written.iter().enumerate() {
             assert!(!written[..n].contains(record), "{:?}", names[n]);
-            assert_eq!(read_claim_key(record), None);
+            assert_eq!(parse_claim_key(record), None);
             for name in names {
-                let (first, end) = below(&key(name));
+                let (first, end) = child_range(&key(name));
                 assert!(*record < first || *record >= end, "{record:?} is below {name:?}");
             }
         }
@@ -334,7 +334,7 @@ mod tests {
         for value in [&b""[..], b"not JSON", newer, absurd] {
             let read = contender("k", at, value).unwrap();
             assert_eq!(read.share(), Share { units: 1, limit: 1 });
-            assert!(!read.held_alone());
+            assert!(!read.is_sole_holder());
         }
         let foreign = br#"{"leasehold":1,"owner":"","note":"","units":1,"limit":9}"#;
         let foreign = contender("k", "k/694d", foreign).unwrap();
@@ -346,16 +346,16 @@ mod tests {
         let now = Duration::from_secs(1_798_238_011);
         // The first id came from a server that had just started.
         let chosen = LeaseId(0x48f6_a2af_5679_415d);
-        assert!(chosen.may_be_of_a_server(now));
-        assert!(chosen.may_be_of_a_server(now + Duration::from_hours(24 * 3000)));
-        assert!(!LeaseId(0x3bf5_4686_a95c_0b73).may_be_of_a_server(now));
+        assert!(chosen.may_be_server_chosen(now));
+        assert!(chosen.may_be_server_chosen(now + Duration::from_hours(24 * 3000)));
+        assert!(!LeaseId(0x3bf5_4686_a95c_0b73).may_be_server_chosen(now));
     }
 
     #[test]
     fn a_prefix_has_an_end() {
-        assert_eq!(beginning_with(""), (vec![0], vec![0]));
-        assert_eq!(beginning_with("a/"), (b"a/".to_vec(), b"a0".to_vec()));
-        let (first, end) = beginning_with("鍵");
+        assert_eq!(prefix_range(""), (vec![0], vec![0]));
+        assert_eq!(prefix_range("a/"), (b"a/".to_vec(), b"a0".to_vec()));
+        let (first, end) = prefix_range("鍵");
         assert!(first < end && end.as_slice() > "鍵\u{10ffff}".as_bytes());
     }
 

@@ -11,7 +11,7 @@ use leasehold_store::error::{ErrorKind, Result};
 use parking_lot::Mutex;
 
 use super::cluster::EtcdCluster;
-use super::layout::OFFSETS;
+use super::layout::OFFSET_PREFIX;
 use super::procedure::TXN;
 use super::txn;
 
@@ -85,7 +85,7 @@ impl Offsets {
     ) -> Result<()> {
         let known = read(cluster).await?;
         if !known.iter().any(|(own, offset)| own == prefix && *offset >= above.get()) {
-            let (name, offset) = (format!("{OFFSETS}{prefix}"), above.to_string());
+            let (name, offset) = (format!("{OFFSET_PREFIX}{prefix}"), above.to_string());
             let put = txn::put(name.as_bytes(), offset.into_bytes(), 0);
             let request = txn::txn(Vec::new(), vec![put], Vec::new());
             cluster.wire.call("raise the fencing tokens", &TXN, request).await?;
@@ -96,15 +96,15 @@ impl Offsets {
 }
 
 async fn read(cluster: &EtcdCluster) -> Result<Table> {
-    let found = cluster.all_with_prefix(READ, OFFSETS, true).await?;
+    let found = cluster.all_with_prefix(READ, OFFSET_PREFIX, true).await?;
     let row = |name: &[u8], value: &[u8]| {
-        let prefix = str::from_utf8(name).ok()?.strip_prefix(OFFSETS)?;
+        let prefix = str::from_utf8(name).ok()?.strip_prefix(OFFSET_PREFIX)?;
         Some((prefix.to_owned(), str::from_utf8(value).ok()?.parse().ok()?))
     };
     let rows = found.iter().map(|kv| row(&kv.key, &kv.value)).collect::<Option<_>>();
     rows.ok_or_else(|| {
         let detail =
-            format!("a value under `{OFFSETS}` is not a number. Restore its original value");
+            format!("a value under `{OFFSET_PREFIX}` is not a number. Restore its original value");
         cluster.wire.error(ErrorKind::Corrupt, READ, detail)
     })
 }

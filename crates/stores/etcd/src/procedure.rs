@@ -29,19 +29,19 @@ impl<Q, A> Procedure<Q, A> {
         Self { writes: false, ..Self::writing(path) }
     }
 
-    const fn agreed(self, revision: fn(&A) -> Option<Header>) -> Self {
+    const fn linearizable(self, revision: fn(&A) -> Option<Header>) -> Self {
         Self { revision, ..self }
     }
 }
 
 pub(super) const RANGE: Procedure<RangeRequest, RangeResponse> =
-    Procedure::reading("/etcdserverpb.KV/Range").agreed(|answer| answer.header);
+    Procedure::reading("/etcdserverpb.KV/Range").linearizable(|response| response.header);
 pub(super) const PUT: Procedure<PutRequest, PutResponse> =
-    Procedure::writing("/etcdserverpb.KV/Put").agreed(|answer| answer.header);
+    Procedure::writing("/etcdserverpb.KV/Put").linearizable(|response| response.header);
 pub(super) const DELETE: Procedure<DeleteRequest, DeleteResponse> =
-    Procedure::writing("/etcdserverpb.KV/DeleteRange").agreed(|answer| answer.header);
+    Procedure::writing("/etcdserverpb.KV/DeleteRange").linearizable(|response| response.header);
 pub(super) const TXN: Procedure<TxnRequest, TxnResponse> =
-    Procedure::writing("/etcdserverpb.KV/Txn").agreed(|answer| answer.header);
+    Procedure::writing("/etcdserverpb.KV/Txn").linearizable(|response| response.header);
 pub(super) const WATCH: Procedure<WatchRequest, WatchResponse> =
     Procedure::reading("/etcdserverpb.Watch/Watch");
 pub(super) const GRANT: Procedure<GrantRequest, GrantResponse> =

@@ -10,29 +10,29 @@ use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 
 use super::cluster::EtcdCluster;
 use super::layout::{self, LeaseId};
+use super::lease_pool::LeaseRequirements;
 use super::procedure::{RANGE, TXN};
 use super::proto::Operand::{Create, Mod};
 use super::proto::{Compare, KeyValue, Operation, Relation};
-use super::shelves::WantedLease;
 use super::txn;
 use crate::steps::hold::ProvenHold;
 
 const READ: &str = "read the record of";
-const GRANTS: u32 = 4;
+const MAX_LEASE_ATTEMPTS: u32 = 4;
 const WRITE: &str = "write the record of";
 /// Marks a history's key, after the store's prefix. A short-lived process reads its history in the
 /// background and waits for the write on exit, so the read prepares that write.
-const HISTORY_OF: &str = "leasehold:history:";
+const HISTORY_KEY_MARKER: &str = "leasehold:history:";
 
 impl EtcdCluster {
     pub(super) async fn read(&self, key: &Key) -> Result<Reading> {
         let found = self.find_record(READ, key).await?;
-        let prepares = key.as_str().contains(HISTORY_OF) && self.shelves.is_empty();
+        let prepares = key.as_str().contains(HISTORY_KEY_MARKER) && self.lease_pool.is_empty();
         if let Some(lease) = found.as_ref().filter(|_| prepares).map(|kv| LeaseId(kv.lease)) {
             // Otherwise the write would have to reread the record and then query its lease.
             let from = clock::now();
             if let Ok(Some(left)) = self.time_left(lease).await {
-                self.shelves.see(lease, from, left);
+                self.lease_pool.remember_read(lease, from, left);
             }
         }
         let written = found.map(|kv| Written {
@@ -52,7 +52,7 @@ impl EtcdCluster {
         match provided {
             Provided::Unchanged(version) => self.replace_record(key, version, record).await,
             Provided::Held(session, claim) if claim.key == *key => {
-                self.write_under(key, LeaseId::of(session), claim, record).await
+                self.write_under_hold(key, LeaseId::of(session), claim, record).await
             }
             Provided::Held(..) => Ok(false),
         }
@@ -70,8 +70,8 @@ impl EtcdCluster {
             // No write can have produced this version.
             Some(_) => return Ok(false),
         };
-        let wanted = self.wanted_lease(record);
-        let unknown = revision > 0 && self.shelves.find(wanted).is_none();
+        let wanted = self.lease_requirements(record);
+        let unknown = revision > 0 && self.lease_pool.find(wanted).is_none();
         let reading = OptionFuture::from(unknown.then(|| self.find_record(WRITE, key)));
         let lease = reading.await.transpose()?.flatten().map(|kv| LeaseId(kv.lease));
         let same = txn::compare(&layout::record_key(key), Relation::Equal, Mod(revision));
@@ -83,14 +83,14 @@ impl EtcdCluster {
     ///
     /// The same transaction writes the fencing token to the claim's key if it is missing, so that
     /// anyone who sees a new leader's record also sees its term.
-    async fn write_under(
+    async fn write_under_hold(
         &self,
         key: &Key,
         lease: LeaseId,
         claim: &Claim,
         record: &Record,
     ) -> Result<bool> {
-        for _ in 0..txn::ROUNDS {
+        for _ in 0..txn::MAX_ATTEMPTS {
             let (hold, found) = futures::try_join!(
                 self.find_hold(WRITE, lease, claim),
                 self.find_record(WRITE, key)
@@ -121,10 +121,10 @@ impl EtcdCluster {
         (compare, other): (Vec<Compare>, Option<Operation>),
         now: Option<LeaseId>,
     ) -> Result<bool> {
-        let (own, wanted) = (layout::record_key(key), self.wanted_lease(record));
+        let (own, wanted) = (layout::record_key(key), self.lease_requirements(record));
         let (mut now, mut again) = (now, true);
         loop {
-            let lease = self.shelf(wanted, now.take()).await?;
+            let lease = self.record_lease(wanted, now.take()).await?;
             let write = txn::put(&own, record.value().to_vec(), lease.0);
             let writes = other.clone().into_iter().chain([write]).collect();
             let request = txn::txn(compare.clone(), writes, Vec::new());
@@ -139,7 +139,7 @@ impl EtcdCluster {
                 Ok(reply) => return Ok(reply.body.succeeded),
                 // An operator revoked the lease.
                 Err(error) if error.kind() == ErrorKind::SessionEnded => {
-                    self.shelves.forget(lease);
+                    self.lease_pool.forget(lease);
                     if error.effect() == Effect::None && std::mem::take(&mut again) {
                         continue;
                     }
@@ -158,10 +158,14 @@ impl EtcdCluster {
     /// Returns a lease that is long enough for a record written now: a pooled one, the current
     /// record's, or a new one. Reusing the record's lease saves creating one in every process that
     /// writes once.
-    async fn shelf(&self, wanted: WantedLease, now: Option<LeaseId>) -> Result<LeaseId> {
-        for attempt in 0..GRANTS {
+    async fn record_lease(
+        &self,
+        wanted: LeaseRequirements,
+        now: Option<LeaseId>,
+    ) -> Result<LeaseId> {
+        for attempt in 0..MAX_LEASE_ATTEMPTS {
             // This also rechecks a new lease, which is too short if granting it took too long.
-            if let Some(lease) = self.shelves.find(wanted) {
+            if let Some(lease) = self.lease_pool.find(wanted) {
                 return Ok(lease);
             }
             let from = clock::now();
@@ -170,7 +174,7 @@ impl EtcdCluster {
                 && let Some(left) = self.time_left(lease).await?
                 && wanted.is_met_by(left)
             {
-                self.shelves.put(wanted, lease, from, left);
+                self.lease_pool.put(wanted, lease, from, left);
                 continue;
             }
             let from = clock::now();
@@ -178,7 +182,7 @@ impl EtcdCluster {
             // Even if the grant succeeded, it only left a lease without a record.
             let lease = self.new_lease(WRITE, ttl).await;
             let lease = lease.map_err(|error| self.without_effect(error))?;
-            self.shelves.put(wanted, lease, from, wanted.span);
+            self.lease_pool.put(wanted, lease, from, wanted.span);
         }
         let detail = "the cluster took too long to grant a lease for it. Try again";
         Err(self.wire.error(ErrorKind::Unavailable, WRITE, detail))
@@ -191,11 +195,11 @@ impl EtcdCluster {
 
     /// The slack must cover the longest call: one request to each member, one retry, and one more
     /// with a new auth token.
-    fn wanted_lease(&self, record: &Record) -> WantedLease {
+    fn lease_requirements(&self, record: &Record) -> LeaseRequirements {
         let config = self.wire.config();
         let members = u32::try_from(config.members.len()).unwrap_or(u32::MAX);
         let slack: Duration = config.timeout.saturating_mul(members.saturating_add(2));
-        WantedLease::new(record.keep(), slack)
+        LeaseRequirements::new(record.keep(), slack)
     }
 }
 

@@ -17,20 +17,20 @@ use super::procedure::{GRANT, KEEP_ALIVE, PUT, RANGE, REVOKE, STATUS, TXN};
 use super::proto::{
     GrantRequest, Header, LeaseRequest, Operation, PutRequest, RangeRequest, StatusResponse,
 };
-use super::sessions::NO_KEY;
+use super::sessions::NO_SESSION_KEY;
 use super::txn;
 use super::watch::{Registration, WatchPurpose};
 use super::wire::{Reply, Sign};
 
 /// Older servers do not let the client choose watch ids.
-const OLDEST: (u32, u32) = (3, 4);
+const MIN_SERVER_VERSION: (u32, u32) = (3, 4);
 /// By default, a server allows 128 operations per transaction.
-const ROLL: usize = 100;
-const AT_ONCE: usize = 8;
+const ROLL_CALL_BATCH_SIZE: usize = 100;
+const MAX_CONCURRENT_ROLL_CALLS: usize = 8;
 /// Up to this many claims, every renewal has a roll call. With more, only every third does, unless
 /// another client touched the session or such an event may have been missed.
-const SHORT_ROLL: usize = 1000;
-const EACH: u32 = 3;
+const LARGE_SESSION_THRESHOLD: usize = 1000;
+const RENEWALS_PER_ROLL_CALL: u32 = 3;
 
 const OPEN: &str = "open a session";
 const RENEW: &str = "renew the session";
@@ -44,7 +44,7 @@ struct KeptAlive {
 
 impl EtcdCluster {
     pub(super) async fn open(self: &Arc<Self>, terms: &Terms) -> Result<LeaseId> {
-        self.wire.hurry(terms.ttl);
+        self.wire.cap_timeout_for_ttl(terms.ttl);
         let lease = LeaseId(random::positive()?);
         let epoch = self.make_session(lease, seconds(terms.ttl)).await?;
         self.add_session(lease, terms, epoch);
@@ -55,20 +55,20 @@ impl EtcdCluster {
 
     /// Creates only the lease. The first claim creates the session key.
     pub(super) async fn open_without_key(&self, terms: &Terms) -> Result<LeaseId> {
-        self.wire.hurry(terms.ttl);
+        self.wire.cap_timeout_for_ttl(terms.ttl);
         let checking = self.checked.get_or_try_init(|| self.check_version());
         let request = GrantRequest { ttl: seconds(terms.ttl), id: random::positive()? };
         let ((), Reply { body: lease, copies }) =
             try_join(checking, self.make_lease(OPEN, request)).await?;
         // Late copies of both requests could recreate the lease and the claim after their release.
-        let epoch = if copies { self.put_session(lease).await? } else { NO_KEY };
+        let epoch = if copies { self.put_session(lease).await? } else { NO_SESSION_KEY };
         self.add_session(lease, terms, epoch);
         Ok(lease)
     }
 
     fn add_session(&self, lease: LeaseId, terms: &Terms, epoch: i64) {
         self.mailbox.expect_session(&lease.session());
-        self.sessions.add(lease, terms, epoch, self.wire.history.seen().restores);
+        self.sessions.add(lease, terms, epoch, self.wire.revisions.seen().restores);
     }
 
     pub(super) fn watch_session(self: &Arc<Self>, lease: LeaseId) {
@@ -144,7 +144,7 @@ impl EtcdCluster {
         if is_old(&version) {
             let detail = format!(
                 "the server runs etcd {version}, but leasehold requires {}.{} or newer",
-                OLDEST.0, OLDEST.1
+                MIN_SERVER_VERSION.0, MIN_SERVER_VERSION.1
             );
             return Err(self.wire.error(ErrorKind::Unsupported, OPEN, detail));
         }
@@ -154,14 +154,14 @@ impl EtcdCluster {
     pub(super) async fn renew(self: &Arc<Self>, lease: LeaseId, roll: &[Claim]) -> Result<Renewed> {
         // Clients on several runtimes may share the handle, and the task stops with its runtime.
         self.watches.ensure_task(&self.wire, self);
-        let (suspicions, number) = self.sessions.renewal(lease);
+        let (external_changes, number) = self.sessions.renewal(lease);
         // Read this first, because a concurrent renewal may forget the session.
         let restores = self.sessions.restores(lease);
-        let due = roll.len() <= SHORT_ROLL
-            || number.is_multiple_of(EACH)
+        let due = roll.len() <= LARGE_SESSION_THRESHOLD
+            || number.is_multiple_of(RENEWALS_PER_ROLL_CALL)
             || self.sessions.is_suspect(lease)
             || !self.watches.is_live();
-        let calling = self.call_roll(lease, if due { roll } else { &[] });
+        let calling = self.roll_call(lease, if due { roll } else { &[] });
         // These can run concurrently, because each result holds at some point after this call
         // began.
         let (mut kept, (lost, term)) = futures::try_join!(self.keep_alive(lease), calling)?;
@@ -170,24 +170,24 @@ impl EtcdCluster {
         if kept.term < term {
             kept = self.keep_alive(lease).await?;
             if kept.term < term {
-                self.wire.turn_from(self.wire.preferred());
+                self.wire.fail_over(self.wire.preferred());
                 let detail = "the member does not know the current leader. Try again";
                 return Err(self.wire.error(ErrorKind::Unavailable, RENEW, detail));
             }
         }
-        let came_back =
-            restores.is_some_and(|restores| restores != self.wire.history.seen().restores);
-        if came_back {
+        let was_restored =
+            restores.is_some_and(|restores| restores != self.wire.revisions.seen().restores);
+        if was_restored {
             // Do not revoke the lease, because the holders keep acting until they learn of the
             // loss.
             tracing::warn!(store = %self.wire.config(), "etcd restarted with older data");
         }
-        if kept.seconds <= 0 || came_back {
+        if kept.seconds <= 0 || was_restored {
             self.forget_session(lease);
             return Ok(Renewed::Ended);
         }
         if due {
-            self.sessions.allay(lease, suspicions);
+            self.sessions.mark_checked(lease, external_changes);
         }
         for claim in &lost {
             self.forget_lost(*claim);
@@ -197,8 +197,8 @@ impl EtcdCluster {
 
     /// The leader responds without consulting the other members.
     async fn keep_alive(&self, lease: LeaseId) -> Result<KeptAlive> {
-        let answer = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
-        Ok(KeptAlive { seconds: answer.ttl, term: term_in(answer.header) })
+        let response = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
+        Ok(KeptAlive { seconds: response.ttl, term: term_in(response.header) })
     }
 
     /// Returns the claims in `roll` that no longer exist, and a term that no leader exceeded before
@@ -206,26 +206,29 @@ impl EtcdCluster {
     ///
     /// This needs a quorum even if `roll` is empty. A leader that has lost its quorum therefore
     /// renews nothing, and a rollback to older data is detected.
-    async fn call_roll(&self, lease: LeaseId, roll: &[Claim]) -> Result<(Vec<ClaimId>, u64)> {
+    async fn roll_call(&self, lease: LeaseId, roll: &[Claim]) -> Result<(Vec<ClaimId>, u64)> {
         if roll.is_empty() {
             let read = self.wire.call(RENEW, &RANGE, txn::get(&lease.session_key())).await?;
             return Ok((Vec::new(), term_in(read.body.header)));
         }
-        let parts: Vec<_> = roll.chunks(ROLL).map(|part| self.call_part(lease, part)).collect();
+        let parts: Vec<_> = roll
+            .chunks(ROLL_CALL_BATCH_SIZE)
+            .map(|part| self.roll_call_batch(lease, part))
+            .collect();
         let (lost, terms): (Vec<Vec<ClaimId>>, Vec<u64>) =
-            stream::iter(parts).buffer_unordered(AT_ONCE).try_collect().await?;
+            stream::iter(parts).buffer_unordered(MAX_CONCURRENT_ROLL_CALLS).try_collect().await?;
         Ok((lost.concat(), terms.into_iter().min().unwrap_or(0)))
     }
 
-    async fn call_part(&self, lease: LeaseId, part: &[Claim]) -> Result<(Vec<ClaimId>, u64)> {
-        let asked = part.iter().map(|claim| {
+    async fn roll_call_batch(&self, lease: LeaseId, part: &[Claim]) -> Result<(Vec<ClaimId>, u64)> {
+        let reads = part.iter().map(|claim| {
             let key = lease.claim_key(&claim.key, &claim.id);
             Operation::Range(RangeRequest { key, count_only: true, ..RangeRequest::default() })
         });
-        let request = txn::txn(Vec::new(), asked.collect(), Vec::new());
-        let answer = self.wire.call(RENEW, &TXN, request).await?.body;
-        let term = term_in(answer.header);
-        let lost = part.iter().zip(answer.ranges()).filter(|(_, found)| found.count == 0);
+        let request = txn::txn(Vec::new(), reads.collect(), Vec::new());
+        let response = self.wire.call(RENEW, &TXN, request).await?.body;
+        let term = term_in(response.header);
+        let lost = part.iter().zip(response.ranges()).filter(|(_, found)| found.count == 0);
         Ok((lost.map(|(claim, _)| claim.id).collect(), term))
     }
 
@@ -250,10 +253,10 @@ fn term_in(header: Option<Header>) -> u64 {
 
 /// The server's version, or an empty string if the user may not read it. etcd 3.6.0 to 3.6.11 only
 /// report it to administrators.
-fn version_in(answer: Result<Reply<StatusResponse>>) -> Result<String> {
-    match answer {
+fn version_in(response: Result<Reply<StatusResponse>>) -> Result<String> {
+    match response {
         Err(error) if error.kind() == ErrorKind::Denied => Ok(String::new()),
-        answer => Ok(answer?.body.version),
+        response => Ok(response?.body.version),
     }
 }
 
@@ -272,7 +275,7 @@ pub(super) fn version_numbers(version: &str) -> [u32; 3] {
 fn is_old(version: &str) -> bool {
     let [major, minor, _] = version_numbers(version);
     // An unparsable version is not known to be too old.
-    major > 0 && (major, minor) < OLDEST
+    major > 0 && (major, minor) < MIN_SERVER_VERSION
 }
 
 #[cfg(test)]
@@ -338,7 +341,7 @@ mod tests {
             let id = ClaimId::from_random((n as u128).to_be_bytes());
             Claim::exclusive(id, Key::new("k").unwrap(), Note::default())
         };
-        let roll: Vec<Claim> = (0..=SHORT_ROLL).map(claim).collect();
+        let roll: Vec<Claim> = (0..=LARGE_SESSION_THRESHOLD).map(claim).collect();
         let listening = async {
             while !cluster.watches.is_live() {
                 tokio::task::yield_now().await;
@@ -362,9 +365,9 @@ mod tests {
     /// A user's permissions only cover the lock keys.
     #[test]
     fn a_server_that_hides_its_version_is_not_too_old() {
-        let answer = |kind| Err(Error::new(kind, OPEN, "refused"));
-        assert!(!is_old(&version_in(answer(ErrorKind::Denied)).unwrap()));
-        assert!(version_in(answer(ErrorKind::Unavailable)).is_err());
+        let response = |kind| Err(Error::new(kind, OPEN, "refused"));
+        assert!(!is_old(&version_in(response(ErrorKind::Denied)).unwrap()));
+        assert!(version_in(response(ErrorKind::Unavailable)).is_err());
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::layout::LeaseId;
 use super::watch::WatchHandle;
 
 /// The epoch of a session whose key does not exist yet. Missing keys have revision 0.
-pub(super) const NO_KEY: i64 = 0;
+pub(super) const NO_SESSION_KEY: i64 = 0;
 
 #[derive(Debug)]
 struct OwnSessionState {
@@ -22,10 +22,10 @@ struct OwnSessionState {
     restores: u32,
     /// A single-claim session is only watched if its claim waits.
     watch: Option<WatchHandle>,
-    /// How often another client touched the session. `allayed` counts the changes that a roll call
-    /// has covered.
-    suspicions: u64,
-    allayed: u64,
+    /// How often another client touched the session. `checked_changes` counts the changes that a
+    /// roll call has covered.
+    external_changes: u64,
+    checked_changes: u64,
     renewals: u32,
 }
 
@@ -40,8 +40,8 @@ impl Sessions {
             epoch,
             restores,
             watch: None,
-            suspicions: 0,
-            allayed: 0,
+            external_changes: 0,
+            checked_changes: 0,
             renewals: 0,
         };
         self.0.lock().insert(lease, known);
@@ -58,7 +58,7 @@ impl Sessions {
     }
 
     /// Whether only this handle requests the session's claims.
-    pub(super) fn is_alone(&self, lease: LeaseId) -> bool {
+    pub(super) fn is_sole_client(&self, lease: LeaseId) -> bool {
         self.0.lock().get(&lease).is_some_and(|known| !known.detached)
     }
 
@@ -91,13 +91,16 @@ impl Sessions {
     /// Records that another client may have removed some of the session's claims.
     pub(super) fn suspect(&self, lease: LeaseId) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
-            known.suspicions += 1;
+            known.external_changes += 1;
         }
     }
 
     /// Always true for another handle's session, which is not watched.
     pub(super) fn is_suspect(&self, lease: LeaseId) -> bool {
-        self.0.lock().get(&lease).is_none_or(|known| known.suspicions != known.allayed)
+        self.0
+            .lock()
+            .get(&lease)
+            .is_none_or(|known| known.external_changes != known.checked_changes)
     }
 
     /// Starts a renewal, and returns the number of external changes so far and the renewal's
@@ -106,13 +109,13 @@ impl Sessions {
         let mut sessions = self.0.lock();
         let Some(known) = sessions.get_mut(&lease) else { return (0, 0) };
         known.renewals = known.renewals.wrapping_add(1);
-        (known.suspicions, known.renewals)
+        (known.external_changes, known.renewals)
     }
 
-    /// Records a successful roll call that covers the first `suspicions` changes.
-    pub(super) fn allay(&self, lease: LeaseId, suspicions: u64) {
+    /// Records a successful roll call that covers the first `external_changes` changes.
+    pub(super) fn mark_checked(&self, lease: LeaseId, external_changes: u64) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
-            known.allayed = known.allayed.max(suspicions);
+            known.checked_changes = known.checked_changes.max(external_changes);
         }
     }
 }

@@ -68,7 +68,7 @@ impl Store for Etcd {
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        let _hurry = self.cluster.wire.for_a_hold();
+        let _hurry = self.cluster.wire.shorten_backoff();
         self.cluster.renew(LeaseId::of(session), roll).await
     }
 
@@ -107,7 +107,7 @@ impl Store for Etcd {
     }
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
-        let _hurry = self.cluster.wire.for_a_hold();
+        let _hurry = self.cluster.wire.shorten_backoff();
         self.cluster.leave(LeaseId::of(session), claim).await.map_err(about(&claim.key))
     }
 
@@ -158,8 +158,8 @@ impl Store for Etcd {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        let mut head = self.cluster.head(key, most).await.map_err(about(key))?;
+    async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
+        let mut head = self.cluster.head(key, max).await.map_err(about(key))?;
         let fences = fences_of(&mut head.line.holders);
         self.offsets.add_to(&self.cluster, key, fences).await.map_err(about(key))?;
         Ok(head)

@@ -7,11 +7,11 @@ use super::proto::{
 };
 
 /// Most queues are shorter.
-pub(super) const PAGE: i64 = 128;
+pub(super) const FIRST_PAGE_SIZE: i64 = 128;
 /// For each page, the server reads and sorts all keys under the lock's name.
-const LATER: i64 = 10_000;
+const LATER_PAGE_SIZE: i64 = 10_000;
 
-pub(super) const ROUNDS: u32 = 32;
+pub(super) const MAX_ATTEMPTS: u32 = 32;
 
 impl From<Operation> for RequestOp {
     fn from(request: Operation) -> Self {
@@ -74,16 +74,22 @@ pub(super) fn none_after(range: &(Vec<u8>, Vec<u8>), revision: i64) -> Compare {
 }
 
 /// Reads in key order, so that the server need not read the rest of the range.
-pub(super) fn glance(range: &(Vec<u8>, Vec<u8>)) -> RangeRequest {
+pub(super) fn first_page(range: &(Vec<u8>, Vec<u8>)) -> RangeRequest {
     let (key, range_end) = range.clone();
-    RangeRequest { key, range_end, limit: PAGE, by: By::Key.into(), ..RangeRequest::default() }
+    RangeRequest {
+        key,
+        range_end,
+        limit: FIRST_PAGE_SIZE,
+        by: By::Key.into(),
+        ..RangeRequest::default()
+    }
 }
 
-pub(super) fn names(first: Vec<u8>, end: Vec<u8>, most: i64) -> RangeRequest {
+pub(super) fn names(first: Vec<u8>, end: Vec<u8>, max: i64) -> RangeRequest {
     RangeRequest {
         key: first,
         range_end: end,
-        limit: most,
+        limit: max,
         by: By::Key.into(),
         keys_only: true,
         ..RangeRequest::default()
@@ -97,7 +103,7 @@ pub(super) fn page(range: &(Vec<u8>, Vec<u8>), from: i64, until: i64) -> RangeRe
     RangeRequest {
         key: range.0.clone(),
         range_end: range.1.clone(),
-        limit: if from == 0 { PAGE } else { LATER },
+        limit: if from == 0 { FIRST_PAGE_SIZE } else { LATER_PAGE_SIZE },
         order: SortOrder::Ascend.into(),
         by: By::Created.into(),
         min_create_revision: from,

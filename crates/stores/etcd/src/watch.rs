@@ -29,7 +29,7 @@ const fn ids(id: i64) -> [i64; 2] {
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct ClaimInLine {
+pub(super) struct QueuedClaim {
     pub(super) lease: LeaseId,
     pub(super) claim: Arc<Claim>,
     pub(super) created: i64,
@@ -38,8 +38,8 @@ pub(super) struct ClaimInLine {
 #[derive(Debug, Clone)]
 pub(super) enum WatchPurpose {
     /// A waiter that watches for the deletion of a contender ahead. `first` is as in
-    /// `InTheWay::Next`. If it is `None`, a deletion or a reduction in units is only a hint.
-    Turn { waiting: ClaimInLine, first: Option<bool> },
+    /// `WatchTargets::Next`. If it is `None`, a deletion or a reduction in units is only a hint.
+    Turn { waiting: QueuedClaim, first: Option<bool> },
     /// A session that watches for any change to its key.
     Session(LeaseId),
 }
@@ -66,7 +66,7 @@ impl Registration {
 }
 
 #[derive(Debug)]
-pub(super) enum WatchNews {
+pub(super) enum WatchEvent {
     Put {
         now: KeyValue,
         before: Option<KeyValue>,
@@ -80,7 +80,7 @@ pub(super) enum WatchNews {
 }
 
 pub(super) trait WatchListener: Send + Sync + 'static {
-    fn seen(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchNews);
+    fn on_event(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchEvent);
 }
 
 #[derive(Debug, Default)]
@@ -89,7 +89,7 @@ pub(super) struct Watches {
     last: AtomicI64,
     /// Whether the stream is open, so that events arrive promptly.
     live: AtomicBool,
-    orders: Mutex<Option<UnboundedSender<StreamOrder>>>,
+    commands: Mutex<Option<UnboundedSender<StreamCommand>>>,
 }
 
 /// Cancels its watch when dropped.
@@ -102,15 +102,15 @@ pub(super) struct WatchHandle {
 impl Drop for WatchHandle {
     fn drop(&mut self) {
         if self.watches.table.lock().remove(&self.id).is_some()
-            && let Some(orders) = &*self.watches.orders.lock()
+            && let Some(commands) = &*self.watches.commands.lock()
         {
-            let _ = orders.unbounded_send(StreamOrder::Cancel(self.id));
+            let _ = commands.unbounded_send(StreamCommand::Cancel(self.id));
         }
     }
 }
 
 #[derive(Debug, Clone, Copy)]
-enum StreamOrder {
+enum StreamCommand {
     Create(i64),
     Cancel(i64),
 }
@@ -125,9 +125,9 @@ impl Watches {
         let id = self.last.fetch_add(1, Ordering::Relaxed) + 1;
         self.table.lock().insert(id, registration);
         self.ensure_task(wire, listener);
-        if let Some(orders) = &*self.orders.lock() {
+        if let Some(commands) = &*self.commands.lock() {
             // If the task has just stopped, the next one finds the watch in the table.
-            let _ = orders.unbounded_send(StreamOrder::Create(id));
+            let _ = commands.unbounded_send(StreamCommand::Create(id));
         }
         WatchHandle { id, watches: Arc::clone(self) }
     }
@@ -138,8 +138,8 @@ impl Watches {
         wire: &Arc<Wire>,
         listener: &Arc<L>,
     ) {
-        let mut orders = self.orders.lock();
-        if orders.as_ref().is_some_and(|orders| !orders.is_closed()) {
+        let mut commands = self.commands.lock();
+        if commands.as_ref().is_some_and(|commands| !commands.is_closed()) {
             return;
         }
         let (sender, receiver) = unbounded();
@@ -147,11 +147,11 @@ impl Watches {
             watches: Arc::clone(self),
             wire: Arc::clone(wire),
             listener: Arc::downgrade(listener),
-            orders: receiver,
+            commands: receiver,
         };
         self.live.store(false, Ordering::Release);
         tokio::spawn(task.run());
-        *orders = Some(sender);
+        *commands = Some(sender);
     }
 
     pub(super) fn is_live(&self) -> bool {
@@ -159,7 +159,7 @@ impl Watches {
     }
 
     pub(super) fn close(&self) {
-        *self.orders.lock() = None;
+        *self.commands.lock() = None;
     }
 }
 
@@ -175,7 +175,7 @@ struct WatchTask<L> {
     watches: Arc<Watches>,
     wire: Arc<Wire>,
     listener: Weak<L>,
-    orders: UnboundedReceiver<StreamOrder>,
+    commands: UnboundedReceiver<StreamCommand>,
 }
 
 impl<L: WatchListener> WatchTask<L> {
@@ -195,7 +195,7 @@ impl<L: WatchListener> WatchTask<L> {
                 tokio::select! {
                     () = &mut pause => break,
                     // Commands can be discarded, because the table has the same information.
-                    order = self.orders.next() => if order.is_none() { return },
+                    order = self.commands.next() => if order.is_none() { return },
                 }
             }
         }
@@ -207,7 +207,7 @@ impl<L: WatchListener> WatchTask<L> {
         let mut created = self.create_all(&up);
         // The server does not respond to a stream that has no request.
         while created.is_empty() {
-            if self.orders.next().await.is_none() {
+            if self.commands.next().await.is_none() {
                 return StreamEnd::Closed;
             }
             created = self.create_all(&up);
@@ -220,16 +220,16 @@ impl<L: WatchListener> WatchTask<L> {
         self.watches.live.store(true, Ordering::Release);
         loop {
             tokio::select! {
-                order = self.orders.next() => match order {
-                    Some(order) => self.obey(order, &up, &mut created),
+                order = self.commands.next() => match order {
+                    Some(order) => self.apply_command(order, &up, &mut created),
                     None => return StreamEnd::Closed,
                 },
                 message = next(&mut down) => match message {
-                    Ok(message) => if let Some(end) = self.hear(message) { return end },
+                    Ok(message) => if let Some(end) = self.handle_response(message) { return end },
                     Err(failure) if failure.sign == Sign::Break => return StreamEnd::Broken,
                     Err(failure) => { self.failed(at, &failure); return StreamEnd::Broken; }
                 },
-                () = self.wire.turned_from(at) => return StreamEnd::Broken,
+                () = self.wire.failed_over(at) => return StreamEnd::Broken,
             }
         }
     }
@@ -251,34 +251,34 @@ impl<L: WatchListener> WatchTask<L> {
             Sign::Token => self.wire.forget_token(),
             Sign::Member | Sign::Break => {
                 tracing::debug!(error, "the watch stream broke, resuming");
-                self.wire.turn_from(at);
+                self.wire.fail_over(at);
             }
             Sign::Refused | Sign::NoUsers | Sign::Exists => {
                 tracing::warn!(error, "no wake-up notifications from etcd");
-                self.wire.turn_from(at);
+                self.wire.fail_over(at);
             }
         }
         StreamEnd::Failed
     }
 
-    fn obey(
+    fn apply_command(
         &self,
-        order: StreamOrder,
+        order: StreamCommand,
         up: &UnboundedSender<WatchRequest>,
         created: &mut HashSet<i64>,
     ) {
         let requests = match order {
-            StreamOrder::Create(id) => {
+            StreamCommand::Create(id) => {
                 let table = self.watches.table.lock();
                 let new = table.get(&id).filter(|_| created.insert(id));
                 new.map(|entry| create(id, entry)).unwrap_or_default()
             }
-            StreamOrder::Cancel(id) if created.remove(&id) => {
+            StreamCommand::Cancel(id) if created.remove(&id) => {
                 // The server ignores unknown ids.
                 let cancel = |watch_id| WatchOrder::Cancel(WatchCancel { watch_id });
                 ids(id).map(|id| WatchRequest { order: Some(cancel(id)) }).into()
             }
-            StreamOrder::Cancel(_) => Vec::new(),
+            StreamCommand::Cancel(_) => Vec::new(),
         };
         for request in requests {
             // If the stream has closed, the next one recreates all watches from the table.
@@ -287,7 +287,7 @@ impl<L: WatchListener> WatchTask<L> {
     }
 
     /// Returns the reason if the stream must be closed.
-    fn hear(&self, mut message: WatchResponse) -> Option<StreamEnd> {
+    fn handle_response(&self, mut message: WatchResponse) -> Option<StreamEnd> {
         let (id, is_second) = (message.watch_id.div_euclid(2), message.watch_id % 2 == 1);
         let revision = message.header.map_or(0, |header| header.revision);
         if message.canceled && message.compact_revision > 0 {
@@ -328,14 +328,14 @@ impl<L: WatchListener> WatchTask<L> {
         let purpose = registration.purpose.clone();
         drop(table);
         if late {
-            self.tell(&purpose, WatchNews::Gap);
+            self.notify(&purpose, WatchEvent::Gap);
         }
-        let is_news = |event: &KeyEvent| {
+        let is_unseen = |event: &KeyEvent| {
             let kv = event.kv.as_ref();
             kv.is_some_and(|kv| kv.mod_revision >= from && concerns(&purpose, &kv.key))
         };
-        for event in message.events.into_iter().filter(is_news) {
-            self.pass_on(&purpose, event);
+        for event in message.events.into_iter().filter(is_unseen) {
+            self.dispatch(&purpose, event);
         }
         None
     }
@@ -351,23 +351,23 @@ impl<L: WatchListener> WatchTask<L> {
             }
         }
         for purpose in behind {
-            self.tell(&purpose, WatchNews::Gap);
+            self.notify(&purpose, WatchEvent::Gap);
         }
     }
 
-    fn pass_on(&self, purpose: &WatchPurpose, event: KeyEvent) {
+    fn dispatch(&self, purpose: &WatchPurpose, event: KeyEvent) {
         let Some(kv) = event.kv else { return };
         let seen = if event.kind == i32::from(EventKind::Delete) {
-            WatchNews::Deleted { revision: kv.mod_revision, before: event.prev_kv }
+            WatchEvent::Deleted { revision: kv.mod_revision, before: event.prev_kv }
         } else {
-            WatchNews::Put { now: kv, before: event.prev_kv }
+            WatchEvent::Put { now: kv, before: event.prev_kv }
         };
-        self.tell(purpose, seen);
+        self.notify(purpose, seen);
     }
 
-    fn tell(&self, purpose: &WatchPurpose, seen: WatchNews) {
+    fn notify(&self, purpose: &WatchPurpose, seen: WatchEvent) {
         if let Some(listener) = self.listener.upgrade() {
-            listener.seen(purpose, seen);
+            listener.on_event(purpose, seen);
         }
     }
 }
@@ -399,7 +399,7 @@ fn create(id: i64, registration: &Registration) -> Vec<WatchRequest> {
     let turn = starts_now(&registration.purpose);
     let is_new = turn && !registration.begun;
     // Only a deletion can admit an exclusive claim.
-    let deaf = matches!(registration.purpose, WatchPurpose::Turn { first: Some(_), .. });
+    let deletions_only = matches!(registration.purpose, WatchPurpose::Turn { first: Some(_), .. });
     let order = |watch_id| {
         WatchOrder::Create(WatchCreate {
             key: registration.key.clone(),
@@ -407,7 +407,7 @@ fn create(id: i64, registration: &Registration) -> Vec<WatchRequest> {
             start_revision: if is_new { 0 } else { registration.from },
             // Periodic progress reports keep an idle watch from falling behind compaction.
             progress_notify: true,
-            filters: if deaf { vec![Filter::NoPut.into()] } else { Vec::new() },
+            filters: if deletions_only { vec![Filter::NoPut.into()] } else { Vec::new() },
             prev_kv: turn,
             watch_id,
         })
@@ -429,11 +429,11 @@ mod tests {
     struct Heard(Mutex<Vec<i64>>);
 
     impl WatchListener for Heard {
-        fn seen(self: Arc<Self>, _: &WatchPurpose, seen: WatchNews) {
+        fn on_event(self: Arc<Self>, _: &WatchPurpose, seen: WatchEvent) {
             self.0.lock().push(match seen {
-                WatchNews::Put { now, .. } => now.mod_revision,
-                WatchNews::Deleted { revision, .. } => revision,
-                WatchNews::Gap => 0,
+                WatchEvent::Put { now, .. } => now.mod_revision,
+                WatchEvent::Deleted { revision, .. } => revision,
+                WatchEvent::Gap => 0,
             });
         }
     }
@@ -443,7 +443,7 @@ mod tests {
             watches,
             wire: Arc::new(Wire::new(Config::parse("etcd://h").unwrap())),
             listener: Arc::downgrade(heard),
-            orders: unbounded().1,
+            commands: unbounded().1,
         }
     }
 
@@ -463,7 +463,7 @@ mod tests {
         let (watches, heard) = (Arc::new(Watches::default()), Arc::new(Heard::default()));
         let id = ClaimId::from_random([1; 16]);
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
-        let waiting = ClaimInLine { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
+        let waiting = QueuedClaim { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
         let purpose = WatchPurpose::Turn { waiting, first: Some(true) };
         let registration = Registration { key, end, from: 10, begun: false, purpose };
         watches.table.lock().insert(1, registration);
@@ -476,7 +476,7 @@ mod tests {
             ..WatchResponse::default()
         };
         for (id, begins) in ids(1).into_iter().zip(begins) {
-            assert!(task.hear(message(id, begins, true, Vec::new())).is_none());
+            assert!(task.handle_response(message(id, begins, true, Vec::new())).is_none());
         }
         for revision in events {
             let key = about.as_bytes().to_vec();
@@ -484,7 +484,7 @@ mod tests {
             let event = KeyEvent { kind: EventKind::Delete.into(), kv: Some(kv), prev_kv: None };
             for id in ids(1) {
                 let events = vec![event.clone()];
-                assert!(task.hear(message(id, *revision, false, events)).is_none());
+                assert!(task.handle_response(message(id, *revision, false, events)).is_none());
             }
         }
         drop(task);
@@ -519,7 +519,7 @@ mod tests {
         let turn = || {
             let id = ClaimId::from_random([1; 16]);
             let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
-            let waiting = ClaimInLine { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
+            let waiting = QueuedClaim { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
             WatchPurpose::Turn { waiting, first: Some(true) }
         };
         assert_eq!([of(false, turn()), of(true, turn())], [2, 1]);
@@ -549,7 +549,7 @@ mod tests {
     /// Otherwise the claim would reread the whole queue.
     #[test]
     fn the_end_of_a_hold_on_a_deeper_key_wakes_no_claim() {
-        let line = || layout::below(&Key::new("k").unwrap());
+        let line = || layout::child_range(&Key::new("k").unwrap());
         assert_eq!(told_of(line(), "k/ahead", [9; 2], &[10]), [10]);
         assert!(told_of(line(), "k/deeper/ahead", [9; 2], &[10]).is_empty());
     }

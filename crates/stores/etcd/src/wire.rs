@@ -30,9 +30,9 @@ use tonic::{Request, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::config::Config;
-use super::history::Revisions;
 use super::procedure::{Procedure, WATCH};
 use super::proto::{WatchRequest, WatchResponse};
+use super::revisions::Revisions;
 
 mod connector;
 mod failure;
@@ -45,13 +45,13 @@ pub(super) type Incoming = Streaming<WatchResponse>;
 
 /// HTTP/2 pings are sent while a request is pending. A server closes connections that ping more
 /// often than every 5 s (`grpc-keepalive-min-time`).
-const PROBE: Duration = Duration::from_secs(6);
-const PROBE_ANSWER: Duration = Duration::from_secs(4);
+const PING_INTERVAL: Duration = Duration::from_secs(6);
+const PING_TIMEOUT: Duration = Duration::from_secs(4);
 /// A member is considered slow if a caller drops a request after this long.
-const SLOW: Duration = Duration::from_millis(200);
+const SLOW_MEMBER_THRESHOLD: Duration = Duration::from_millis(200);
 /// Per request. Every change to a role or user invalidates all auth tokens.
-const LOGINS: u32 = 8;
-const ANSWER: usize = 64 << 20;
+const MAX_LOGINS: u32 = 8;
+const MAX_RESPONSE_SIZE: usize = 64 << 20;
 
 /// A response, and whether an earlier copy of the request may still arrive.
 #[derive(Debug)]
@@ -78,13 +78,13 @@ pub(super) struct Wire {
     /// Since when each member has owed a response, in nanoseconds, or 0 if it owes none.
     silent_since: Vec<AtomicU64>,
     preferred: Mutex<Preferred>,
-    turned: Notify,
+    failover: Notify,
     /// The timeout for one request to one member, in milliseconds.
-    patience: AtomicU64,
+    timeout: AtomicU64,
     token: Mutex<LoginToken>,
     /// The logins in flight, by member and connection number.
     logins: Flights<(usize, u64), LoginToken, Failure>,
-    pub(super) history: Revisions,
+    pub(super) revisions: Revisions,
 }
 
 /// The member that gets the requests, and how many connections were abandoned before.
@@ -105,13 +105,13 @@ impl Wire {
             paces: config.members.iter().map(|_| pace.beside()).collect(),
             channels: config.members.iter().map(|_| Mutex::default()).collect(),
             silent_since: config.members.iter().map(|_| AtomicU64::default()).collect(),
-            patience: AtomicU64::new(millis(config.timeout)),
+            timeout: AtomicU64::new(millis(config.timeout)),
             config,
             preferred: Mutex::new(Preferred { member: first, turn: 0 }),
-            turned: Notify::new(),
+            failover: Notify::new(),
             token: Mutex::new(token),
             logins: Flights::default(),
-            history: Revisions::default(),
+            revisions: Revisions::default(),
         }
     }
 
@@ -120,17 +120,17 @@ impl Wire {
     }
 
     /// With a third of `ttl`, a dead connection is replaced in time for another renewal.
-    pub(super) fn hurry(&self, ttl: Duration) {
-        self.patience.fetch_min(millis(ttl / 3), Ordering::Relaxed);
+    pub(super) fn cap_timeout_for_ttl(&self, ttl: Duration) {
+        self.timeout.fetch_min(millis(ttl / 3), Ordering::Relaxed);
     }
 
     /// Lasts until the result is dropped. Use it for requests that a hold depends on.
-    pub(super) fn for_a_hold(&self) -> Hurry<'_> {
+    pub(super) fn shorten_backoff(&self) -> Hurry<'_> {
         self.paces[0].hurry()
     }
 
-    fn patience(&self) -> Duration {
-        Duration::from_millis(self.patience.load(Ordering::Relaxed))
+    fn request_timeout(&self) -> Duration {
+        Duration::from_millis(self.timeout.load(Ordering::Relaxed))
     }
 
     /// Calls the preferred member, and fails over to the others.
@@ -146,8 +146,8 @@ impl Wire {
         Q: Message + Clone + 'static,
         A: Message + Default + 'static,
     {
-        let answer = self.send(procedure, request).await;
-        answer.map_err(|failure| failure.during(attempt, &self.config, None))
+        let response = self.send(procedure, request).await;
+        response.map_err(|failure| failure.during(attempt, &self.config, None))
     }
 
     /// Like [`Wire::call`], but returns the raw failure with its [`Sign`].
@@ -162,27 +162,27 @@ impl Wire {
     {
         // Allow one extra attempt, because a connection may have died silently.
         let mut tries = self.channels.len() + 1;
-        let mut logins = if self.config.login.has_password() { LOGINS } else { 0 };
+        let mut logins = if self.config.login.has_password() { MAX_LOGINS } else { 0 };
         let (mut copies, mut stayed) = (false, false);
-        let before = self.history.seen();
+        let before = self.revisions.seen();
         loop {
             let at = self.preferred();
-            let failure = match self.once(at, procedure, request.clone()).await {
+            let failure = match self.call_once(at, procedure, request.clone()).await {
                 Ok(body) => {
                     if let Some(header) = (procedure.revision)(&body) {
-                        self.history.answered(before, header.revision);
+                        self.revisions.observe(before, header.revision);
                     }
                     return Ok(Reply { body, copies });
                 }
                 Err(failure) => failure,
             };
-            let failure = if failure.is_of_member() {
+            let failure = if failure.is_member_failure() {
                 copies |= !failure.had_no_effect() && procedure.writes;
                 if failure.sign == Sign::Break && !stayed {
                     stayed = true;
                     *self.channels[at.member].lock() = None;
                 } else {
-                    self.turn_from(at);
+                    self.fail_over(at);
                 }
                 tries -= 1;
                 if tries > 0 {
@@ -201,7 +201,7 @@ impl Wire {
     }
 
     /// Calls one specific member, without failover.
-    pub(super) async fn ask<Q, A>(
+    pub(super) async fn call_member<Q, A>(
         &self,
         at: usize,
         procedure: &Procedure<Q, A>,
@@ -212,12 +212,12 @@ impl Wire {
         A: Message + Default + 'static,
     {
         let at = Preferred { member: at, ..self.preferred() };
-        match self.once(at, procedure, request.clone()).await {
+        match self.call_once(at, procedure, request.clone()).await {
             Err(failure) if failure.sign == Sign::Token => {
                 self.forget_token();
-                self.once(at, procedure, request).await
+                self.call_once(at, procedure, request).await
             }
-            answer => answer,
+            response => response,
         }
     }
 
@@ -231,7 +231,7 @@ impl Wire {
             Port { scheme: self.config.scheme(), secure: Some("etcds"), host, number: *port };
         // A cluster that has responded before speaks the right protocol. Skip probing the port,
         // because the caller may have a lease to renew.
-        let is_known = self.history.seen().revision > 0;
+        let is_known = self.revisions.seen().revision > 0;
         if !is_known && let Some(mismatch) = port.mismatch().await {
             return mismatch;
         }
@@ -268,15 +268,15 @@ impl Wire {
             let (mut grpc, request) = self.prepare(at.member, requests, &mut None).await?;
             grpc.streaming(request, PathAndQuery::from_static(WATCH.path), ProstCodec::default())
                 .await
-                .map_err(|status| failure::read(&status))
+                .map_err(|status| failure::classify(&status))
         };
-        let patience = self.patience();
-        let opened = tokio::time::timeout(patience, opening).await;
-        opened.unwrap_or_else(|_| Err(too_slow(patience))).map(tonic::Response::into_inner)
+        let timeout = self.request_timeout();
+        let opened = tokio::time::timeout(timeout, opening).await;
+        opened.unwrap_or_else(|_| Err(timeout_failure(timeout))).map(tonic::Response::into_inner)
     }
 
     /// Makes one attempt on one member, within the timeout.
-    async fn once<Q, A>(
+    async fn call_once<Q, A>(
         &self,
         at: Preferred,
         procedure: &Procedure<Q, A>,
@@ -288,15 +288,18 @@ impl Wire {
     {
         let (login, mut used) = (&self.config.login, None);
         login.ready().await?;
-        let mut impatience = Impatience::new(self, at);
-        let asking = async {
+        let mut slow_member_guard = SlowMemberGuard::new(self, at);
+        let request_future = async {
             let (mut grpc, request) = self.prepare(at.member, request, &mut used).await?;
             Self::exchange(&mut grpc, procedure, request).await
         };
-        let patience = self.patience();
-        let outcome = tokio::time::timeout(patience, asking).await;
-        impatience.answered();
-        if matches!(&outcome, Ok(answer) if !answer.as_ref().is_err_and(Failure::is_of_member)) {
+        let timeout = self.request_timeout();
+        let outcome = tokio::time::timeout(timeout, request_future).await;
+        slow_member_guard.answered();
+        if matches!(
+            &outcome,
+            Ok(response) if !response.as_ref().is_err_and(Failure::is_member_failure)
+        ) {
             self.paces[at.member].reset();
         }
         let (denial, used) = match (outcome, used) {
@@ -306,9 +309,9 @@ impl Wire {
                 (it, used)
             }
             (Err(_), None) if login.can_change() => {
-                return Err(login.unanswered(patience).with(Sign::Member).outcome_unknown());
+                return Err(login.unanswered(timeout).with(Sign::Member).outcome_unknown());
             }
-            (outcome, _) => return outcome.unwrap_or_else(|_| Err(too_slow(patience))),
+            (outcome, _) => return outcome.unwrap_or_else(|_| Err(timeout_failure(timeout))),
         };
         let failure = Box::pin(login.after_denial(&used, denial)).await;
         let is_replaced = failure.kind.is_transient() && login.is_outdated(&used);
@@ -326,8 +329,8 @@ impl Wire {
         A: Message + Default + 'static,
     {
         let path = PathAndQuery::from_static(procedure.path);
-        let answer = grpc.unary(request, path, ProstCodec::default()).await;
-        answer.map(tonic::Response::into_inner).map_err(|status| failure::read(&status))
+        let response = grpc.unary(request, path, ProstCodec::default()).await;
+        response.map(tonic::Response::into_inner).map_err(|status| failure::classify(&status))
     }
 
     /// Sets `used` to the account whose auth token the request carries.
@@ -349,10 +352,10 @@ impl Wire {
     }
 
     async fn connection(&self, at: usize) -> Result<Grpc<Channel>, Failure> {
-        let mut grpc = Grpc::new(self.channel(at)?).max_decoding_message_size(ANSWER);
+        let mut grpc = Grpc::new(self.channel(at)?).max_decoding_message_size(MAX_RESPONSE_SIZE);
         let ready = grpc.ready().await;
         // This only fails if the channel's runtime has shut down, in which case nothing was sent.
-        ready.map_err(|error| Failure::of_member(in_full(&error)))?;
+        ready.map_err(|error| Failure::member_unavailable(in_full(&error)))?;
         Ok(grpc)
     }
 
@@ -366,9 +369,9 @@ impl Wire {
         };
         let mut endpoint = Endpoint::from_shared(self.config.uri(at))
             .map_err(refused)?
-            .connect_timeout(self.patience() / 2)
-            .http2_keep_alive_interval(PROBE)
-            .keep_alive_timeout(PROBE_ANSWER)
+            .connect_timeout(self.request_timeout() / 2)
+            .http2_keep_alive_interval(PING_INTERVAL)
+            .keep_alive_timeout(PING_TIMEOUT)
             .initial_stream_window_size(1 << 20)
             .initial_connection_window_size(1 << 22);
         if let Some(tls) = &self.config.tls {
@@ -376,7 +379,7 @@ impl Wire {
             endpoint = endpoint.tls_config_with_verifier(tls, verifier).map_err(refused)?;
         }
         let (member, pace) = (self.config.members[at].clone(), self.paces[at].clone());
-        let connector = Connector { member, pace, patience: self.patience() / 4 };
+        let connector = Connector { member, pace, max_backoff: self.request_timeout() / 4 };
         let channel = endpoint.connect_with_connector_lazy(connector);
         Ok(self.channels[at].lock().insert(channel).clone())
     }
@@ -386,7 +389,7 @@ impl Wire {
     }
 
     /// Abandons the connection `at`, unless another caller already has.
-    pub(super) fn turn_from(&self, at: Preferred) {
+    pub(super) fn fail_over(&self, at: Preferred) {
         let mut preferred = self.preferred.lock();
         if preferred.turn != at.turn {
             return;
@@ -396,21 +399,21 @@ impl Wire {
             let member = (at.member + 1) % self.channels.len();
             *preferred = Preferred { member, turn: at.turn + 1 };
             drop(preferred);
-            self.turned.notify_waiters();
+            self.failover.notify_waiters();
         }
     }
 
     /// Resolves when the connection `at` is abandoned. A stream on it may never close by itself.
-    pub(super) async fn turned_from(&self, at: Preferred) {
+    pub(super) async fn failed_over(&self, at: Preferred) {
         loop {
-            let turned = self.turned.notified();
-            tokio::pin!(turned);
+            let failover = self.failover.notified();
+            tokio::pin!(failover);
             // Register before checking, so that no change in between is missed.
-            turned.as_mut().enable();
+            failover.as_mut().enable();
             if self.preferred() != at {
                 return;
             }
-            turned.await;
+            failover.await;
         }
     }
 }
@@ -424,8 +427,8 @@ fn certificates(files: &Tls) -> Result<(ClientTlsConfig, Arc<dyn ServerCertVerif
     Ok((config, verifier))
 }
 
-fn too_slow(patience: Duration) -> Failure {
-    Failure::of_member(format!("no response within {patience:.1?}")).outcome_unknown()
+fn timeout_failure(timeout: Duration) -> Failure {
+    Failure::member_unavailable(format!("no response within {timeout:.1?}")).outcome_unknown()
 }
 
 fn millis(time: Duration) -> u64 {
@@ -433,14 +436,14 @@ fn millis(time: Duration) -> u64 {
 }
 
 /// Switches away from a slow member when a caller stops waiting for its response.
-struct Impatience<'a> {
+struct SlowMemberGuard<'a> {
     wire: &'a Wire,
     at: Preferred,
     since: Moment,
     answered: bool,
 }
 
-impl<'a> Impatience<'a> {
+impl<'a> SlowMemberGuard<'a> {
     fn new(wire: &'a Wire, at: Preferred) -> Self {
         let since = clock::now();
         let order = Ordering::Relaxed;
@@ -464,11 +467,11 @@ impl<'a> Impatience<'a> {
     }
 }
 
-impl Drop for Impatience<'_> {
+impl Drop for SlowMemberGuard<'_> {
     fn drop(&mut self) {
-        if !self.answered && clock::now().since(self.silent_since()) > SLOW {
+        if !self.answered && clock::now().since(self.silent_since()) > SLOW_MEMBER_THRESHOLD {
             self.wire.silent_since[self.at.member].store(0, Ordering::Relaxed);
-            self.wire.turn_from(self.at);
+            self.wire.fail_over(self.at);
         }
     }
 }
@@ -476,7 +479,7 @@ impl Drop for Impatience<'_> {
 pub(super) async fn next(down: &mut Incoming) -> Result<WatchResponse, Failure> {
     match down.message().await {
         Ok(Some(message)) => Ok(message),
-        Ok(None) => Err(Failure::of_member("the stream ended").outcome_unknown()),
-        Err(status) => Err(failure::read(&status)),
+        Ok(None) => Err(Failure::member_unavailable("the stream ended").outcome_unknown()),
+        Err(status) => Err(failure::classify(&status)),
     }
 }

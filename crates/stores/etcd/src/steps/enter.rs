@@ -8,25 +8,25 @@ use leasehold_core::table::NoEntry;
 use leasehold_core::{Ahead, Claim, Enter, Fence, Place, Waiting};
 use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 
-use crate::claims::Refusal;
+use crate::claims::Rejection;
 use crate::cluster::EtcdCluster;
 use crate::fence::{self, FenceMark};
 use crate::layout::{self, Contender, Label, LeaseId};
-use crate::line::{self, InTheWay, Judgement};
 use crate::procedure::{RANGE, TXN};
 use crate::proto::{KeyValue, Operation, RangeResponse, TxnRequest, TxnResponse};
-use crate::sessions::NO_KEY;
+use crate::queue::{self, Admission, WatchTargets};
+use crate::sessions::NO_SESSION_KEY;
 use crate::txn::{self, absent, none_after};
-use crate::watch::{ClaimInLine, Registration, WatchPurpose};
+use crate::watch::{QueuedClaim, Registration, WatchPurpose};
 
-const HINT: Duration = Duration::from_secs(1);
+const HINT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Watches lose no events, but a waiter still checks this often. Each check makes the server read
 /// the whole queue.
-const RECHECK: Duration = Duration::from_secs(30);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
 pub(crate) const ATTEMPT: &str = "request the lock on";
-pub(crate) const SEVERAL: &str = "request several locks";
+pub(crate) const ATTEMPT_ALL: &str = "request several locks";
 
-pub(crate) struct Entering<'a> {
+pub(crate) struct EnterRequest<'a> {
     pub(crate) cluster: &'a Arc<EtcdCluster>,
     pub(crate) lease: LeaseId,
     pub(crate) claim: &'a Claim,
@@ -49,31 +49,31 @@ impl EtcdCluster {
         claim: &Claim,
         enter: Enter,
     ) -> Result<Place> {
-        Entering { cluster: self, lease, claim, enter }.run().await
+        EnterRequest { cluster: self, lease, claim, enter }.run().await
     }
 
     /// The claims are in doubt until the response arrives, and stay so if the request is dropped or
     /// may have taken effect. Releasing such a claim must also neutralize late requests.
-    pub(crate) async fn send_entering(
+    pub(crate) async fn send_enter(
         &self,
         lease: LeaseId,
         claims: &[Claim],
         request: TxnRequest,
     ) -> Result<TxnResponse> {
-        let sending = |claim: &Claim| (claim.id, self.claims.sending(claim.id, lease));
+        let sending = |claim: &Claim| (claim.id, self.claims.mark_in_doubt(claim.id, lease));
         let sent: Vec<_> = claims.iter().map(sending).collect();
-        let attempt = if claims.len() == 1 { ATTEMPT } else { SEVERAL };
-        let answer = self.wire.call(attempt, &TXN, request).await;
-        let none_is_on_its_way = match &answer {
+        let attempt = if claims.len() == 1 { ATTEMPT } else { ATTEMPT_ALL };
+        let response = self.wire.call(attempt, &TXN, request).await;
+        let none_in_flight = match &response {
             Ok(reply) => !reply.copies,
             Err(error) => error.effect() == Effect::None,
         };
-        for (claim, doubtful) in sent {
-            if none_is_on_its_way && !doubtful {
-                self.claims.answered(claim);
+        for (claim, in_doubt) in sent {
+            if none_in_flight && !in_doubt {
+                self.claims.clear_doubt(claim);
             }
         }
-        Ok(answer?.body)
+        Ok(response?.body)
     }
 
     /// Callers do not call `leave` for a rejected claim, but it may be queued, or a late copy of
@@ -81,14 +81,14 @@ impl EtcdCluster {
     ///
     /// If the response is lost, the caller retries with the same claims and must get the same
     /// rejection. Otherwise a stalled member could execute the removal late and delete a new hold.
-    pub(crate) async fn leave_refused(
+    pub(crate) async fn withdraw_rejected(
         &self,
         lease: LeaseId,
         claims: &[Claim],
-        refusal: &Refusal,
+        rejection: &Rejection,
     ) -> Result<()> {
-        for claim in claims.iter().filter(|claim| self.claims.must_end(claim.id)) {
-            self.claims.refuse(claim.id, lease, refusal.clone());
+        for claim in claims.iter().filter(|claim| self.claims.needs_removal(claim.id)) {
+            self.claims.record_rejection(claim.id, lease, rejection.clone());
             let withdrawn = self.withdraw(lease, claim).await;
             withdrawn.map_err(|error| error.outcome_unknown().about(&claim.key))?;
         }
@@ -96,22 +96,22 @@ impl EtcdCluster {
     }
 }
 
-impl Entering<'_> {
+impl EnterRequest<'_> {
     pub(crate) async fn run(self) -> Result<Place> {
         self.cluster.mailbox.expect(self.claim.id);
-        let mut place = match self.cluster.claims.refusal(self.claim.id) {
-            Some(refusal) => refusal.map(|(_, ahead)| Place::Refused(ahead)),
+        let mut place = match self.cluster.claims.rejection(self.claim.id) {
+            Some(rejection) => rejection.map(|(_, ahead)| Place::Refused(ahead)),
             None if self.enter == Enter::Stay => self.find().await,
-            None => self.rounds().await,
+            None => self.enter_with_retries().await,
         };
-        let refusal = match &place {
+        let rejection = match &place {
             Ok(Place::Refused(ahead)) => Some(Ok((0, ahead.clone()))),
             Err(error) if error.kind() == ErrorKind::Disagrees => Some(Err(error.clone())),
             _ => None,
         };
-        if let Some(refusal) = refusal
+        if let Some(rejection) = rejection
             && let Err(error) =
-                self.cluster.leave_refused(self.lease, self.claims(), &refusal).await
+                self.cluster.withdraw_rejected(self.lease, self.claims(), &rejection).await
         {
             place = Err(error);
         }
@@ -125,23 +125,23 @@ impl Entering<'_> {
 
     /// Joins the queue, or finds the claim's position in it. [`Enter::Stay`] must not join, and
     /// uses [`Self::find`] instead.
-    async fn rounds(&self) -> Result<Place> {
-        if let Some(place) = self.look_again().await? {
+    async fn enter_with_retries(&self) -> Result<Place> {
+        if let Some(place) = self.reread_position().await? {
             return Ok(place);
         }
         let mut epoch = self.epoch().await?;
-        for _ in 0..txn::ROUNDS {
+        for _ in 0..txn::MAX_ATTEMPTS {
             let reply = self.send(self.request(epoch)).await?;
             let revision = reply.revision();
             if !reply.succeeded {
                 epoch = self.epoch_in(reply.ranges().next())?;
                 continue;
             }
-            if epoch == NO_KEY {
+            if epoch == NO_SESSION_KEY {
                 epoch = revision;
                 self.cluster.sessions.advance(self.lease, epoch);
             }
-            let alone = reply.inner().ok_or_else(|| self.strange_answer())?;
+            let alone = reply.inner().ok_or_else(|| self.unexpected_response())?;
             if alone.succeeded {
                 return Ok(Place::Held(fence::of(revision)));
             }
@@ -149,27 +149,27 @@ impl Entering<'_> {
                 Enter::Try | Enter::Stay => alone.ranges().next(),
                 Enter::Wait => alone.inner().and_then(|joined| joined.ranges().next()),
             };
-            let page = page.ok_or_else(|| self.strange_answer())?;
+            let page = page.ok_or_else(|| self.unexpected_response())?;
             // From here on, the claim may be queued even if a later step fails.
-            match self.look(page, revision).await.map_err(unless_refused)? {
+            match self.locate(page, revision).await.map_err(unknown_unless_rejected)? {
                 FoundPlace::At { place, .. } => return Ok(place),
                 FoundPlace::Fits => {
-                    let entered = self.enter_beside(revision, epoch).await;
-                    if let Some(fence) = entered.map_err(unless_refused)? {
+                    let entered = self.enter_if_unchanged(revision, epoch).await;
+                    if let Some(fence) = entered.map_err(unknown_unless_rejected)? {
                         return Ok(Place::Held(fence));
                     }
                 }
                 FoundPlace::Again => {}
             }
         }
-        Err(self.overtaken())
+        Err(self.contention_error())
     }
 
     /// Finds the position for [`Enter::Stay`]. This only writes the claim's key if it exists, so a
     /// claim that another process released does not come back.
     async fn find(&self) -> Result<Place> {
-        for _ in 0..txn::ROUNDS {
-            if let Some(place) = self.look_again().await? {
+        for _ in 0..txn::MAX_ATTEMPTS {
+            if let Some(place) = self.reread_position().await? {
                 return Ok(place);
             }
             // The claim is gone, its key changed during the read, or only other handles have seen
@@ -181,9 +181,9 @@ impl Entering<'_> {
                 let ended = Error::no_entry(self.claim, NoEntry::NoClaim);
                 return Err(ended.at(self.cluster.wire.config()));
             };
-            self.cluster.claims.waits(self.claim.id, self.lease, own.create_revision);
+            self.cluster.claims.mark_waiting(self.claim.id, self.lease, own.create_revision);
         }
-        Err(self.overtaken())
+        Err(self.contention_error())
     }
 
     /// Returns `None` if this handle has not seen the claim queued, if the claim has since changed
@@ -191,14 +191,14 @@ impl Entering<'_> {
     ///
     /// This uses a plain read, because a transaction that may write waits for the servers' disks
     /// and is rejected by a full database.
-    async fn look_again(&self) -> Result<Option<Place>> {
+    async fn reread_position(&self) -> Result<Option<Place>> {
         let created = self.cluster.claims.created(self.claim.id);
         let Some(created) = created.filter(|_| self.enter != Enter::Try) else { return Ok(None) };
         // Later keys do not affect the claim's position.
-        let request = txn::page(&layout::below(&self.claim.key), 0, created);
+        let request = txn::page(&layout::child_range(&self.claim.key), 0, created);
         let page = self.cluster.wire.call(ATTEMPT, &RANGE, request).await?.body;
-        let revision = line::revision_of(&self.cluster.wire, ATTEMPT, page.header)?;
-        Ok(match self.look(page, revision).await.map_err(unless_refused)? {
+        let revision = queue::revision_of(&self.cluster.wire, ATTEMPT, page.header)?;
+        Ok(match self.locate(page, revision).await.map_err(unknown_unless_rejected)? {
             FoundPlace::At { place, .. } => Some(place),
             FoundPlace::Fits | FoundPlace::Again => None,
         })
@@ -208,14 +208,14 @@ impl Entering<'_> {
     /// queue or only reads it.
     fn request(&self, epoch: i64) -> TxnRequest {
         let own = self.own();
-        let below = layout::below(&self.claim.key);
-        let look = Operation::Range(txn::glance(&below));
+        let below = layout::child_range(&self.claim.key);
+        let read = Operation::Range(txn::first_page(&below));
         let otherwise = match self.enter {
             // Without waiting, the claim may only enter if it fits alongside all queued claims.
-            Enter::Try | Enter::Stay => look,
+            Enter::Try | Enter::Stay => read,
             Enter::Wait => {
                 let again = Operation::Range(txn::page(&below, 0, 0));
-                let join = vec![self.put(None), look];
+                let join = vec![self.put(None), read];
                 Operation::Txn(txn::txn(vec![absent(&own)], join, vec![again]))
             }
         };
@@ -227,7 +227,7 @@ impl Entering<'_> {
         let probe = txn::take(&self.lease.unused_key(&self.claim.key));
         let otherwise = vec![Operation::Range(txn::get(&session)), probe];
         let mut then = vec![Operation::Txn(alone)];
-        if epoch == NO_KEY {
+        if epoch == NO_SESSION_KEY {
             then.push(txn::put(&session, self.cluster.signature(), self.lease.0));
         }
         txn::in_epoch(&session, epoch, Vec::new(), then, otherwise)
@@ -252,24 +252,24 @@ impl Entering<'_> {
     }
 
     async fn send(&self, request: TxnRequest) -> Result<TxnResponse> {
-        self.cluster.send_entering(self.lease, self.claims(), request).await
+        self.cluster.send_enter(self.lease, self.claims(), request).await
     }
 
-    pub(crate) async fn look(&self, page: RangeResponse, revision: i64) -> Result<FoundPlace> {
-        let (kvs, last) = self.complete(page, revision).await?;
-        let (ahead, own) = line::place(&self.claim.key, kvs, &self.own());
-        self.agree(&ahead, own.as_ref())?;
+    pub(crate) async fn locate(&self, page: RangeResponse, revision: i64) -> Result<FoundPlace> {
+        let (kvs, last) = self.read_remaining(page, revision).await?;
+        let (ahead, own) = queue::place(&self.claim.key, kvs, &self.own());
+        self.check_limit(&ahead, own.as_ref())?;
         let head = ahead.first().map(|head| head.lease);
         let created = own.as_ref().map_or(0, |own| own.created);
-        let place = match (own, line::judge(&ahead, Share::from(self.claim))) {
-            (Some(own), standing) => self.stand_at(own, standing, revision, last).await?,
+        let place = match (own, queue::admission(&ahead, Share::from(self.claim))) {
+            (Some(own), standing) => self.resolve_position(own, standing, revision, last).await?,
             // The claim was just deleted, or has rejoined since it was last seen.
             (None, _) if self.enter != Enter::Try => {
                 self.cluster.claims.forget_wait(self.claim.id);
                 None
             }
-            (None, Judgement::Fits) => return Ok(FoundPlace::Fits),
-            (None, Judgement::Behind(ahead, _)) => Some(Place::Refused(ahead)),
+            (None, Admission::Fits) => return Ok(FoundPlace::Fits),
+            (None, Admission::Behind(ahead, _)) => Some(Place::Refused(ahead)),
         };
         let Some(mut place) = place else { return Ok(FoundPlace::Again) };
         if let Place::Waiting(Waiting { ahead, .. }) | Place::Refused(ahead) = &mut place {
@@ -280,51 +280,55 @@ impl Entering<'_> {
 
     /// The claim is created before the queue is read, so of two concurrent claims with conflicting
     /// limits, one sees the other.
-    fn agree(&self, ahead: &[Contender], own: Option<&Contender>) -> Result<()> {
-        let Some(limit) = line::disagreement(ahead, self.claim.limit()) else { return Ok(()) };
+    fn check_limit(&self, ahead: &[Contender], own: Option<&Contender>) -> Result<()> {
+        let Some(limit) = queue::disagreement(ahead, self.claim.limit()) else { return Ok(()) };
         if let Some(own) = own {
-            let told = self.cluster.claims.fence(self.claim.id, own.created);
-            if told.or(own.fence()).is_some() {
+            let known_fence = self.cluster.claims.fence(self.claim.id, own.created);
+            if known_fence.or(own.fence()).is_some() {
                 return Ok(());
             }
         }
-        let refusal = Error::disagrees(self.claim, limit).at(self.cluster.wire.config());
+        let rejection = Error::disagrees(self.claim, limit).at(self.cluster.wire.config());
         if own.is_some() {
-            self.cluster.claims.refuse(self.claim.id, self.lease, Err(refusal.clone()));
+            self.cluster.claims.record_rejection(self.claim.id, self.lease, Err(rejection.clone()));
         }
-        Err(refusal)
+        Err(rejection)
     }
 
     /// The queue's first page was read at `revision`, and its last page at `last`.
-    async fn stand_at(
+    async fn resolve_position(
         &self,
         own: Contender,
-        standing: Judgement,
+        standing: Admission,
         revision: i64,
         last: i64,
     ) -> Result<Option<Place>> {
         // Keep the first fencing token that the client received, even if it is not stored yet.
-        let told = self.cluster.claims.fence(self.claim.id, own.created);
-        if let Some(fence) = told.or(own.fence()) {
+        let known_fence = self.cluster.claims.fence(self.claim.id, own.created);
+        if let Some(fence) = known_fence.or(own.fence()) {
             return Ok(Some(Place::Held(fence)));
         }
         // An exclusive claim has nothing ahead of it. Any other claim must have fit when created.
         let is_proven = self.claim.is_exclusive() || own.created == last;
         match standing {
-            Judgement::Fits if is_proven && self.cluster.sessions.is_alone(self.lease) => {
+            Admission::Fits if is_proven && self.cluster.sessions.is_sole_client(self.lease) => {
                 Ok(Some(Place::Held(self.grant(&own, fence::of(last)))))
             }
-            Judgement::Fits => self.mark(&own).await,
-            Judgement::Behind(ahead, _) if self.enter == Enter::Try => {
-                self.cluster.claims.refuse(self.claim.id, self.lease, Ok((0, ahead.clone())));
+            Admission::Fits => self.mark(&own).await,
+            Admission::Behind(ahead, _) if self.enter == Enter::Try => {
+                self.cluster.claims.record_rejection(
+                    self.claim.id,
+                    self.lease,
+                    Ok((0, ahead.clone())),
+                );
                 Ok(Some(Place::Refused(ahead)))
             }
-            Judgement::Behind(ahead, watch) => {
+            Admission::Behind(ahead, watch) => {
                 self.watch(&own, watch, revision);
                 // A watch event may have granted the claim before this response arrived.
-                let told = self.cluster.claims.fence(self.claim.id, own.created);
-                let waiting = Waiting { ahead, recheck: RECHECK };
-                Ok(Some(told.map_or(Place::Waiting(waiting), Place::Held)))
+                let known_fence = self.cluster.claims.fence(self.claim.id, own.created);
+                let waiting = Waiting { ahead, recheck: RECHECK_INTERVAL };
+                Ok(Some(known_fence.map_or(Place::Waiting(waiting), Place::Held)))
             }
         }
     }
@@ -332,7 +336,8 @@ impl Entering<'_> {
     /// This is only informational, so errors and slow responses are ignored.
     async fn add_time_left(&self, ahead: &mut Ahead, holder: Option<LeaseId>) {
         if let (Some(party), Some(holder)) = (&mut ahead.holder, holder)
-            && let Ok(Ok(left)) = tokio::time::timeout(HINT, self.cluster.time_left(holder)).await
+            && let Ok(Ok(left)) =
+                tokio::time::timeout(HINT_TIMEOUT, self.cluster.time_left(holder)).await
         {
             party.left = left;
         }
@@ -341,19 +346,19 @@ impl Entering<'_> {
     /// If a watch event already gave the claim a fencing token, it keeps that.
     fn grant(&self, own: &Contender, fence: Fence) -> Fence {
         let claims = &self.cluster.claims;
-        claims.waits(self.claim.id, self.lease, own.created);
+        claims.mark_waiting(self.claim.id, self.lease, own.created);
         let Some((fence, first)) = claims.grant(self.claim.id, own.created, fence) else {
             return fence;
         };
         if first {
-            self.cluster.mark_later(self.in_line(own), fence);
+            self.cluster.record_grant_later(self.in_line(own), fence);
         }
         fence
     }
 
-    fn in_line(&self, own: &Contender) -> ClaimInLine {
+    fn in_line(&self, own: &Contender) -> QueuedClaim {
         let claim = Arc::new(self.claim.clone());
-        ClaimInLine { lease: self.lease, claim, created: own.created }
+        QueuedClaim { lease: self.lease, claim, created: own.created }
     }
 
     /// Grants a claim by rewriting its key, and derives the fencing token from that write. This is
@@ -368,8 +373,8 @@ impl Entering<'_> {
     }
 
     /// Adds a non-waiting claim that fit at `revision`, provided that no claim has joined since.
-    async fn enter_beside(&self, revision: i64, epoch: i64) -> Result<Option<Fence>> {
-        let unchanged = none_after(&layout::below(&self.claim.key), revision);
+    async fn enter_if_unchanged(&self, revision: i64, epoch: i64) -> Result<Option<Fence>> {
+        let unchanged = none_after(&layout::child_range(&self.claim.key), revision);
         let (session, put) = (self.lease.session_key(), self.put_granted());
         let request = txn::in_epoch(&session, epoch, vec![unchanged], vec![put], Vec::new());
         let reply = self.send(request).await?;
@@ -380,17 +385,21 @@ impl Entering<'_> {
     ///
     /// No new claim can appear ahead after the first page, and a watch from that revision covers
     /// later deletions.
-    async fn complete(&self, page: RangeResponse, revision: i64) -> Result<(Vec<KeyValue>, i64)> {
+    async fn read_remaining(
+        &self,
+        page: RangeResponse,
+        revision: i64,
+    ) -> Result<(Vec<KeyValue>, i64)> {
         if !page.more {
             return Ok((page.kvs, revision));
         }
         let (wire, key, own) = (&self.cluster.wire, &self.claim.key, self.own());
-        line::read_whole(wire, ATTEMPT, key, &page.kvs, revision, &own).await
+        queue::read_all_pages(wire, ATTEMPT, key, &page.kvs, revision, &own).await
     }
 
-    fn watch(&self, own: &Contender, watch: InTheWay, revision: i64) {
+    fn watch(&self, own: &Contender, watch: WatchTargets, revision: i64) {
         let claims = &self.cluster.claims;
-        claims.waits(self.claim.id, self.lease, own.created);
+        claims.mark_waiting(self.claim.id, self.lease, own.created);
         if claims.is_watching(self.claim.id, &watch) {
             return;
         }
@@ -402,10 +411,12 @@ impl Entering<'_> {
             self.cluster.watches.watch(registration, &self.cluster.wire, self.cluster)
         };
         let watches = match &watch {
-            InTheWay::Next { key, first } => vec![register(key, Vec::new(), Some(*first))],
-            InTheWay::Any(keys) => keys.iter().map(|key| register(key, Vec::new(), None)).collect(),
-            InTheWay::Whole => {
-                let (first, end) = layout::below(&self.claim.key);
+            WatchTargets::Next { key, first } => vec![register(key, Vec::new(), Some(*first))],
+            WatchTargets::Any(keys) => {
+                keys.iter().map(|key| register(key, Vec::new(), None)).collect()
+            }
+            WatchTargets::Whole => {
+                let (first, end) = layout::child_range(&self.claim.key);
                 vec![register(&first, end, None)]
             }
         };
@@ -431,20 +442,20 @@ impl Entering<'_> {
         Ok(epoch)
     }
 
-    pub(crate) fn overtaken(&self) -> Error {
+    pub(crate) fn contention_error(&self) -> Error {
         let detail = "other clients are changing the queue faster than this request can join it. \
                       Try again";
         self.cluster.wire.error(ErrorKind::Unavailable, ATTEMPT, detail)
     }
 
-    pub(crate) fn strange_answer(&self) -> Error {
+    pub(crate) fn unexpected_response(&self) -> Error {
         let detail = "the server's response does not match the request";
         self.cluster.wire.error(ErrorKind::Corrupt, ATTEMPT, detail).outcome_unknown()
     }
 }
 
 /// The outcome is unknown because the claim may be queued.
-pub(crate) fn unless_refused(error: Error) -> Error {
+pub(crate) fn unknown_unless_rejected(error: Error) -> Error {
     if error.kind() == ErrorKind::Disagrees { error } else { error.outcome_unknown() }
 }
 

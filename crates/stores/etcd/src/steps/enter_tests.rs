@@ -30,8 +30,8 @@ impl Opened {
         Self { cluster, lease }
     }
 
-    pub(crate) fn entering<'a>(&'a self, claim: &'a Claim) -> Entering<'a> {
-        Entering { cluster: &self.cluster, lease: self.lease, claim, enter: Enter::Wait }
+    pub(crate) fn entering<'a>(&'a self, claim: &'a Claim) -> EnterRequest<'a> {
+        EnterRequest { cluster: &self.cluster, lease: self.lease, claim, enter: Enter::Wait }
     }
 
     /// Polls `entering` until it asks the server to remove the rejected `claim`, and drops it
@@ -40,7 +40,7 @@ impl Opened {
         let mut entering = std::pin::pin!(entering);
         std::future::poll_fn(|context| {
             assert!(entering.as_mut().poll(context).is_pending(), "the claim need not be ended");
-            match self.cluster.claims.refusal(claim) {
+            match self.cluster.claims.rejection(claim) {
                 Some(_) => std::task::Poll::Ready(()),
                 None => std::task::Poll::Pending,
             }
@@ -70,12 +70,12 @@ async fn an_enter_that_arrives_after_the_leave_leaves_no_ghost() {
     let entering = opened.entering(&abandoned);
     // The late request has the old epoch, as it would if a stalled member delivered it.
     let late = entering.request(opened.cluster.sessions.epoch(opened.lease).unwrap());
-    opened.cluster.claims.sending(abandoned.id, opened.lease);
+    opened.cluster.claims.mark_in_doubt(abandoned.id, opened.lease);
     opened.cluster.leave(opened.lease, &abandoned).await.unwrap();
 
     let reply = opened.cluster.wire.call(ATTEMPT, &TXN, late).await.unwrap().body;
     assert!(!reply.succeeded, "the session's key has changed since");
-    let line = line::read(&opened.cluster.wire, ATTEMPT, &abandoned.key).await.unwrap();
+    let line = queue::read(&opened.cluster.wire, ATTEMPT, &abandoned.key).await.unwrap();
     assert_eq!(line, vec![]);
     // Another claim uses the session's current epoch and is unaffected.
     let next = claim(2);
@@ -93,12 +93,12 @@ async fn a_copy_of_a_refused_try_is_not_granted_later() {
     let mut entering = opened.entering(&refused);
     entering.enter = Enter::Try;
     let copy = entering.request(opened.cluster.sessions.epoch(opened.lease).unwrap());
-    opened.cluster.claims.sending(refused.id, opened.lease);
+    opened.cluster.claims.mark_in_doubt(refused.id, opened.lease);
     assert!(matches!(entering.run().await, Ok(Place::Refused(_))));
     opened.cluster.leave(opened.lease, &hold).await.unwrap();
 
     opened.cluster.wire.call(ATTEMPT, &TXN, copy).await.unwrap();
-    assert_eq!(line::read(&opened.cluster.wire, ATTEMPT, &refused.key).await.unwrap(), vec![]);
+    assert_eq!(queue::read(&opened.cluster.wire, ATTEMPT, &refused.key).await.unwrap(), vec![]);
 }
 
 /// The caller misses the rejection and retries. A stalled member may still execute the removal of
@@ -109,9 +109,9 @@ async fn a_claim_whose_refusal_was_lost_is_refused_again() {
     let opened = Opened::new(&etcd).await;
     let [hold, behind, disagrees] = [claim(1), claim(2), slot(3)];
     assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
-    let trying = || Entering { enter: Enter::Try, ..opened.entering(&behind) };
+    let trying = || EnterRequest { enter: Enter::Try, ..opened.entering(&behind) };
     // A copy of the request may still arrive.
-    opened.cluster.claims.sending(behind.id, opened.lease);
+    opened.cluster.claims.mark_in_doubt(behind.id, opened.lease);
     opened.until_refused(behind.id, trying().run()).await;
     opened.until_refused(disagrees.id, opened.entering(&disagrees).run()).await;
     opened.cluster.leave(opened.lease, &hold).await.unwrap();
@@ -119,9 +119,9 @@ async fn a_claim_whose_refusal_was_lost_is_refused_again() {
     assert!(matches!(trying().run().await, Ok(Place::Refused(_))));
     let refused = opened.entering(&disagrees).run().await.unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::Disagrees);
-    assert_eq!(line::read(&opened.cluster.wire, ATTEMPT, &hold.key).await.unwrap(), vec![]);
+    assert_eq!(queue::read(&opened.cluster.wire, ATTEMPT, &hold.key).await.unwrap(), vec![]);
     for ended in [behind.id, disagrees.id] {
-        assert!(!opened.cluster.claims.must_end(ended));
+        assert!(!opened.cluster.claims.needs_removal(ended));
     }
 }
 
@@ -138,11 +138,11 @@ async fn an_enter_that_was_dropped_is_doubtful_until_its_leave() {
         });
         assert!(polled.await, "it has only been sent");
     }
-    assert!(opened.cluster.claims.ending(dropped.id).doubtful);
+    assert!(opened.cluster.claims.removal_state(dropped.id).in_doubt);
     let before = opened.cluster.sessions.epoch(opened.lease).unwrap();
     opened.cluster.leave(opened.lease, &dropped).await.unwrap();
     assert!(opened.cluster.sessions.epoch(opened.lease).unwrap() > before);
-    assert!(!opened.cluster.claims.ending(dropped.id).doubtful);
+    assert!(!opened.cluster.claims.removal_state(dropped.id).in_doubt);
 }
 
 /// The member may execute the request later, so releasing the claim must neutralize it.
@@ -152,13 +152,13 @@ async fn an_enter_without_an_answer_is_doubtful() {
     let opened = Opened::new(&etcd).await;
     let asked = claim(1);
     // A request may take a third of this time.
-    opened.cluster.wire.hurry(Duration::from_secs(3));
+    opened.cluster.wire.cap_timeout_for_ttl(Duration::from_secs(3));
     etcd.members()[0].pause();
     let error = opened.entering(&asked).run().await.unwrap_err();
     assert_eq!(error.effect(), Effect::Unknown);
-    assert!(opened.cluster.claims.ending(asked.id).doubtful);
+    assert!(opened.cluster.claims.removal_state(asked.id).in_doubt);
     // The caller can retry, and the claim may be granted then.
-    assert!(opened.cluster.claims.refusal(asked.id).is_none());
+    assert!(opened.cluster.claims.rejection(asked.id).is_none());
 }
 
 /// If the cached epoch were too high, every claim would cost an extra request.
@@ -180,14 +180,14 @@ async fn a_waiter_that_leaves_keeps_the_epoch_of_its_session() {
 async fn claims_can_be_ended_while_the_database_is_full() {
     let etcd = Etcd::options().arg("--quota-backend-bytes=65536").start();
     let opened = Opened::new(&etcd).await;
-    let [doubtful, broken] = [claim(1), claim(2)];
-    assert!(matches!(opened.entering(&doubtful).run().await, Ok(Place::Held(_))));
+    let [in_doubt, broken] = [claim(1), claim(2)];
+    assert!(matches!(opened.entering(&in_doubt).run().await, Ok(Place::Held(_))));
     assert!(matches!(opened.entering(&broken).run().await, Ok(Place::Waiting(_))));
-    opened.cluster.claims.sending(doubtful.id, opened.lease);
+    opened.cluster.claims.mark_in_doubt(in_doubt.id, opened.lease);
     let page = || PutRequest { key: b"page".to_vec(), value: vec![0; 4096], ..Default::default() };
     while opened.cluster.wire.call("fill", &PUT, page()).await.is_ok() {}
     assert!(opened.cluster.revoke(&broken.key, broken.id).await.unwrap());
-    let left = opened.cluster.leave(opened.lease, &doubtful).await;
+    let left = opened.cluster.leave(opened.lease, &in_doubt).await;
     assert_eq!(left.unwrap(), Left::Released);
 }
 
@@ -197,7 +197,10 @@ async fn a_plain_hold_leaves_nothing_in_memory() {
     let opened = Opened::new(&etcd).await;
     let plain = claim(1);
     assert!(matches!(opened.entering(&plain).run().await, Ok(Place::Held(_))));
-    assert_eq!(opened.cluster.claims.ending(plain.id), crate::claims::Ending::default());
+    assert_eq!(
+        opened.cluster.claims.removal_state(plain.id),
+        crate::claims::RemovalState::default()
+    );
 }
 
 /// Nested keys fill the queue's first page, and another claim is granted and released between the
@@ -207,7 +210,8 @@ async fn a_hold_between_two_pages_has_a_smaller_fence() {
     let etcd = Etcd::start();
     let opened = Opened::new(&etcd).await;
     let call = async |request| opened.cluster.wire.call(ATTEMPT, &TXN, request).await.unwrap().body;
-    let data = (0..txn::PAGE).map(|n| txn::put(format!("k/data/{n}").as_bytes(), Vec::new(), 0));
+    let data = (0..txn::FIRST_PAGE_SIZE)
+        .map(|n| txn::put(format!("k/data/{n}").as_bytes(), Vec::new(), 0));
     assert!(call(txn::txn(Vec::new(), data.collect(), Vec::new())).await.succeeded);
     let [first, brief, last] = [claim(1), claim(2), claim(3)];
     assert!(matches!(opened.entering(&first).run().await, Ok(Place::Held(_))));
@@ -216,7 +220,7 @@ async fn a_hold_between_two_pages_has_a_smaller_fence() {
     for waiting in [&brief, &last] {
         assert!(call(opened.entering(waiting).request(epoch)).await.succeeded);
     }
-    let page = Operation::Range(txn::page(&layout::below(&last.key), 0, 0));
+    let page = Operation::Range(txn::page(&layout::child_range(&last.key), 0, 0));
     let seen = call(txn::txn(Vec::new(), vec![page], Vec::new())).await;
     let revision = seen.revision();
     let page = seen.ranges().next().unwrap();
@@ -225,7 +229,7 @@ async fn a_hold_between_two_pages_has_a_smaller_fence() {
     opened.cluster.leave(opened.lease, &first).await.unwrap();
     let Ok(Place::Held(earlier)) = opened.entering(&brief).run().await else { panic!("it holds") };
     opened.cluster.leave(opened.lease, &brief).await.unwrap();
-    let found = opened.entering(&last).look(page, revision).await.unwrap();
+    let found = opened.entering(&last).locate(page, revision).await.unwrap();
     let FoundPlace::At { place: Place::Held(later), .. } = found else { panic!("it holds") };
     assert!(later > earlier, "{later} after {earlier}");
 }
@@ -249,7 +253,7 @@ async fn contenders_behind_ten_thousand_keys_are_seen() {
     }
     put(vec!["wide/z".to_owned()]).await;
     for (name, contenders) in [("long", STEPS * KEYS), ("wide", 1)] {
-        let line = line::read(wire, ATTEMPT, &Key::new(name).unwrap()).await.unwrap();
+        let line = queue::read(wire, ATTEMPT, &Key::new(name).unwrap()).await.unwrap();
         assert_eq!(line.len(), contenders, "{name}");
     }
 }
@@ -266,7 +270,7 @@ async fn a_long_line_above_other_locks_is_read_whole() {
         let puts = (0..KEYS).map(|n| txn::put(name(n).as_bytes(), Vec::new(), 0)).collect();
         wire.call(ATTEMPT, &TXN, txn::txn(Vec::new(), puts, Vec::new())).await.unwrap();
     }
-    let line = line::read(wire, ATTEMPT, &Key::new("k").unwrap()).await.unwrap();
+    let line = queue::read(wire, ATTEMPT, &Key::new("k").unwrap()).await.unwrap();
     assert_eq!(line.len(), 2 * KEYS);
 }
 
@@ -282,7 +286,7 @@ async fn a_detached_claim_is_granted_by_a_write_of_its_key() {
     alice.cluster.leave(alice.lease, &hold).await.unwrap();
     assert_eq!(bob.cluster.mailbox.told(waits.id).await, None, "told to look, not granted");
     let Ok(Place::Held(told)) = bob.entering(&waits).run().await else { panic!("it holds") };
-    let line = line::read(&bob.cluster.wire, ATTEMPT, &waits.key).await.unwrap();
+    let line = queue::read(&bob.cluster.wire, ATTEMPT, &waits.key).await.unwrap();
     assert_eq!([line[0].fence(), Some(fence::of(line[0].changed))], [Some(told); 2]);
 }
 
@@ -302,7 +306,7 @@ async fn a_late_copy_enters_nothing_after_a_release_elsewhere() {
     assert_eq!(left, Left::Released);
 
     opened.cluster.wire.call(ATTEMPT, &TXN, copy).await.unwrap();
-    assert_eq!(line::read(&elsewhere.wire, ATTEMPT, &hold.key).await.unwrap(), vec![]);
+    assert_eq!(queue::read(&elsewhere.wire, ATTEMPT, &hold.key).await.unwrap(), vec![]);
 }
 
 /// The handle must not keep such a claim until its session closes.
@@ -316,7 +320,7 @@ async fn a_claim_that_ended_elsewhere_leaves_nothing_in_memory() {
     assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
     assert!(matches!(opened.entering(&waits).run().await, Ok(Place::Waiting(_))));
     elsewhere.leave(opened.lease, &waits).await.unwrap();
-    let staying = Entering { enter: Enter::Stay, ..opened.entering(&waits) };
+    let staying = EnterRequest { enter: Enter::Stay, ..opened.entering(&waits) };
     assert_eq!(staying.run().await.unwrap_err().kind(), ErrorKind::SessionEnded);
     assert!(opened.cluster.claims.forget_all(opened.lease).is_empty());
 }
@@ -332,7 +336,7 @@ async fn a_claim_of_a_semaphore_keeps_the_fence_that_it_got() {
     assert!(matches!(told, Place::Held(_)));
     let wire = &opened.cluster.wire;
     let recorded =
-        async || line::read(wire, ATTEMPT, &beside.key).await.unwrap()[1].fence().is_some();
+        async || queue::read(wire, ATTEMPT, &beside.key).await.unwrap()[1].fence().is_some();
     while !recorded().await {}
     // Restore the key's value from before the grant was recorded.
     let own = opened.lease.claim_key(&beside.key, &beside.id);

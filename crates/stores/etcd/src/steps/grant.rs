@@ -10,27 +10,27 @@ use crate::fence::{self, FenceMark};
 use crate::layout::{Label, LeaseId};
 use crate::procedure::{RANGE, TXN};
 use crate::proto::{Operation, RangeResponse};
-use crate::watch::{ClaimInLine, WatchListener, WatchNews, WatchPurpose};
-use crate::{line, txn};
+use crate::watch::{QueuedClaim, WatchEvent, WatchListener, WatchPurpose};
+use crate::{queue, txn};
 
-const MARKS: u32 = 5;
-const MARK_PAUSE: Duration = Duration::from_millis(200);
+const MAX_MARK_ATTEMPTS: u32 = 5;
+const MARK_RETRY_DELAY: Duration = Duration::from_millis(200);
 
 impl EtcdCluster {
     /// Grants a claim after a watch reported the deletion of the last contender ahead, provided
     /// that the claim still exists. If that cannot be confirmed, the claim rereads the queue. See
     /// [`crate::fence`].
-    async fn grant(self: Arc<Self>, waiting: ClaimInLine, fence: Fence) {
-        let ClaimInLine { lease, claim, created } = &waiting;
+    async fn grant(self: Arc<Self>, waiting: QueuedClaim, fence: Fence) {
+        let QueuedClaim { lease, claim, created } = &waiting;
         let own = lease.claim_key(&claim.key, &claim.id);
         let granted = match self.wire.call("look up the request", &RANGE, txn::get(&own)).await {
             Ok(reply) if proves(&reply.body, *created, fence) => {
                 self.claims.grant(claim.id, *created, fence)
             }
-            answer => {
+            response => {
                 // The claim appears to be gone. If its owner did not release it, another client
                 // did.
-                if answer.is_ok() && self.claims.created(claim.id) == Some(*created) {
+                if response.is_ok() && self.claims.created(claim.id) == Some(*created) {
                     self.suspect(*lease);
                 }
                 None
@@ -38,34 +38,34 @@ impl EtcdCluster {
         };
         self.mailbox.tell(claim.id, granted.map(|(fence, _)| Place::Held(fence)));
         if let Some((fence, true)) = granted {
-            self.mark_later(waiting, fence);
+            self.record_grant_later(waiting, fence);
         }
     }
 
     /// Stores the fencing token, so that others can see it and the next waiter need not reread the
     /// queue.
-    pub(crate) fn mark_later(self: &Arc<Self>, granted: ClaimInLine, fence: Fence) {
+    pub(crate) fn record_grant_later(self: &Arc<Self>, granted: QueuedClaim, fence: Fence) {
         let cluster = Arc::clone(self);
         tokio::spawn(async move {
-            for _ in 0..MARKS {
+            for _ in 0..MAX_MARK_ATTEMPTS {
                 if cluster.claims.fence(granted.claim.id, granted.created).is_none()
                     || cluster.mark(&granted, fence).await
                 {
                     return;
                 }
-                tokio::time::sleep(MARK_PAUSE).await;
+                tokio::time::sleep(MARK_RETRY_DELAY).await;
             }
         });
     }
 
     /// Returns `false` if the outcome is unknown.
-    async fn mark(&self, granted: &ClaimInLine, fence: Fence) -> bool {
-        let ClaimInLine { lease, claim, created } = granted;
+    async fn mark(&self, granted: &QueuedClaim, fence: Fence) -> bool {
+        let QueuedClaim { lease, claim, created } = granted;
         let own = lease.claim_key(&claim.key, &claim.id);
         let owner = self.sessions.owner(*lease);
         let label = Label::new(owner.as_str(), claim, Some(FenceMark::At(fence.get())));
-        let look = Operation::Range(txn::get(&own));
-        let request = txn::replace(&own, *created, label.to_bytes(), vec![look]);
+        let read = Operation::Range(txn::get(&own));
+        let request = txn::replace(&own, *created, label.to_bytes(), vec![read]);
         let Ok(reply) = self.wire.call("mark the request as granted", &TXN, request).await else {
             return false;
         };
@@ -89,10 +89,10 @@ impl EtcdCluster {
 
     /// Handles a contender's deletion or amendment. `fence` is the waiter's token if nothing is
     /// ahead of it now. A detached claim instead rereads the queue and is granted by a write.
-    fn let_in(self: &Arc<Self>, waiting: &ClaimInLine, fence: Option<Fence>) {
+    fn wake_waiter(self: &Arc<Self>, waiting: &QueuedClaim, fence: Option<Fence>) {
         let claim = waiting.claim.id;
         self.claims.watch(claim, None);
-        match fence.filter(|_| self.sessions.is_alone(waiting.lease)) {
+        match fence.filter(|_| self.sessions.is_sole_client(waiting.lease)) {
             Some(fence) => drop(tokio::spawn(Arc::clone(self).grant(waiting.clone(), fence))),
             None => self.mailbox.tell(claim, None),
         }
@@ -110,9 +110,9 @@ fn proves(found: &RangeResponse, created: i64, fence: Fence) -> bool {
 }
 
 impl WatchListener for EtcdCluster {
-    fn seen(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchNews) {
+    fn on_event(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchEvent) {
         match (purpose, seen) {
-            (WatchPurpose::Session(lease), WatchNews::Put { now, .. }) => {
+            (WatchPurpose::Session(lease), WatchEvent::Put { now, .. }) => {
                 self.sessions.advance(*lease, now.mod_revision);
                 if !self.is_ours(&now.value) {
                     self.suspect(*lease);
@@ -120,24 +120,27 @@ impl WatchListener for EtcdCluster {
             }
             (WatchPurpose::Session(lease), seen) => {
                 self.suspect(*lease);
-                if matches!(seen, WatchNews::Deleted { .. }) && !self.sessions.is_alone(*lease) {
+                if matches!(seen, WatchEvent::Deleted { .. })
+                    && !self.sessions.is_sole_client(*lease)
+                {
                     // A detached hold may outlive its client, so its session is never closed.
                     self.forget_session(*lease);
                 }
             }
             // The claim rereads the queue and keeps its watch.
-            (WatchPurpose::Turn { waiting, .. }, WatchNews::Gap) => {
+            (WatchPurpose::Turn { waiting, .. }, WatchEvent::Gap) => {
                 self.mailbox.tell(waiting.claim.id, None);
             }
-            (WatchPurpose::Turn { waiting, .. }, WatchNews::Put { now, before }) => {
-                if line::amended(&waiting.claim.key, before, now) {
-                    self.let_in(waiting, None);
+            (WatchPurpose::Turn { waiting, .. }, WatchEvent::Put { now, before }) => {
+                if queue::share_changed(&waiting.claim.key, before, now) {
+                    self.wake_waiter(waiting, None);
                 }
             }
-            (WatchPurpose::Turn { waiting, first }, WatchNews::Deleted { revision, before }) => {
+            (WatchPurpose::Turn { waiting, first }, WatchEvent::Deleted { revision, before }) => {
                 let key = &waiting.claim.key;
-                let fence = first.and_then(|first| line::ended(key, first, revision, before));
-                self.let_in(waiting, fence);
+                let fence = first
+                    .and_then(|first| queue::fence_after_deletion(key, first, revision, before));
+                self.wake_waiter(waiting, fence);
             }
         }
     }
@@ -153,7 +156,7 @@ mod tests {
     use crate::steps::enter::tests::Opened;
 
     /// A claim that waits behind a hold.
-    async fn waits(opened: &Opened) -> ClaimInLine {
+    async fn mark_waiting(opened: &Opened) -> QueuedClaim {
         let [hold, waits] = [1, 2].map(|n| {
             let id = ClaimId::from_random([n; 16]);
             Claim::exclusive(id, Key::new("k").unwrap(), Note::default())
@@ -161,7 +164,7 @@ mod tests {
         assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
         assert!(matches!(opened.entering(&waits).run().await, Ok(Place::Waiting(_))));
         let created = opened.cluster.claims.created(waits.id).expect("it waits");
-        ClaimInLine { lease: opened.lease, claim: Arc::new(waits), created }
+        QueuedClaim { lease: opened.lease, claim: Arc::new(waits), created }
     }
 
     /// The response predates the holder's release, which in this test has not happened yet.
@@ -169,7 +172,7 @@ mod tests {
     async fn an_answer_with_older_data_grants_nothing() {
         let etcd = Etcd::start();
         let opened = Opened::new(&etcd).await;
-        let waiting = waits(&opened).await;
+        let waiting = mark_waiting(&opened).await;
         let (cluster, claim, created) = (&opened.cluster, waiting.claim.id, waiting.created);
         Arc::clone(cluster).grant(waiting, fence::of(created + 1000)).await;
         assert_eq!(cluster.claims.fence(claim, created), None);
@@ -180,7 +183,7 @@ mod tests {
     async fn a_session_is_suspect_once_a_granted_claim_is_gone() {
         let etcd = Etcd::start();
         let opened = Opened::new(&etcd).await;
-        let granted = waits(&opened).await;
+        let granted = mark_waiting(&opened).await;
         let (cluster, lease) = (&opened.cluster, opened.lease);
         let fence = fence::of(granted.created);
         cluster.claims.grant(granted.claim.id, granted.created, fence).expect("it waits");
@@ -203,9 +206,10 @@ mod tests {
         for detached in [false, true] {
             let opened = Opened::open(&etcd, detached).await;
             let (cluster, session) = (&opened.cluster, WatchPurpose::Session(opened.lease));
-            Arc::clone(cluster).seen(&session, WatchNews::Gap);
+            Arc::clone(cluster).on_event(&session, WatchEvent::Gap);
             assert!(cluster.sessions.is_known(opened.lease), "it may live");
-            Arc::clone(cluster).seen(&session, WatchNews::Deleted { revision: 1, before: None });
+            Arc::clone(cluster)
+                .on_event(&session, WatchEvent::Deleted { revision: 1, before: None });
             assert_eq!(cluster.sessions.is_known(opened.lease), !detached);
         }
     }

@@ -7,9 +7,9 @@ use leasehold_store::error::{ErrorKind, Result};
 use crate::cluster::EtcdCluster;
 use crate::fence::FenceMark;
 use crate::layout::{Contender, LeaseId};
-use crate::line::{self, Judgement};
 use crate::procedure::{RANGE, TXN};
 use crate::proto::Operation;
+use crate::queue::{self, Admission};
 use crate::txn;
 
 const AMEND: &str = "modify the hold on";
@@ -39,7 +39,7 @@ impl EtcdCluster {
     /// The key is only written if it differs from `claim`. Returns `false` if the claim is not
     /// held.
     pub(crate) async fn amend(&self, lease: LeaseId, claim: &Claim) -> Result<bool> {
-        for _ in 0..txn::ROUNDS {
+        for _ in 0..txn::MAX_ATTEMPTS {
             let Some(ProvenHold { contender, granted }) =
                 self.find_hold(AMEND, lease, claim).await?
             else {
@@ -70,7 +70,7 @@ impl EtcdCluster {
 
     pub(crate) async fn reserve(&self, lease: LeaseId, claim: &Claim) -> Result<Option<Fences>> {
         // Several handles may use a session, but only the one that opened it hands these out.
-        if !self.sessions.is_known(lease) || self.claims.has_passed(claim.id) {
+        if !self.sessions.is_known(lease) || self.claims.spares_taken(claim.id) {
             return Ok(None);
         }
         // The claim may have been revoked, with the event still in flight.
@@ -80,7 +80,7 @@ impl EtcdCluster {
             return Ok(None);
         };
         let spare = block::spare(Fence::new(granted));
-        Ok(spare.filter(|_| self.claims.pass(claim.id, lease)))
+        Ok(spare.filter(|_| self.claims.take_spares(claim.id, lease)))
     }
 
     pub(crate) async fn find_hold(
@@ -94,15 +94,15 @@ impl EtcdCluster {
         let Some(contender) = found.and_then(|kv| Contender::read(&claim.key, kv)) else {
             return Ok(None);
         };
-        let told = self.claims.fence(claim.id, contender.created);
-        if let Some(fence) = told.or(contender.fences().0) {
+        let known_fence = self.claims.fence(claim.id, contender.created);
+        if let Some(fence) = known_fence.or(contender.fences().0) {
             return Ok(Some(ProvenHold { contender, granted: FenceMark::At(fence.get()) }));
         }
         // The claim may fit by now, although no request has noticed.
-        let line = line::read(&self.wire, attempt, &claim.key).await?;
+        let line = queue::read(&self.wire, attempt, &claim.key).await?;
         let before = |other: &Contender| other.created < contender.created;
         let ahead: Vec<Contender> = line.into_iter().filter(before).collect();
-        let fits = line::judge(&ahead, contender.share()) == Judgement::Fits;
+        let fits = queue::admission(&ahead, contender.share()) == Admission::Fits;
         Ok(fits.then_some(ProvenHold { contender, granted: FenceMark::Here }))
     }
 }

@@ -4,13 +4,13 @@ use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId, Key, Left};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-use crate::claims::Ending;
+use crate::claims::RemovalState;
 use crate::cluster::EtcdCluster;
 use crate::layout::{self, Contender, LeaseId};
-use crate::line::{self, Judgement};
 use crate::procedure::{DELETE, TXN};
 use crate::proto::Operand::{Create, Mod};
 use crate::proto::{Operation, Relation, TxnRequest, TxnResponse};
+use crate::queue::{self, Admission};
 use crate::txn;
 use crate::wire::Reply;
 
@@ -18,37 +18,37 @@ const LEAVE: &str = "release";
 const REVOKE: &str = "break the lock on";
 const END_WAITER: &str = "remove a waiter for";
 /// By default, a transaction allows 128 conditions, including nested ones.
-const MOST_BLOCKERS: usize = 120;
+const MAX_BLOCKERS: usize = 120;
 
 impl EtcdCluster {
     pub(crate) async fn leave(&self, lease: LeaseId, claim: &Claim) -> Result<Left> {
-        let left = self.end_claim(lease, claim).await?;
+        let left = self.remove_claim(lease, claim).await?;
         if left.copies && left.body == Left::Gone {
-            return Err(self.ended_by_a_copy(LEAVE));
+            return Err(self.lost_response_error(LEAVE));
         }
         Ok(left.body)
     }
 
     pub(crate) async fn withdraw(&self, lease: LeaseId, claim: &Claim) -> Result<()> {
-        self.end_claim(lease, claim).await.map(drop)
+        self.remove_claim(lease, claim).await.map(drop)
     }
 
     /// The first response was lost or late, and the first request probably removed the claim.
-    fn ended_by_a_copy(&self, attempt: &'static str) -> Error {
+    fn lost_response_error(&self, attempt: &'static str) -> Error {
         let detail = "the lock is gone, but the first response was lost or late. The first \
                       request probably released it";
         self.wire.error(ErrorKind::Unavailable, attempt, detail).outcome_unknown()
     }
 
-    async fn end_claim(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
-        let mut ending = self.claims.ending(claim.id);
+    async fn remove_claim(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
+        let mut removal_state = self.claims.removal_state(claim.id);
         // The process that opened the session may have a request in flight.
-        ending.doubtful |= !self.sessions.is_known(lease);
-        let waiting = ending.created.is_some() && ending.fence.is_none();
-        let left = if ending.doubtful || waiting {
-            self.end_looking(lease, claim, ending).await?
+        removal_state.in_doubt |= !self.sessions.is_known(lease);
+        let waiting = removal_state.created.is_some() && removal_state.fence.is_none();
+        let left = if removal_state.in_doubt || waiting {
+            self.remove_and_read_queue(lease, claim, removal_state).await?
         } else {
-            self.end_held(lease, claim).await?
+            self.remove_held(lease, claim).await?
         };
         self.forget(claim.id);
         Ok(left)
@@ -56,7 +56,7 @@ impl EtcdCluster {
 
     /// The claim must be held or already gone, and have no request in flight. The key is unique to
     /// this claim, so deleting it cannot affect another.
-    async fn end_held(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
+    async fn remove_held(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
         let own = lease.claim_key(&claim.key, &claim.id);
         let Reply { body, copies } = self.wire.call(LEAVE, &DELETE, txn::delete(&own)).await?;
         Ok(Reply { body: if body.deleted > 0 { Left::Released } else { Left::Gone }, copies })
@@ -64,33 +64,42 @@ impl EtcdCluster {
 
     /// Removes a claim that may be waiting or have a request in flight. Writing the session key
     /// neutralizes late requests, whose claims would never expire under the session's lease.
-    async fn end_looking(
+    async fn remove_and_read_queue(
         &self,
         lease: LeaseId,
         claim: &Claim,
-        mut ending: Ending,
+        mut removal_state: RemovalState,
     ) -> Result<Reply<Left>> {
         let own = lease.claim_key(&claim.key, &claim.id);
-        let mut answer = self.wire.call(LEAVE, &TXN, self.leaving(lease, claim, ending)).await;
-        if ending.doubtful && is_full(&answer) {
+        let mut response =
+            self.wire.call(LEAVE, &TXN, self.removal_request(lease, claim, removal_state)).await;
+        if removal_state.in_doubt && is_full(&response) {
             // Delete only the claim. This does not stop late requests, but those are rare, and the
             // claim would otherwise block others until there is space.
-            ending.doubtful = false;
-            answer = self.wire.call(LEAVE, &TXN, self.leaving(lease, claim, ending)).await;
+            removal_state.in_doubt = false;
+            response = self
+                .wire
+                .call(LEAVE, &TXN, self.removal_request(lease, claim, removal_state))
+                .await;
         }
-        let Reply { body: reply, copies } = answer?;
-        if ending.doubtful && reply.succeeded {
+        let Reply { body: reply, copies } = response?;
+        if removal_state.in_doubt && reply.succeeded {
             self.sessions.advance(lease, reply.revision());
         }
-        Ok(Reply { body: found(claim, &own, ending, reply), copies })
+        Ok(Reply { body: found(claim, &own, removal_state, reply), copies })
     }
 
-    fn leaving(&self, lease: LeaseId, claim: &Claim, ending: Ending) -> TxnRequest {
+    fn removal_request(
+        &self,
+        lease: LeaseId,
+        claim: &Claim,
+        removal_state: RemovalState,
+    ) -> TxnRequest {
         let own = lease.claim_key(&claim.key, &claim.id);
-        let until = ending.created.unwrap_or_default();
-        let look = Operation::Range(txn::page(&layout::below(&claim.key), 0, until));
-        let end = vec![look, txn::take(&own)];
-        if !ending.doubtful {
+        let until = removal_state.created.unwrap_or_default();
+        let read = Operation::Range(txn::page(&layout::child_range(&claim.key), 0, until));
+        let end = vec![read, txn::take(&own)];
+        if !removal_state.in_doubt {
             return txn::txn(Vec::new(), end, Vec::new());
         }
         let session = lease.session_key();
@@ -100,32 +109,32 @@ impl EtcdCluster {
     }
 
     pub(crate) async fn revoke(&self, key: &Key, claim: ClaimId) -> Result<bool> {
-        let line = line::read(&self.wire, REVOKE, key).await?;
+        let line = queue::read(&self.wire, REVOKE, key).await?;
         let Some(found) = line.iter().find(|contender| contender.claim == Some(claim)) else {
             return Ok(false);
         };
-        self.end_by_force(REVOKE, found, &[]).await
+        self.force_remove(REVOKE, found, &[]).await
     }
 
     /// A claim is granted as soon as it fits, without any write. It is therefore only removed if
     /// its blockers are unchanged, and each retry follows a change to the queue.
     pub(crate) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool> {
         loop {
-            let line = line::read(&self.wire, END_WAITER, key).await?;
+            let line = queue::read(&self.wire, END_WAITER, key).await?;
             let Some(at) = line.iter().position(|contender| contender.claim == Some(claim)) else {
                 return Ok(false);
             };
-            let Some(blockers) = line::blockers(&line[..at], line[at].share()) else {
+            let Some(blockers) = queue::blockers(&line[..at], line[at].share()) else {
                 return Ok(false);
             };
-            if blockers.len() > MOST_BLOCKERS {
+            if blockers.len() > MAX_BLOCKERS {
                 let detail = format!(
-                    "etcd cannot check more than {MOST_BLOCKERS} holders of a semaphore \
+                    "etcd cannot check more than {MAX_BLOCKERS} holders of a semaphore \
                      atomically. Freeze the key when it has no waiters"
                 );
                 return Err(self.wire.error(ErrorKind::Unsupported, END_WAITER, detail));
             }
-            if self.end_by_force(END_WAITER, &line[at], &blockers).await? {
+            if self.force_remove(END_WAITER, &line[at], &blockers).await? {
                 return Ok(true);
             }
         }
@@ -133,7 +142,7 @@ impl EtcdCluster {
 
     /// Deletes another client's claim and writes its session key in the same transaction. The write
     /// notifies the session and keeps its late requests from recreating the claim.
-    async fn end_by_force(
+    async fn force_remove(
         &self,
         attempt: &'static str,
         found: &Contender,
@@ -151,41 +160,42 @@ impl EtcdCluster {
         );
         let alone = txn::txn(there.clone(), vec![end], Vec::new());
         let told = txn::txn(there, vec![Operation::Txn(told)], Vec::new());
-        let mut answer = self.wire.call(attempt, &TXN, told).await;
-        if is_full(&answer) {
+        let mut response = self.wire.call(attempt, &TXN, told).await;
+        if is_full(&response) {
             // Delete only the claim. Its session finds out at a later renewal.
-            answer = self.wire.call(attempt, &TXN, alone).await;
+            response = self.wire.call(attempt, &TXN, alone).await;
         }
-        let Reply { body, copies } = answer?;
+        let Reply { body, copies } = response?;
         if self.sessions.is_known(found.lease) {
             // The watch ignores this handle's own writes, so mark the session here.
             self.suspect(found.lease);
         }
         if copies && !body.succeeded {
-            return Err(self.ended_by_a_copy(attempt));
+            return Err(self.lost_response_error(attempt));
         }
         Ok(body.succeeded)
     }
 }
 
 /// A full database rejects writes to a session key, but never deletions.
-fn is_full(answer: &Result<Reply<TxnResponse>>) -> bool {
-    answer.as_ref().is_err_and(|error| error.kind() == ErrorKind::Full)
+fn is_full(response: &Result<Reply<TxnResponse>>) -> bool {
+    response.as_ref().is_err_and(|error| error.kind() == ErrorKind::Full)
 }
 
-fn found(claim: &Claim, own: &[u8], ending: Ending, reply: TxnResponse) -> Left {
+fn found(claim: &Claim, own: &[u8], removal_state: RemovalState, reply: TxnResponse) -> Left {
     let (page, deletion) = reply.range_and_deletion();
     let Some(before) = deletion.prev_kvs.into_iter().next() else { return Left::Gone };
-    let known = ending.fence.filter(|_| ending.created == Some(before.create_revision));
+    let known =
+        removal_state.fence.filter(|_| removal_state.created == Some(before.create_revision));
     let marked = Contender::read(&claim.key, before).and_then(|own| own.fence());
     if known.or(marked).is_some() {
         return Left::Released;
     }
-    let (ahead, own) = line::place(&claim.key, page.kvs, own);
+    let (ahead, own) = queue::place(&claim.key, page.kvs, own);
     // A claim that is not on the first page is treated as waiting, which it usually is. If nested
     // keys filled the page, it may in fact be held. But its fencing token is unknown, so no work
     // runs under it, and finding out is not worth another request.
-    let fits = own.is_some() && line::judge(&ahead, Share::from(claim)) == Judgement::Fits;
+    let fits = own.is_some() && queue::admission(&ahead, Share::from(claim)) == Admission::Fits;
     if fits { Left::Released } else { Left::Withdrawn }
 }
 
@@ -210,11 +220,14 @@ mod tests {
                 KeyValue { key: own.clone(), value, create_revision: 7, ..KeyValue::default() };
             let deletion = DeleteResponse { prev_kvs: vec![own_key], ..DeleteResponse::default() };
             let answers = [Response::Range(RangeResponse::default()), Response::Delete(deletion)];
-            let responses = answers.map(|answer| ResponseOp { response: Some(answer) }).into();
+            let responses = answers.map(|response| ResponseOp { response: Some(response) }).into();
             let reply = TxnResponse { responses, ..TxnResponse::default() };
-            let ending =
-                Ending { doubtful: false, created: Some(told_of), fence: Some(Fence::new(9)) };
-            found(&claim, &own, ending, reply)
+            let removal_state = RemovalState {
+                in_doubt: false,
+                created: Some(told_of),
+                fence: Some(Fence::new(9)),
+            };
+            found(&claim, &own, removal_state, reply)
         };
         assert_eq!([7, 5].map(left), [Left::Released, Left::Withdrawn], "of this key and another");
     }

@@ -10,21 +10,21 @@ use crate::fence;
 use crate::layout::{self, LeaseId};
 use crate::proto::Operand::Create;
 use crate::proto::{Operation, RangeResponse, Relation, TxnRequest};
-use crate::steps::enter::{Entering, FoundPlace, unless_refused};
+use crate::steps::enter::{EnterRequest, FoundPlace, unknown_unless_rejected};
 use crate::txn::{self, none_after};
 
 /// Each key and the session need one comparison and one operation, and the server allows 128 by
 /// default.
-const TOGETHER: usize = 100;
+const MAX_KEYS_PER_TXN: usize = 100;
 
-struct EnteringAll<'a> {
+struct EnterAllRequest<'a> {
     cluster: &'a Arc<EtcdCluster>,
     lease: LeaseId,
     claims: &'a [Claim],
-    each: Vec<Entering<'a>>,
+    each: Vec<EnterRequest<'a>>,
 }
 
-enum FoundLines {
+enum FoundPlaces {
     /// Every claim is held or would fit.
     All(Vec<FoundPlace>),
     Refused(Together),
@@ -38,42 +38,42 @@ impl EtcdCluster {
         lease: LeaseId,
         claims: &[Claim],
     ) -> Result<Together> {
-        if claims.len() > TOGETHER {
+        if claims.len() > MAX_KEYS_PER_TXN {
             return Ok(Together::Apart);
         }
-        EnteringAll::new(self, lease, claims).run().await
+        EnterAllRequest::new(self, lease, claims).run().await
     }
 }
 
-impl<'a> EnteringAll<'a> {
+impl<'a> EnterAllRequest<'a> {
     fn new(cluster: &'a Arc<EtcdCluster>, lease: LeaseId, claims: &'a [Claim]) -> Self {
-        let entering = |claim| Entering { cluster, lease, claim, enter: Enter::Try };
+        let entering = |claim| EnterRequest { cluster, lease, claim, enter: Enter::Try };
         Self { cluster, lease, claims, each: claims.iter().map(entering).collect() }
     }
 
     async fn run(self) -> Result<Together> {
-        let known = self.claims.iter().find_map(|claim| self.cluster.claims.refusal(claim.id));
+        let known = self.claims.iter().find_map(|claim| self.cluster.claims.rejection(claim.id));
         let together = match known {
-            Some(refusal) => refusal.map(|(at, ahead)| Together::Refused { at, ahead }),
-            None => self.rounds().await,
+            Some(rejection) => rejection.map(|(at, ahead)| Together::Refused { at, ahead }),
+            None => self.enter_with_retries().await,
         };
-        let refusal = match &together {
+        let rejection = match &together {
             Ok(Together::Refused { at, ahead }) => Some(Ok((*at, ahead.clone()))),
             Err(error) if error.kind() == ErrorKind::Disagrees => Some(Err(error.clone())),
             _ => None,
         };
-        if let Some(refusal) = refusal {
-            self.cluster.leave_refused(self.lease, self.claims, &refusal).await?;
+        if let Some(rejection) = rejection {
+            self.cluster.withdraw_rejected(self.lease, self.claims, &rejection).await?;
         }
         together
     }
 
-    async fn rounds(&self) -> Result<Together> {
+    async fn enter_with_retries(&self) -> Result<Together> {
         let Some(first) = self.each.first() else { return Ok(Together::Held(Vec::new())) };
         let mut epoch = first.epoch().await?;
-        for _ in 0..txn::ROUNDS {
-            let request = self.if_alone(epoch);
-            let reply = self.cluster.send_entering(self.lease, self.claims, request).await?;
+        for _ in 0..txn::MAX_ATTEMPTS {
+            let request = self.grant_if_empty_request(epoch);
+            let reply = self.cluster.send_enter(self.lease, self.claims, request).await?;
             let revision = reply.revision();
             if reply.succeeded {
                 return Ok(Together::Held(vec![fence::of(revision); self.claims.len()]));
@@ -85,54 +85,55 @@ impl<'a> EnteringAll<'a> {
                 continue;
             }
             // From here on, the claims may be held even if a later step fails.
-            match self.look(found, revision).await.map_err(unless_refused)? {
-                FoundLines::Refused(together) => return Ok(together),
-                FoundLines::Again => {}
-                FoundLines::All(seen) => {
-                    let fences = self.enter_beside(&seen, revision, epoch).await;
-                    if let Some(fences) = fences.map_err(unless_refused)? {
+            match self.locate(found, revision).await.map_err(unknown_unless_rejected)? {
+                FoundPlaces::Refused(together) => return Ok(together),
+                FoundPlaces::Again => {}
+                FoundPlaces::All(seen) => {
+                    let fences = self.enter_if_unchanged(&seen, revision, epoch).await;
+                    if let Some(fences) = fences.map_err(unknown_unless_rejected)? {
                         return Ok(Together::Held(fences));
                     }
                 }
             }
         }
-        Err(first.overtaken())
+        Err(first.contention_error())
     }
 
     /// If any queue is not empty, the transaction reads the queues instead.
-    fn if_alone(&self, epoch: i64) -> TxnRequest {
-        let below: Vec<_> = self.claims.iter().map(|claim| layout::below(&claim.key)).collect();
-        let puts = self.each.iter().map(Entering::put_granted).collect();
+    fn grant_if_empty_request(&self, epoch: i64) -> TxnRequest {
+        let below: Vec<_> =
+            self.claims.iter().map(|claim| layout::child_range(&claim.key)).collect();
+        let puts = self.each.iter().map(EnterRequest::put_granted).collect();
         let session = self.lease.session_key();
-        let mut look = vec![Operation::Range(txn::get(&session))];
-        look.extend(below.iter().map(|below| Operation::Range(txn::glance(below))));
+        let mut read = vec![Operation::Range(txn::get(&session))];
+        read.extend(below.iter().map(|below| Operation::Range(txn::first_page(below))));
         let alone = below.iter().map(|below| none_after(below, 0)).collect();
-        txn::in_epoch(&session, epoch, alone, puts, look)
+        txn::in_epoch(&session, epoch, alone, puts, read)
     }
 
-    async fn look(
+    async fn locate(
         &self,
         mut pages: impl Iterator<Item = RangeResponse>,
         revision: i64,
-    ) -> Result<FoundLines> {
+    ) -> Result<FoundPlaces> {
         let mut seen = Vec::with_capacity(self.each.len());
         for (at, entering) in self.each.iter().enumerate() {
-            let page = pages.next().ok_or_else(|| entering.strange_answer())?;
-            let found = entering.look(page, revision).await;
+            let page = pages.next().ok_or_else(|| entering.unexpected_response())?;
+            let found = entering.locate(page, revision).await;
             match found.map_err(|error| error.about(&entering.claim.key))? {
                 FoundPlace::At { place: Place::Refused(ahead), .. } => {
-                    return Ok(FoundLines::Refused(Together::Refused { at, ahead }));
+                    return Ok(FoundPlaces::Refused(Together::Refused { at, ahead }));
                 }
-                FoundPlace::Again => return Ok(FoundLines::Again),
+                FoundPlace::Again => return Ok(FoundPlaces::Again),
                 found => seen.push(found),
             }
         }
-        Ok(FoundLines::All(seen))
+        Ok(FoundPlaces::All(seen))
     }
 
     /// Adds the claims alongside the contenders `seen` at `revision`, provided that none has joined
     /// since.
-    async fn enter_beside(
+    async fn enter_if_unchanged(
         &self,
         seen: &[FoundPlace],
         revision: i64,
@@ -149,11 +150,11 @@ impl<'a> EnteringAll<'a> {
                 FoundPlace::At { created, .. } => {
                     txn::compare(&entering.own(), Relation::Equal, Create(*created))
                 }
-                _ => none_after(&layout::below(&entering.claim.key), revision),
+                _ => none_after(&layout::child_range(&entering.claim.key), revision),
             });
             let session = self.lease.session_key();
             let request = txn::in_epoch(&session, epoch, unchanged.collect(), puts, Vec::new());
-            let reply = self.cluster.send_entering(self.lease, self.claims, request).await?;
+            let reply = self.cluster.send_enter(self.lease, self.claims, request).await?;
             if !reply.succeeded {
                 return Ok(None);
             }
@@ -174,9 +175,9 @@ mod tests {
     use leasehold_testbed::Etcd;
 
     use super::*;
-    use crate::line;
     use crate::procedure::TXN;
-    use crate::steps::enter::SEVERAL;
+    use crate::queue;
+    use crate::steps::enter::ATTEMPT_ALL;
     use crate::steps::enter::tests::Opened;
 
     fn claims<const N: usize>(first: u8, keys: [&str; N]) -> [Claim; N] {
@@ -188,14 +189,14 @@ mod tests {
         })
     }
 
-    fn all<'a>(opened: &'a Opened, claims: &'a [Claim]) -> EnteringAll<'a> {
-        EnteringAll::new(&opened.cluster, opened.lease, claims)
+    fn all<'a>(opened: &'a Opened, claims: &'a [Claim]) -> EnterAllRequest<'a> {
+        EnterAllRequest::new(&opened.cluster, opened.lease, claims)
     }
 
     async fn assert_free(opened: &Opened, claims: &[Claim]) {
         for claim in claims {
             assert_eq!(
-                line::read(&opened.cluster.wire, SEVERAL, &claim.key).await.unwrap(),
+                queue::read(&opened.cluster.wire, ATTEMPT_ALL, &claim.key).await.unwrap(),
                 vec![]
             );
         }
@@ -211,17 +212,18 @@ mod tests {
         let ([hold], refused) = (claims(0, ["b"]), claims(1, ["a", "b"]));
         assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
         let entering = all(&opened, &refused);
-        let copy = entering.if_alone(opened.cluster.sessions.epoch(opened.lease).unwrap());
+        let copy =
+            entering.grant_if_empty_request(opened.cluster.sessions.epoch(opened.lease).unwrap());
         for claim in &refused {
-            opened.cluster.claims.sending(claim.id, opened.lease);
+            opened.cluster.claims.mark_in_doubt(claim.id, opened.lease);
         }
         assert!(matches!(entering.run().await, Ok(Together::Refused { at: 1, .. })));
         opened.cluster.leave(opened.lease, &hold).await.unwrap();
 
-        opened.cluster.wire.call(SEVERAL, &TXN, copy).await.unwrap();
+        opened.cluster.wire.call(ATTEMPT_ALL, &TXN, copy).await.unwrap();
         assert_free(&opened, &refused).await;
         for claim in &refused {
-            assert!(!opened.cluster.claims.ending(claim.id).doubtful);
+            assert!(!opened.cluster.claims.removal_state(claim.id).in_doubt);
         }
     }
 
@@ -235,7 +237,7 @@ mod tests {
         assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
         // A copy of their request may still arrive.
         for claim in &refused {
-            opened.cluster.claims.sending(claim.id, opened.lease);
+            opened.cluster.claims.mark_in_doubt(claim.id, opened.lease);
         }
         opened.until_refused(refused[0].id, all(&opened, &refused).run()).await;
         opened.cluster.leave(opened.lease, &hold).await.unwrap();
@@ -251,14 +253,15 @@ mod tests {
         let opened = Opened::new(&etcd).await;
         let abandoned = claims(0, ["a", "b"]);
         let entering = all(&opened, &abandoned);
-        let late = entering.if_alone(opened.cluster.sessions.epoch(opened.lease).unwrap());
+        let late =
+            entering.grant_if_empty_request(opened.cluster.sessions.epoch(opened.lease).unwrap());
         for claim in &abandoned {
-            opened.cluster.claims.sending(claim.id, opened.lease);
+            opened.cluster.claims.mark_in_doubt(claim.id, opened.lease);
         }
         for claim in &abandoned {
             opened.cluster.leave(opened.lease, claim).await.unwrap();
         }
-        let reply = opened.cluster.wire.call(SEVERAL, &TXN, late).await.unwrap().body;
+        let reply = opened.cluster.wire.call(ATTEMPT_ALL, &TXN, late).await.unwrap().body;
         assert!(!reply.succeeded, "the session's key has changed since");
         assert_free(&opened, &abandoned).await;
     }
@@ -281,17 +284,17 @@ mod tests {
         let seen = || [held(), FoundPlace::Fits];
         // Another claim took the free key.
         assert!(matches!(opened.entering(&other).run().await, Ok(Place::Held(_))));
-        let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
+        let entered = entering.enter_if_unchanged(&seen(), revision, epoch).await.unwrap();
         assert_eq!(entered, None);
         cluster.leave(opened.lease, &other).await.unwrap();
         assert_free(&opened, &wanted[1..]).await;
         // The key is free again, and a claim that came and went is harmless.
-        let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
+        let entered = entering.enter_if_unchanged(&seen(), revision, epoch).await.unwrap();
         assert!(entered.is_some_and(|fences| fences[0] == since && fences[1] > since));
         cluster.leave(opened.lease, &wanted[1]).await.unwrap();
         // The held claim was released.
         cluster.leave(opened.lease, &wanted[0]).await.unwrap();
-        let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
+        let entered = entering.enter_if_unchanged(&seen(), revision, epoch).await.unwrap();
         assert_eq!(entered, None);
         assert_free(&opened, &wanted).await;
     }
@@ -303,8 +306,8 @@ mod tests {
         let plain = claims(0, ["a", "b"]);
         assert!(matches!(all(&opened, &plain).run().await, Ok(Together::Held(_))));
         for claim in &plain {
-            let nothing = crate::claims::Ending::default();
-            assert_eq!(opened.cluster.claims.ending(claim.id), nothing);
+            let nothing = crate::claims::RemovalState::default();
+            assert_eq!(opened.cluster.claims.removal_state(claim.id), nothing);
         }
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Connector {
     pub(super) member: Member,
     pub(super) pace: Pace,
     /// The longest backoff to wait for.
-    pub(super) patience: Duration,
+    pub(super) max_backoff: Duration,
 }
 
 impl Service<Uri> for Connector {
@@ -33,9 +33,9 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, _: Uri) -> Self::Future {
-        let Self { member: Member { host, port }, pace, patience } = self.clone();
+        let Self { member: Member { host, port }, pace, max_backoff } = self.clone();
         let connecting = async move {
-            if !pace.turn(patience).await {
+            if !pace.turn(max_backoff).await {
                 return Err(io::Error::other("its recent connections did not serve any request"));
             }
             let stream = reach::tcp(&host, port).await;

@@ -32,27 +32,29 @@ impl failure::Sign for Sign {}
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    fn of_member(detail: impl Into<String>) -> Self {
+    fn member_unavailable(detail: impl Into<String>) -> Self {
         Self::new(ErrorKind::Unavailable, detail).with(Sign::Member)
     }
 
     /// Whether another member may succeed.
-    fn is_of_member(&self) -> bool {
+    fn is_member_failure(&self) -> bool {
         matches!(self.sign, Sign::Member | Sign::Break)
     }
 }
 
 /// etcd uses one code for several errors, so this also matches on the messages, which have not
 /// changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
-pub(super) fn read(status: &Status) -> Failure {
+pub(super) fn classify(status: &Status) -> Failure {
     let text = status.message();
     let says = |part: &str| text.contains(part);
     let (kind, detail) = match status.code() {
         // A proxy returned an HTTP error, perhaps because the member behind it is restarting.
-        _ if says("mapped from HTTP status code") => return of_connection(status),
-        Code::Unauthenticated => return of_token(status),
+        _ if says("mapped from HTTP status code") => return connection_failure(status),
+        Code::Unauthenticated => return token_failure(status),
         // Users or roles have changed since the token was issued.
-        Code::InvalidArgument if says("revision of auth store is old") => return of_token(status),
+        Code::InvalidArgument if says("revision of auth store is old") => {
+            return token_failure(status);
+        }
         // If the URL has a user, authentication was enabled after the first login.
         Code::InvalidArgument if says("user name is empty") => {
             let detail = "the cluster requires a user. Use etcd://user:password@host";
@@ -74,7 +76,9 @@ pub(super) fn read(status: &Status) -> Failure {
             ErrorKind::Full,
             "the database reached its quota. Compact and defragment it, then disarm the alarm",
         ),
-        Code::ResourceExhausted if says("too many requests") => return Failure::of_member(text),
+        Code::ResourceExhausted if says("too many requests") => {
+            return Failure::member_unavailable(text);
+        }
         Code::DataLoss => (ErrorKind::Corrupt, "the cluster has raised its corruption alarm"),
         Code::Unimplemented => (
             ErrorKind::Unsupported,
@@ -94,7 +98,7 @@ pub(super) fn read(status: &Status) -> Failure {
         }
         // A new member has not caught up yet. Before etcd 3.6, the code was `Unavailable`.
         Code::FailedPrecondition if says("not supported for learner") => {
-            return Failure::of_member(text);
+            return Failure::member_unavailable(text);
         }
         Code::InvalidArgument
         | Code::FailedPrecondition
@@ -102,17 +106,17 @@ pub(super) fn read(status: &Status) -> Failure {
         | Code::ResourceExhausted
         | Code::NotFound
         | Code::AlreadyExists => (ErrorKind::Invalid, "the server rejected the request as invalid"),
-        _ => return of_connection(status),
+        _ => return connection_failure(status),
     };
     Failure::new(kind, detail).because(text)
 }
 
-fn of_token(status: &Status) -> Failure {
+fn token_failure(status: &Status) -> Failure {
     let detail = "the cluster rejected the auth token that it just issued";
     Failure::new(ErrorKind::Denied, detail).because(status.message()).with(Sign::Token)
 }
 
-fn of_connection(status: &Status) -> Failure {
+fn connection_failure(status: &Status) -> Failure {
     let (mut first, mut connected) = (None, true);
     let mut source = status.source();
     while let Some(error) = source {
@@ -146,21 +150,24 @@ mod tests {
     fn the_answer_of_a_proxy_is_no_answer_of_etcd() {
         let text = "grpc-status header missing, mapped from HTTP status code 404";
         for code in [Code::Unimplemented, Code::PermissionDenied, Code::Unauthenticated] {
-            assert_eq!(read(&Status::new(code, text)).kind, ErrorKind::Unavailable);
+            assert_eq!(classify(&Status::new(code, text)).kind, ErrorKind::Unavailable);
         }
     }
 
     #[test]
     fn a_missing_feature_ends_a_wait() {
-        assert_eq!(read(&Status::unknown("sortOrder is unsupported")).kind, ErrorKind::Unsupported);
-        assert_eq!(read(&Status::unknown("raft: stopped")).kind, ErrorKind::Unavailable);
+        assert_eq!(
+            classify(&Status::unknown("sortOrder is unsupported")).kind,
+            ErrorKind::Unsupported
+        );
+        assert_eq!(classify(&Status::unknown("raft: stopped")).kind, ErrorKind::Unavailable);
     }
 
     #[test]
     fn another_member_is_asked_if_a_member_is_a_learner() {
         let text = "etcdserver: rpc not supported for learner";
         for code in [Code::Unavailable, Code::FailedPrecondition] {
-            assert!(read(&Status::new(code, text)).is_of_member(), "{code:?}");
+            assert!(classify(&Status::new(code, text)).is_member_failure(), "{code:?}");
         }
     }
 }

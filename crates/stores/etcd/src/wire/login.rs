@@ -13,7 +13,7 @@ use super::{Failure, LoginToken, Sign, Wire};
 use crate::procedure::AUTHENTICATE;
 use crate::proto::AuthenticateRequest;
 
-const LOGIN: Duration = Duration::from_secs(10);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Wire {
     pub(super) async fn token(&self, at: usize) -> Result<LoginToken, Failure> {
@@ -52,15 +52,18 @@ async fn log_in(
     let password = account.expose_password().to_owned();
     let request = AuthenticateRequest { name: account.user.clone().unwrap_or_default(), password };
     // A cloned channel is not ready, even if the original is.
-    grpc.ready().await.map_err(|error| Failure::of_member(in_full(&error)))?;
+    grpc.ready().await.map_err(|error| Failure::member_unavailable(in_full(&error)))?;
     let exchange = Wire::exchange(&mut grpc, &AUTHENTICATE, Request::new(request));
-    let Ok(answer) = tokio::time::timeout(LOGIN, exchange).await else {
-        return Err(Failure::of_member("it did not respond to the login"));
+    let Ok(response) = tokio::time::timeout(LOGIN_TIMEOUT, exchange).await else {
+        return Err(Failure::member_unavailable("it did not respond to the login"));
     };
-    match answer {
-        Ok(answer) => {
-            let token = answer.token.parse().map(|token| LoginToken::Known(token, account.into()));
-            token.map_err(|_| Failure::of_member("the auth token contains invalid characters"))
+    match response {
+        Ok(response) => {
+            let token =
+                response.token.parse().map(|token| LoginToken::Known(token, account.into()));
+            token.map_err(|_| {
+                Failure::member_unavailable("the auth token contains invalid characters")
+            })
         }
         Err(failure) if failure.sign == Sign::NoUsers => {
             tracing::warn!(store, "the cluster has no users, so the user in the URL is ignored");

@@ -11,21 +11,21 @@ use super::wire::Wire;
 use super::{fence, layout, txn};
 
 /// A claim that would need more than this watches the whole queue instead.
-const WATCHED: usize = 16;
+const MAX_WATCHES: usize = 16;
 /// Makes a response of about a megabyte.
-const NAMES: i64 = 10_000;
+const NAME_PAGE_SIZE: i64 = 10_000;
 /// By default, a transaction allows 128 operations.
-const NAMED: usize = 100;
+const MAX_FETCHED_BY_NAME: usize = 100;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Judgement {
+pub(super) enum Admission {
     Fits,
-    Behind(Ahead, InTheWay),
+    Behind(Ahead, WatchTargets),
 }
 
 /// The contenders whose deletion or amendment may let the claim in.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum InTheWay {
+pub(super) enum WatchTargets {
     /// The contender directly ahead of an exclusive claim.
     Next {
         key: Vec<u8>,
@@ -37,11 +37,11 @@ pub(super) enum InTheWay {
 }
 
 pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Result<Vec<Contender>> {
-    let page = wire.call(attempt, &RANGE, txn::glance(&layout::below(key))).await?.body;
+    let page = wire.call(attempt, &RANGE, txn::first_page(&layout::child_range(key))).await?.body;
     if !page.more {
         return Ok(contenders(key, page.kvs));
     }
-    let (kvs, _) = read_whole(wire, attempt, key, &page.kvs, 0, b"").await?;
+    let (kvs, _) = read_all_pages(wire, attempt, key, &page.kvs, 0, b"").await?;
     Ok(contenders(key, kvs))
 }
 
@@ -50,7 +50,7 @@ pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Resul
 ///
 /// Also returns the last response's revision. Only that one proves a grant, because another claim
 /// may have been granted and released between two pages. `own` is always in that response.
-pub(super) async fn read_whole(
+pub(super) async fn read_all_pages(
     wire: &Wire,
     attempt: &'static str,
     key: &Key,
@@ -59,10 +59,10 @@ pub(super) async fn read_whole(
     own: &[u8],
 ) -> Result<(Vec<KeyValue>, i64)> {
     let is_crowded = page.iter().any(|kv| !layout::is_contender(key, &kv.key));
-    if is_crowded && let Some(found) = sift(wire, attempt, key, until).await? {
+    if is_crowded && let Some(found) = read_contenders_by_name(wire, attempt, key, until).await? {
         return Ok(found);
     }
-    let below = layout::below(key);
+    let below = layout::child_range(key);
     // Revisions start at 1.
     let (mut line, mut from) = (Vec::new(), 1);
     loop {
@@ -81,21 +81,21 @@ pub(super) async fn read_whole(
 /// Finds the contenders among many nested keys, which belong to other locks or an application. To
 /// avoid fetching their values, it lists all names and then reads only the contenders, at one
 /// revision. Returns `None` if there are too many contenders for one request.
-async fn sift(
+async fn read_contenders_by_name(
     wire: &Wire,
     attempt: &'static str,
     key: &Key,
     until: i64,
 ) -> Result<Option<(Vec<KeyValue>, i64)>> {
-    let (mut first, end) = layout::below(key);
+    let (mut first, end) = layout::child_range(key);
     let mut names: Vec<Vec<u8>> = Vec::new();
     let listed = loop {
-        let request = txn::names(first, end.clone(), NAMES);
+        let request = txn::names(first, end.clone(), NAME_PAGE_SIZE);
         let page = wire.call(attempt, &RANGE, request).await?.body;
         let last = page.kvs.last().map(|kv| kv.key.clone());
         let found = page.kvs.into_iter().map(|kv| kv.key);
         names.extend(found.filter(|name| layout::is_contender(key, name)));
-        if names.len() > NAMED {
+        if names.len() > MAX_FETCHED_BY_NAME {
             return Ok(None);
         }
         match last {
@@ -127,18 +127,18 @@ pub(super) fn revision_of(
 }
 
 /// `ahead` must be ordered oldest first.
-pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
+pub(super) fn admission(ahead: &[Contender], own: Share) -> Admission {
     let shares = || ahead.iter().map(Contender::share);
     let holding = holders(shares().chain([own]));
     if holding > ahead.len() {
-        return Judgement::Fits;
+        return Admission::Fits;
     }
     let place = Ahead::new(
         Some(u32::try_from(ahead.len() - holding).unwrap_or(u32::MAX)),
         ahead.first().map(Contender::party),
         ahead.iter().take(holding.max(1)).any(|contender| contender.label.is_none()),
     );
-    Judgement::Behind(place, watch(ahead, own))
+    Admission::Behind(place, watch(ahead, own))
 }
 
 /// Returns a small subset of `ahead` that is enough to block `own`, if it is blocked.
@@ -163,15 +163,15 @@ pub(super) fn disagreement(ahead: &[Contender], limit: u32) -> Option<u32> {
     line::disagreement(first.map(Contender::share), limit)
 }
 
-pub(super) fn amended(key: &Key, before: Option<KeyValue>, now: KeyValue) -> bool {
+pub(super) fn share_changed(key: &Key, before: Option<KeyValue>, now: KeyValue) -> bool {
     let share = |kv| Contender::read(key, kv).map(|contender| contender.share());
     let new = now.create_revision == now.mod_revision;
     !new && before.and_then(share) != share(now)
 }
 
-fn watch(ahead: &[Contender], own: Share) -> InTheWay {
+fn watch(ahead: &[Contender], own: Share) -> WatchTargets {
     if let (true, Some(next)) = (own.units == own.limit, ahead.last()) {
-        return InTheWay::Next { key: next.key.clone(), first: ahead.len() == 1 };
+        return WatchTargets::Next { key: next.key.clone(), first: ahead.len() == 1 };
     }
     // Watch the nearest contenders that, together with our units, exceed our limit. We cannot fit
     // until one of them gives up units. Watching only the contender directly ahead would miss other
@@ -185,12 +185,12 @@ fn watch(ahead: &[Contender], own: Share) -> InTheWay {
             break;
         }
     }
-    if nearest.len() > WATCHED { InTheWay::Whole } else { InTheWay::Any(nearest) }
+    if nearest.len() > MAX_WATCHES { WatchTargets::Whole } else { WatchTargets::Any(nearest) }
 }
 
 /// Handles a watched contender's deletion at `revision` for an exclusive claim. Returns a fencing
 /// token if it was certainly the last one ahead. Otherwise the claim must reread the queue.
-pub(super) fn ended(
+pub(super) fn fence_after_deletion(
     key: &Key,
     first: bool,
     revision: i64,
@@ -200,7 +200,7 @@ pub(super) fn ended(
     let alone = || {
         before
             .and_then(|kv| Contender::read(key, kv))
-            .is_some_and(|contender| contender.held_alone())
+            .is_some_and(|contender| contender.is_sole_holder())
     };
     (first || alone()).then(|| fence::of(revision))
 }
@@ -271,24 +271,24 @@ mod tests {
     #[test]
     fn a_mutex_watches_the_one_right_ahead() {
         let line = [contender(1, MUTEX), contender(2, MUTEX)];
-        let Judgement::Behind(ahead, watch) = judge(&line, MUTEX) else { panic!("it waits") };
+        let Admission::Behind(ahead, watch) = admission(&line, MUTEX) else { panic!("it waits") };
         assert_eq!((ahead.rank, ahead.foreign), (Some(1), false));
         assert_eq!(ahead.holder, Some(line[0].party()));
-        assert_eq!(watch, InTheWay::Next { key: line[1].key.clone(), first: false });
-        let Judgement::Behind(_, watch) = judge(&line[..1], MUTEX) else { panic!("it waits") };
-        assert_eq!(watch, InTheWay::Next { key: line[0].key.clone(), first: true });
-        assert_eq!(judge(&[], MUTEX), Judgement::Fits);
+        assert_eq!(watch, WatchTargets::Next { key: line[1].key.clone(), first: false });
+        let Admission::Behind(_, watch) = admission(&line[..1], MUTEX) else { panic!("it waits") };
+        assert_eq!(watch, WatchTargets::Next { key: line[0].key.clone(), first: true });
+        assert_eq!(admission(&[], MUTEX), Admission::Fits);
     }
 
     #[test]
     fn a_foreign_contender_counts_as_the_whole_limit() {
         let of_nine = Share { units: 1, limit: 9 };
         let line = [foreign(1)];
-        let Judgement::Behind(ahead, _) = judge(&line, of_nine) else { panic!("it waits") };
+        let Admission::Behind(ahead, _) = admission(&line, of_nine) else { panic!("it waits") };
         assert!(ahead.foreign);
         assert_eq!(ahead.rank, Some(0));
         let line = [contender(1, of_nine), foreign(2)];
-        assert!(matches!(judge(&line, of_nine), Judgement::Behind(..)));
+        assert!(matches!(admission(&line, of_nine), Admission::Behind(..)));
     }
 
     #[test]
@@ -309,36 +309,54 @@ mod tests {
         let at = |revision, kv: KeyValue| KeyValue { mod_revision: revision, ..kv };
         let before = kv(2, of_nine(5), None);
         let marked = at(7, kv(2, of_nine(5), Some(FenceMark::Here)));
-        assert!(!amended(&key(), Some(before.clone()), marked.clone()));
-        assert!(amended(&key(), Some(before), at(7, kv(2, of_nine(1), Some(FenceMark::Here)))));
-        assert!(amended(&key(), None, marked), "what it was before is not known any more");
-        assert!(!amended(&key(), None, kv(3, of_nine(1), None)), "it only came");
+        assert!(!share_changed(&key(), Some(before.clone()), marked.clone()));
+        assert!(share_changed(
+            &key(),
+            Some(before),
+            at(7, kv(2, of_nine(1), Some(FenceMark::Here)))
+        ));
+        assert!(share_changed(&key(), None, marked), "what it was before is not known any more");
+        assert!(!share_changed(&key(), None, kv(3, of_nine(1), None)), "it only came");
     }
 
     #[test]
     fn the_end_of_a_waiter_is_no_grant_while_others_are_ahead() {
         let waiting = kv(2, MUTEX, None);
-        assert_eq!(ended(&key(), false, 9, Some(waiting.clone())), None);
-        assert_eq!(ended(&key(), false, 9, None), None, "what it was is not known");
+        assert_eq!(fence_after_deletion(&key(), false, 9, Some(waiting.clone())), None);
+        assert_eq!(fence_after_deletion(&key(), false, 9, None), None, "what it was is not known");
         let granted = Some(fence::of(9));
-        assert_eq!(ended(&key(), true, 9, Some(waiting)), granted);
-        assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::At(7))))), granted);
-        assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::Here)))), granted);
+        assert_eq!(fence_after_deletion(&key(), true, 9, Some(waiting)), granted);
+        assert_eq!(
+            fence_after_deletion(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::At(7))))),
+            granted
+        );
+        assert_eq!(
+            fence_after_deletion(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::Here)))),
+            granted
+        );
         // One reader's release does not say whether other readers remain.
         let reader = Share { units: 1, limit: 9 };
-        assert_eq!(ended(&key(), false, 9, Some(kv(2, reader, Some(FenceMark::Here)))), None);
+        assert_eq!(
+            fence_after_deletion(&key(), false, 9, Some(kv(2, reader, Some(FenceMark::Here)))),
+            None
+        );
     }
 
     #[test]
     fn a_claim_watches_as_many_contenders_as_are_in_its_way() {
         let of = |units, limit| Share { units, limit };
         let line = [contender(1, of(1, 5)), contender(2, of(2, 5))];
-        let Judgement::Behind(_, watch) = judge(&line, of(3, 5)) else { panic!("it waits") };
+        let Admission::Behind(_, watch) = admission(&line, of(3, 5)) else { panic!("it waits") };
         let both = [&line[1], &line[0]].map(|contender| contender.key.clone());
-        assert_eq!(watch, InTheWay::Any(both.into()), "the claim fits once one of them has ended");
+        assert_eq!(
+            watch,
+            WatchTargets::Any(both.into()),
+            "the claim fits once one of them has ended"
+        );
         let many: Vec<Contender> = (1..=17).map(|n| contender(n, of(1, 40))).collect();
-        let watches_all =
-            |units| matches!(judge(&many, of(units, 40)), Judgement::Behind(_, InTheWay::Whole));
+        let watches_all = |units| {
+            matches!(admission(&many, of(units, 40)), Admission::Behind(_, WatchTargets::Whole))
+        };
         assert_eq!([24, 25].map(watches_all), [true, false], "17 and 16 are in its way");
     }
 
@@ -354,9 +372,9 @@ mod tests {
                 .collect();
             let own = line.last().unwrap().share();
             let mut ahead = line[..line.len() - 1].to_vec();
-            let mut standing = judge(&ahead, own);
+            let mut standing = admission(&ahead, own);
             for (end, amends) in ends {
-                let Judgement::Behind(_, watch) = &standing else { break };
+                let Admission::Behind(_, watch) = &standing else { break };
                 let at = end.index(ahead.len());
                 let ended = if amends {
                     let share = Share { units: 1, ..ahead[at].share() };
@@ -366,15 +384,15 @@ mod tests {
                     ahead.remove(at)
                 };
                 let told = match watch {
-                    InTheWay::Next { key, .. } => *key == ended.key,
-                    InTheWay::Any(keys) => keys.contains(&ended.key),
-                    InTheWay::Whole => true,
+                    WatchTargets::Next { key, .. } => *key == ended.key,
+                    WatchTargets::Any(keys) => keys.contains(&ended.key),
+                    WatchTargets::Whole => true,
                 };
-                let now = judge(&ahead, own);
+                let now = admission(&ahead, own);
                 if told {
                     standing = now;
                 } else {
-                    prop_assert!(now != Judgement::Fits, "slept through the end of {:?}", ended);
+                    prop_assert!(now != Admission::Fits, "slept through the end of {:?}", ended);
                 }
             }
         }

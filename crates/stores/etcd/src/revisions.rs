@@ -24,7 +24,7 @@ impl Revisions {
     }
 
     /// Records a response's revision. `before` is what was known when the request was sent.
-    pub(super) fn answered(&self, before: KnownRevision, revision: i64) {
+    pub(super) fn observe(&self, before: KnownRevision, revision: i64) {
         let mut seen = self.0.lock();
         if before.restores != seen.restores {
             // The response may predate the restore.
@@ -53,20 +53,24 @@ mod tests {
 
     #[test]
     fn only_an_answer_to_a_later_request_shows_a_restore() {
-        let history = Revisions::default();
-        let [first, second] = [history.seen(), history.seen()];
-        history.answered(first, 9);
+        let revisions = Revisions::default();
+        let [first, second] = [revisions.seen(), revisions.seen()];
+        revisions.observe(first, 9);
         // The requests were in flight at the same time.
-        history.answered(second, 7);
-        assert_eq!(history.seen(), KnownRevision { revision: 9, restores: 0 });
-        let [third, fourth] = [history.seen(), history.seen()];
-        history.answered(third, 4);
-        assert_eq!(history.seen(), KnownRevision { revision: 4, restores: 1 });
-        history.answered(fourth, 3);
-        history.answered(second, 9);
-        assert_eq!(history.seen(), KnownRevision { revision: 4, restores: 1 }, "the same restore");
-        history.answered(history.seen(), 5);
-        assert_eq!(history.seen(), KnownRevision { revision: 5, restores: 1 });
+        revisions.observe(second, 7);
+        assert_eq!(revisions.seen(), KnownRevision { revision: 9, restores: 0 });
+        let [third, fourth] = [revisions.seen(), revisions.seen()];
+        revisions.observe(third, 4);
+        assert_eq!(revisions.seen(), KnownRevision { revision: 4, restores: 1 });
+        revisions.observe(fourth, 3);
+        revisions.observe(second, 9);
+        assert_eq!(
+            revisions.seen(),
+            KnownRevision { revision: 4, restores: 1 },
+            "the same restore"
+        );
+        revisions.observe(revisions.seen(), 5);
+        assert_eq!(revisions.seen(), KnownRevision { revision: 5, restores: 1 });
     }
 
     /// Closing the session before its holders learn of the loss would let them act at the same time
@@ -79,8 +83,8 @@ mod tests {
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         opened.entering(&claim).run().await.unwrap();
         let (wire, lease) = (&opened.cluster.wire, opened.lease);
-        wire.history.answered(wire.history.seen(), 1);
-        assert_eq!(wire.history.seen().restores, 1);
+        wire.revisions.observe(wire.revisions.seen(), 1);
+        assert_eq!(wire.revisions.seen().restores, 1);
         let renewed = opened.cluster.renew(lease, slice::from_ref(&claim)).await;
         assert_eq!(renewed.unwrap(), Renewed::Ended);
         let own = txn::get(&lease.claim_key(&claim.key, &claim.id));
@@ -96,7 +100,7 @@ mod tests {
         let wire = &opened.cluster.wire;
         for (behind, member) in etcd.members().iter().enumerate() {
             if wire.preferred().member == behind {
-                wire.turn_from(wire.preferred());
+                wire.fail_over(wire.preferred());
             }
             member.pause();
             for _ in 0..20 {
@@ -104,14 +108,14 @@ mod tests {
                 wire.call("grow", &PUT, put).await.unwrap();
             }
             while wire.preferred().member != behind {
-                wire.turn_from(wire.preferred());
+                wire.fail_over(wire.preferred());
             }
             member.resume();
             for _ in 0..2 {
                 let renewed = opened.cluster.renew(opened.lease, &[]).await.unwrap();
                 assert_eq!(renewed, Renewed::Extended { lost: Vec::new() });
                 wire.call("look", &RANGE, txn::get(b"grows")).await.unwrap();
-                assert_eq!(wire.history.seen().restores, 0);
+                assert_eq!(wire.revisions.seen().restores, 0);
             }
         }
     }
