@@ -13,7 +13,7 @@ use super::wire::LinkEvent;
 /// Closing a session is one transaction that contains all of its node paths. If that exceeds
 /// 2,097,150 bytes (with the default `jute.maxbuffer`), the servers write it but cannot read it
 /// back, and can then neither continue nor restart (ZOOKEEPER-4306).
-const PATHS_MAX: usize = 2_000_000;
+const MAX_TOTAL_PATH_BYTES: usize = 2_000_000;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ClaimNode {
@@ -29,9 +29,9 @@ pub(super) struct ClaimNode {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum ClaimSeat {
+pub(super) enum NodeState {
     /// A node may exist, because one was requested or another handle may have created it.
-    Doubtful,
+    InDoubt,
     /// `holds` is true if the claim is known to be granted.
     Known { node: ClaimNode, holds: bool },
 }
@@ -48,8 +48,8 @@ pub(super) struct SessionClaims {
 
 #[derive(Debug, Default)]
 struct ClaimsState {
-    seats: HashMap<ClaimId, ClaimSeat>,
-    /// The size of each requested node's path, and the total. See [`PATHS_MAX`].
+    node_states: HashMap<ClaimId, NodeState>,
+    /// The size of each requested node's path, and the total. See [`MAX_TOTAL_PATH_BYTES`].
     paths: HashMap<ClaimId, usize>,
     length: usize,
     /// The claims that are being released and may still exist.
@@ -59,7 +59,7 @@ struct ClaimsState {
     watching: HashMap<ClaimId, HashSet<String>>,
     /// For each waiter, the nodes whose deletion grants it the lock. Nothing else blocks it, and no
     /// new node can get ahead of it.
-    deciding: HashMap<ClaimId, HashSet<String>>,
+    grant_triggers: HashMap<ClaimId, HashSet<String>>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -71,28 +71,28 @@ struct NodeWatch {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum WatchProgress {
-    Asked,
+    Requested,
     /// The server reported new data, which consumed the watch.
-    Told,
-    Watches,
+    RequestedAgain,
+    Active,
 }
 
 impl Default for NodeWatch {
     fn default() -> Self {
-        Self { server: WatchProgress::Asked, units: u32::MAX }
+        Self { server: WatchProgress::Requested, units: u32::MAX }
     }
 }
 
 impl ClaimsState {
     fn forget(&mut self, claim: ClaimId) {
-        self.seats.remove(&claim);
+        self.node_states.remove(&claim);
         self.length -= self.paths.remove(&claim).unwrap_or_default();
         self.leaving.remove(&claim);
         self.unwatch(claim);
     }
 
     fn unwatch(&mut self, claim: ClaimId) {
-        self.deciding.remove(&claim);
+        self.grant_triggers.remove(&claim);
         for path in self.watching.remove(&claim).unwrap_or_default() {
             self.unlink(&path, claim);
         }
@@ -110,12 +110,12 @@ impl ClaimsState {
     fn unwatch_all(&mut self) {
         self.watches.clear();
         self.watching.clear();
-        self.deciding.clear();
+        self.grant_triggers.clear();
     }
 
     fn units(&self, path: &str, claim: ClaimId) -> Option<u32> {
         let watch = self.watches.get(path)?.get(&claim)?;
-        (watch.server == WatchProgress::Watches).then_some(watch.units)
+        (watch.server == WatchProgress::Active).then_some(watch.units)
     }
 }
 
@@ -130,43 +130,44 @@ impl SessionClaims {
         }
     }
 
-    pub(super) fn seat(&self, claim: ClaimId) -> Option<ClaimSeat> {
-        self.state.lock().seats.get(&claim).cloned()
+    pub(super) fn node_state(&self, claim: ClaimId) -> Option<NodeState> {
+        self.state.lock().node_states.get(&claim).cloned()
     }
 
     /// Must be called before requesting a node whose path has this `length`. Returns `false` and
     /// changes nothing if the session has no room for another node.
-    pub(super) fn doubt(&self, claim: ClaimId, length: usize) -> bool {
+    pub(super) fn mark_in_doubt(&self, claim: ClaimId, length: usize) -> bool {
         let mut state = self.state.lock();
         // Each path has a length prefix.
         let length = length + 4;
-        if state.length + length > PATHS_MAX {
+        if state.length + length > MAX_TOTAL_PATH_BYTES {
             return false;
         }
         let before = state.paths.insert(claim, length).unwrap_or_default();
         state.length = state.length + length - before;
-        state.seats.insert(claim, ClaimSeat::Doubtful);
+        state.node_states.insert(claim, NodeState::InDoubt);
         true
     }
 
     /// A known node keeps its spare fencing tokens, because tasks may already have some of them.
-    pub(super) fn seated(&self, claim: ClaimId, node: ClaimNode) {
+    pub(super) fn set_node(&self, claim: ClaimId, node: ClaimNode) {
         let mut state = self.state.lock();
-        match state.seats.get(&claim) {
-            Some(ClaimSeat::Known { node: known, .. }) if known.path == node.path => {}
-            _ => drop(state.seats.insert(claim, ClaimSeat::Known { node, holds: false })),
+        match state.node_states.get(&claim) {
+            Some(NodeState::Known { node: known, .. }) if known.path == node.path => {}
+            _ => drop(state.node_states.insert(claim, NodeState::Known { node, holds: false })),
         }
     }
 
     pub(super) fn reserve(&self, claim: ClaimId) -> Option<Fences> {
-        match self.state.lock().seats.get_mut(&claim)? {
-            ClaimSeat::Known { node, holds: true } => node.spare.take(),
+        match self.state.lock().node_states.get_mut(&claim)? {
+            NodeState::Known { node, holds: true } => node.spare.take(),
             _ => None,
         }
     }
 
     pub(super) fn holds(&self, claim: ClaimId) {
-        if let Some(ClaimSeat::Known { holds, .. }) = self.state.lock().seats.get_mut(&claim) {
+        if let Some(NodeState::Known { holds, .. }) = self.state.lock().node_states.get_mut(&claim)
+        {
             *holds = true;
         }
     }
@@ -180,12 +181,12 @@ impl SessionClaims {
     }
 
     /// Whether this handle has or may have created a node for the claim, and has not deleted it.
-    pub(super) fn is_seated(&self, claim: ClaimId) -> bool {
-        self.state.lock().seats.contains_key(&claim)
+    pub(super) fn may_have_node(&self, claim: ClaimId) -> bool {
+        self.state.lock().node_states.contains_key(&claim)
     }
 
-    pub(super) fn is_idle_guest(&self) -> bool {
-        self.is_resumed && self.state.lock().seats.is_empty()
+    pub(super) fn is_resumed_and_empty(&self) -> bool {
+        self.is_resumed && self.state.lock().node_states.is_empty()
     }
 
     /// Marks the claim's node as in doubt if it has to be looked up before entering.
@@ -196,12 +197,12 @@ impl SessionClaims {
     pub(super) fn entering(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         if self.is_resumed {
-            state.seats.entry(claim).or_insert(ClaimSeat::Doubtful);
+            state.node_states.entry(claim).or_insert(NodeState::InDoubt);
         }
         if state.leaving.remove(&claim)
-            && let Some(seat) = state.seats.get_mut(&claim)
+            && let Some(node_state) = state.node_states.get_mut(&claim)
         {
-            *seat = ClaimSeat::Doubtful;
+            *node_state = NodeState::InDoubt;
         }
     }
 
@@ -216,14 +217,14 @@ impl SessionClaims {
         let mut state = self.state.lock();
         state.watching.entry(claim).or_default().insert(path.to_owned());
         let claims = state.watches.entry(path.to_owned()).or_default();
-        claims.entry(claim).or_default().server != WatchProgress::Watches
+        claims.entry(claim).or_default().server != WatchProgress::Active
     }
 
     /// Like [`Self::watch`], for a request whose response is not read.
-    pub(super) fn watch_unheard(&self, path: &str, claim: ClaimId) -> bool {
-        let news = self.watch(path, claim);
+    pub(super) fn assume_watched(&self, path: &str, claim: ClaimId) -> bool {
+        let is_new = self.watch(path, claim);
         self.watched(path, claim, u32::MAX);
-        news
+        is_new
     }
 
     /// Records that the server is watching the node, which has at most `units`. The watch is not
@@ -232,8 +233,8 @@ impl SessionClaims {
         if let Some(claims) = self.state.lock().watches.get_mut(path)
             && let Some(watch) = claims.get_mut(&claim)
         {
-            if watch.server == WatchProgress::Asked {
-                watch.server = WatchProgress::Watches;
+            if watch.server == WatchProgress::Requested {
+                watch.server = WatchProgress::Active;
             }
             // Units only decrease, so the lowest value is the latest.
             watch.units = watch.units.min(units);
@@ -256,36 +257,36 @@ impl SessionClaims {
     }
 
     /// Deleting any of these nodes grants the claim, as long as they and its own node are watched.
-    pub(super) fn decided_by(&self, claim: ClaimId, paths: HashSet<String>) {
+    pub(super) fn set_grant_triggers(&self, claim: ClaimId, paths: HashSet<String>) {
         let mut state = self.state.lock();
-        let Some(ClaimSeat::Known { node, .. }) = state.seats.get(&claim) else { return };
+        let Some(NodeState::Known { node, .. }) = state.node_states.get(&claim) else { return };
         // A watch may have fired and been reported by now, or the connection may have broken.
         let is_watched = |path: &String| state.units(path, claim).is_some();
         if is_watched(&node.path) && paths.iter().all(is_watched) {
-            state.deciding.insert(claim, paths);
+            state.grant_triggers.insert(claim, paths);
         }
     }
 
     /// Events arrive in transaction order, so the deletion of our own node is reported before any
     /// later change.
-    pub(super) fn told(&self, event: LinkEvent) {
+    pub(super) fn handle_event(&self, event: LinkEvent) {
         match event {
             LinkEvent::Deleted(path) => self.deleted(&path),
             LinkEvent::Changed(path) => self.changed(&path),
-            LinkEvent::Seen(path, data) => self.seen(&path, label::units(&data)),
-            LinkEvent::Unwatched(path) => self.refused(&path),
-            LinkEvent::Broken => self.state.lock().unwatch_all(),
-            LinkEvent::Mended => {
+            LinkEvent::Seen(path, data) => self.on_data(&path, label::units(&data)),
+            LinkEvent::Unwatched(path) => self.on_watch_rejected(&path),
+            LinkEvent::Disconnected => self.state.lock().unwatch_all(),
+            LinkEvent::Reconnected => {
                 // Requests may have been lost while disconnected, so all claims must recheck.
                 self.state.lock().unwatch_all();
-                self.tell_all();
+                self.wake_all();
             }
-            LinkEvent::Idle | LinkEvent::Ended => self.tell_all(),
+            LinkEvent::Idle | LinkEvent::Ended => self.wake_all(),
         }
     }
 
-    fn tell_all(&self) {
-        for claim in self.state.lock().seats.keys() {
+    fn wake_all(&self) {
+        for claim in self.state.lock().node_states.keys() {
             self.mailbox.tell(*claim, None);
         }
         self.disturb();
@@ -296,30 +297,33 @@ impl SessionClaims {
         let mut guard = self.state.lock();
         let state = &mut *guard;
         for (claim, watch) in state.watches.get_mut(path).into_iter().flatten() {
-            state.deciding.remove(claim);
-            watch.server = WatchProgress::Told;
+            state.grant_triggers.remove(claim);
+            watch.server = WatchProgress::RequestedAgain;
         }
     }
 
     /// Wakes the claims that may fit because a node has fewer units. A changed note wakes none.
-    fn seen(&self, path: &str, units: u32) {
+    fn on_data(&self, path: &str, units: u32) {
         let mut guard = self.state.lock();
         let state = &mut *guard;
         for (claim, watch) in state.watches.get_mut(path).into_iter().flatten() {
-            watch.server = WatchProgress::Watches;
+            watch.server = WatchProgress::Active;
             let fewer = units < watch.units;
             watch.units = watch.units.min(units);
-            let own = matches!(state.seats.get(claim), Some(ClaimSeat::Known { node, .. }) if node.path == path);
+            let own = matches!(
+                state.node_states.get(claim),
+                Some(NodeState::Known { node, .. }) if node.path == path
+            );
             if fewer && !own {
                 self.mailbox.tell(*claim, None);
             }
         }
     }
 
-    fn refused(&self, path: &str) {
+    fn on_watch_rejected(&self, path: &str) {
         let mut state = self.state.lock();
         for claim in state.watches.remove(path).unwrap_or_default().into_keys() {
-            state.deciding.remove(&claim);
+            state.grant_triggers.remove(&claim);
             if let Some(paths) = state.watching.get_mut(&claim) {
                 paths.remove(path);
             }
@@ -333,14 +337,15 @@ impl SessionClaims {
             if let Some(paths) = state.watching.get_mut(&claim) {
                 paths.remove(path);
             }
-            let granted = state.deciding.remove(&claim).is_some_and(|paths| paths.contains(path));
-            match state.seats.get_mut(&claim) {
-                Some(ClaimSeat::Known { node, .. }) if node.path == path => {
+            let granted =
+                state.grant_triggers.remove(&claim).is_some_and(|paths| paths.contains(path));
+            match state.node_states.get_mut(&claim) {
+                Some(NodeState::Known { node, .. }) if node.path == path => {
                     state.forget(claim);
                     self.mailbox.tell(claim, None);
                     self.disturb();
                 }
-                Some(ClaimSeat::Known { node, holds }) if granted => {
+                Some(NodeState::Known { node, holds }) if granted => {
                     *holds = true;
                     self.mailbox.tell(claim, Some(Place::Held(node.fence)));
                 }
@@ -365,8 +370,8 @@ mod tests {
 
         pub(in super::super) fn is_empty(&self) -> bool {
             let state = self.state.lock();
-            let claims = [state.seats.len(), state.paths.len(), state.leaving.len()];
-            let watches = [state.watches.len(), state.watching.len(), state.deciding.len()];
+            let claims = [state.node_states.len(), state.paths.len(), state.leaving.len()];
+            let watches = [state.watches.len(), state.watching.len(), state.grant_triggers.len()];
             state.length == 0 && [claims, watches] == [[0; 3]; 2]
         }
     }
@@ -383,13 +388,13 @@ mod tests {
         let claims = SessionClaims::new(Arc::default(), false);
         let claim = ClaimId::from_random([1; 16]);
         let node = ClaimNode { path: "/k/n".to_owned(), fence: Fence::new(1), spare: None };
-        assert!(claims.doubt(claim, node.path.len()));
-        claims.seated(claim, node.clone());
+        assert!(claims.mark_in_doubt(claim, node.path.len()));
+        claims.set_node(claim, node.clone());
         claims.entering(claim);
-        assert_eq!(claims.seat(claim), Some(ClaimSeat::Known { node, holds: false }));
+        assert_eq!(claims.node_state(claim), Some(NodeState::Known { node, holds: false }));
         claims.leaving(claim);
         claims.entering(claim);
-        assert_eq!(claims.seat(claim), Some(ClaimSeat::Doubtful));
+        assert_eq!(claims.node_state(claim), Some(NodeState::InDoubt));
     }
 
     /// A gateway handles thousands of claims per minute.
@@ -397,12 +402,12 @@ mod tests {
     fn a_claim_that_ended_leaves_nothing_in_memory() {
         let claims = SessionClaims::new(Arc::default(), false);
         let claim = ClaimId::from_random([1; 16]);
-        assert!(claims.doubt(claim, 6));
-        claims.seated(claim, node("/k/own"));
+        assert!(claims.mark_in_doubt(claim, 6));
+        claims.set_node(claim, node("/k/own"));
         for path in ["/k/own", "/k/ahead"] {
-            claims.watch_unheard(path, claim);
+            claims.assume_watched(path, claim);
         }
-        claims.decided_by(claim, HashSet::from(["/k/ahead".to_owned()]));
+        claims.set_grant_triggers(claim, HashSet::from(["/k/ahead".to_owned()]));
         claims.forget(claim);
         assert!(claims.is_empty(), "{claims:?}");
     }
@@ -411,10 +416,10 @@ mod tests {
     #[test]
     fn a_session_has_no_more_paths_than_its_servers_can_read() {
         const LENGTH: usize = 46;
-        const MOST: usize = PATHS_MAX / (LENGTH + 4);
+        const MOST: usize = MAX_TOTAL_PATH_BYTES / (LENGTH + 4);
         let claims = SessionClaims::new(Arc::default(), false);
         let id = |n: usize| ClaimId::from_random((n as u128).to_be_bytes());
-        let doubt = |n: usize| claims.doubt(id(n), LENGTH);
+        let doubt = |n: usize| claims.mark_in_doubt(id(n), LENGTH);
         // The first response was lost, but the claim is only counted once.
         assert!(doubt(0) && (0..MOST).all(doubt));
         assert!(!doubt(MOST));
@@ -428,7 +433,7 @@ mod tests {
         let claims = SessionClaims::new(Arc::default(), false);
         let claim = ClaimId::from_random([1; 16]);
         for is_first in [true, false] {
-            claims.seated(claim, node("/k/own"));
+            claims.set_node(claim, node("/k/own"));
             claims.holds(claim);
             assert_eq!(claims.reserve(claim).is_some(), is_first);
         }
@@ -446,15 +451,15 @@ mod tests {
             [(vec![own], None), (vec![ahead], None), (vec![own, ahead], Some(granted))]
         {
             mailbox.expect(claim);
-            claims.seated(claim, node(own));
+            claims.set_node(claim, node(own));
             for path in [own, ahead] {
                 claims.watch(path, claim);
             }
             for path in &watched {
                 claims.watched(path, claim, u32::MAX);
             }
-            claims.decided_by(claim, HashSet::from([ahead.to_owned()]));
-            claims.told(LinkEvent::Deleted(ahead.to_owned()));
+            claims.set_grant_triggers(claim, HashSet::from([ahead.to_owned()]));
+            claims.handle_event(LinkEvent::Deleted(ahead.to_owned()));
             assert_eq!(mailbox.told(claim).now_or_never(), Some(told), "{watched:?}");
             claims.forget(claim);
         }

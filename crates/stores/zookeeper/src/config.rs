@@ -12,9 +12,9 @@ use leasehold_store::url::{self, Member, StoreUrl, invalid};
 use super::names::Dialect;
 use super::paths::is_plain_segment;
 
-const PORT: u16 = 2181;
-const TLS_PORT: u16 = 2281;
-const TICKS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(1);
+const DEFAULT_PORT: u16 = 2181;
+const DEFAULT_TLS_PORT: u16 = 2281;
+const TICK_RANGE: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(1);
 pub(crate) const OPTIONS: &[&str] =
     &["dialect", "tick", "ca", "cert", "key", "password_file", "credentials_file"];
 
@@ -39,8 +39,8 @@ impl Config {
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("zookeepers");
         let port = match url.scheme {
-            "zookeeper" => PORT,
-            "zookeepers" => TLS_PORT,
+            "zookeeper" => DEFAULT_PORT,
+            "zookeepers" => DEFAULT_TLS_PORT,
             _ => {
                 return Err(invalid(
                     "a ZooKeeper URL must start with zookeeper://, or zookeepers:// for TLS",
@@ -60,7 +60,7 @@ impl Config {
                 .unwrap_or(Dialect::Curator),
             login,
             tls: options.tls()?,
-            tick: options.duration("tick", TICKS)?,
+            tick: options.duration("tick", TICK_RANGE)?,
         })
     }
 

@@ -9,19 +9,19 @@ use leasehold_core::{Ahead, Claim, Enter, Left, Party, Place, Waiting};
 use leasehold_store::block;
 use leasehold_store::error::ErrorKind;
 
-use super::claims::{ClaimNode, ClaimSeat};
+use super::claims::{ClaimNode, NodeState};
 use super::label;
-use super::line::Lineup;
 use super::names::Contender;
 use super::nodes::{
-    LinkResult, ancestors, line_in, line_path, name_of, read_line, read_node, with_parents,
+    LinkResult, ancestors, name_of, parse_queue, queue_path, read_node, read_queue, with_parents,
 };
+use super::queue::Queue;
 use super::session::Session;
-use super::wire::{ANY, Code, Failure, FailureExt as _, Request, Sign};
+use super::wire::{ANY_VERSION, Code, Failure, FailureExt as _, Request, Sign};
 
 /// Watches lose no events, but a waiter still checks this often.
-const RECHECK: Duration = Duration::from_secs(30);
-const NUMBER: usize = 10;
+const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
+const SEQUENCE_DIGITS: usize = 10;
 
 pub(super) enum Entered {
     At(Place),
@@ -34,8 +34,8 @@ pub(super) enum Entered {
 }
 
 enum Joined {
-    There(ClaimNode, Lineup),
-    Nowhere(Entered),
+    Queued(ClaimNode, Queue),
+    NotQueued(Entered),
 }
 
 impl Session {
@@ -44,36 +44,36 @@ impl Session {
         // Each iteration follows a change to the queue. The loop terminates, because no claim can
         // get ahead.
         loop {
-            let found = match (enter, self.claims.seat(claim.id)) {
+            let found = match (enter, self.claims.node_state(claim.id)) {
                 // Another process may have deleted the node while a lagging member still lists it,
                 // so a plain listing is not enough.
-                (Enter::Stay, _) | (_, Some(ClaimSeat::Doubtful)) => self.find(claim).await?,
-                (_, Some(ClaimSeat::Known { node, .. })) => self.look(claim, node).await?,
+                (Enter::Stay, _) | (_, Some(NodeState::InDoubt)) => self.find(claim).await?,
+                (_, Some(NodeState::Known { node, .. })) => self.reread_queue(claim, node).await?,
                 (_, None) => match self.join(claim, enter).await? {
-                    Joined::There(node, lineup) => Some((node, lineup)),
-                    Joined::Nowhere(entered) => return Ok(entered),
+                    Joined::Queued(node, queue) => Some((node, queue)),
+                    Joined::NotQueued(entered) => return Ok(entered),
                 },
             };
-            let Some((node, mut lineup)) = found else {
+            let Some((node, mut queue)) = found else {
                 self.claims.forget(claim.id);
                 if enter == Enter::Stay {
                     return Ok(Entered::Gone);
                 }
                 continue;
             };
-            let Some(position) = lineup.position(name_of(&node.path)) else { continue };
-            if !lineup.contenders[position].is_numbered() {
+            let Some(position) = queue.position(name_of(&node.path)) else { continue };
+            if !queue.contenders[position].has_unique_sequence() {
                 self.leave(claim).await?;
-                self.count_anew(claim).await?;
+                self.reset_sequence(claim).await?;
                 continue;
             }
-            if let Some(limit) = self.disagreement(claim, &lineup, position).await? {
+            if let Some(limit) = self.disagreement(claim, &queue, position).await? {
                 self.leave(claim).await?;
                 return Ok(Entered::Disagrees { limit });
             }
-            if self.judge(claim, &mut lineup, position, enter).await? {
+            if self.is_granted(claim, &mut queue, position, enter).await? {
                 self.claims.holds(claim.id);
-                if self.claims.watch_unheard(&node.path, claim.id) {
+                if self.claims.assume_watched(&node.path, claim.id) {
                     // Watch our own node to detect a revocation, without waiting for the response.
                     let (claims, id) = (Arc::clone(&self.claims), claim.id);
                     let wanted = move |path: &str| claims.units(path, id).is_some();
@@ -82,12 +82,15 @@ impl Session {
                 return Ok(Entered::At(Place::Held(node.fence)));
             }
             if enter == Enter::Try {
-                let ahead = self.ahead(claim, &lineup, position).await?;
+                let ahead = self.ahead(claim, &queue, position).await?;
                 self.leave(claim).await?;
                 return Ok(Entered::At(Place::Refused(ahead)));
             }
-            if let Some(ahead) = self.wait(claim, &node, &lineup, position).await? {
-                return Ok(Entered::At(Place::Waiting(Waiting { ahead, recheck: RECHECK })));
+            if let Some(ahead) = self.wait(claim, &node, &queue, position).await? {
+                return Ok(Entered::At(Place::Waiting(Waiting {
+                    ahead,
+                    recheck: RECHECK_INTERVAL,
+                })));
             }
         }
     }
@@ -96,7 +99,7 @@ impl Session {
         self.claims.leaving(claim.id);
         let found = match self.node_of(claim).await {
             // We may not read the queue or a claim ahead, but the node must still be deleted.
-            Err(failure) if failure.is(Code::NO_AUTH) => {
+            Err(failure) if failure.has_code(Code::NO_AUTH) => {
                 self.own_node(claim).await?.map(|path| (path, false))
             }
             found => found?.map(|(node, held)| (node.path, held)),
@@ -105,10 +108,10 @@ impl Session {
             self.claims.forget(claim.id);
             return Ok(Left::Gone);
         };
-        let left = match self.link.ask(Request::delete(path, ANY)).await {
+        let left = match self.link.request(Request::delete(path, ANY_VERSION)).await {
             Ok(()) if held => Left::Released,
             Ok(()) => Left::Withdrawn,
-            Err(failure) if failure.is(Code::NO_NODE) => Left::Gone,
+            Err(failure) if failure.has_code(Code::NO_NODE) => Left::Gone,
             Err(failure) => return Err(failure),
         };
         self.claims.forget(claim.id);
@@ -116,12 +119,12 @@ impl Session {
     }
 
     /// Deletes the key's node, which only works if it has no children and no application data.
-    async fn count_anew(&self, claim: &Claim) -> LinkResult<()> {
-        let path = line_path(&self.config, &claim.key);
+    async fn reset_sequence(&self, claim: &Claim) -> LinkResult<()> {
+        let path = queue_path(&self.config, &claim.key);
         let Some((data, _)) = read_node(&self.link, path.clone()).await? else { return Ok(()) };
         // Version 0 makes this fail if data was written in the meantime.
         let delete = Request::delete(path.clone(), 0);
-        if data.is_empty() && self.link.ask(delete).await.is_ok() {
+        if data.is_empty() && self.link.request(delete).await.is_ok() {
             return Ok(());
         }
         let detail = format!(
@@ -132,41 +135,41 @@ impl Session {
     }
 
     async fn join(&self, claim: &Claim, enter: Enter) -> LinkResult<Joined> {
-        let parent = line_path(&self.config, &claim.key);
+        let parent = queue_path(&self.config, &claim.key);
         if enter == Enter::Try {
             // Reading first costs a round trip, but avoids creating a node that would block others
             // until it is deleted.
-            let lineup = read_line(&self.link, &parent).await?;
-            let position = lineup.contenders.len();
-            if let Some(limit) = self.disagreement(claim, &lineup, position).await? {
-                return Ok(Joined::Nowhere(Entered::Disagrees { limit }));
+            let queue = read_queue(&self.link, &parent).await?;
+            let position = queue.contenders.len();
+            if let Some(limit) = self.disagreement(claim, &queue, position).await? {
+                return Ok(Joined::NotQueued(Entered::Disagrees { limit }));
             }
-            let mut lineup = lineup.with(Share::from(claim));
-            if !self.judge(claim, &mut lineup, position, enter).await? {
-                let ahead = self.ahead(claim, &lineup, position).await?;
-                return Ok(Joined::Nowhere(Entered::At(Place::Refused(ahead))));
+            let mut queue = queue.with(Share::from(claim));
+            if !self.is_granted(claim, &mut queue, position, enter).await? {
+                let ahead = self.ahead(claim, &queue, position).await?;
+                return Ok(Joined::NotQueued(Entered::At(Place::Refused(ahead))));
             }
         }
         let (node, children) = match self.create(claim, &parent).await {
             Ok(created) => created,
-            Err(failure) => return Err(self.not_created(claim, failure).await),
+            Err(failure) => return Err(self.clean_up_failed_create(claim, failure).await),
         };
-        let lineup = Lineup::of(&children);
-        let first = lineup.contenders.iter().find(|one| one.claim == Some(claim.id));
+        let queue = Queue::of(&children);
+        let first = queue.contenders.iter().find(|one| one.claim == Some(claim.id));
         if first.is_some_and(|first| first.name != name_of(&node.path)) {
             // Another handle entered the same claim concurrently, and the first node wins.
-            return self.join_earlier(claim, node, lineup).await;
+            return self.join_earlier(claim, node, queue).await;
         }
-        Ok(Joined::There(node, lineup))
+        Ok(Joined::Queued(node, queue))
     }
 
     /// An error that claims to have no effect must leave no node behind.
-    async fn not_created(&self, claim: &Claim, failure: Failure) -> Failure {
+    async fn clean_up_failed_create(&self, claim: &Claim, failure: Failure) -> Failure {
         if failure.sign == Sign::Cut {
             return failure;
         }
         // Either nothing was created, or the node exists but we may not read the queue.
-        if matches!(self.claims.seat(claim.id), Some(ClaimSeat::Known { .. })) {
+        if matches!(self.claims.node_state(claim.id), Some(NodeState::Known { .. })) {
             return self.leave(claim).await.err().map_or(failure, |_| Failure::cut());
         }
         self.claims.forget(claim.id);
@@ -177,18 +180,18 @@ impl Session {
         &self,
         claim: &Claim,
         node: ClaimNode,
-        lineup: Lineup,
+        queue: Queue,
     ) -> LinkResult<Joined> {
         match self.find(claim).await? {
             Some((earlier, _)) if earlier.path != node.path => {
-                self.link.ask(Request::delete(node.path, ANY)).await?;
-                let parent = line_path(&self.config, &claim.key);
-                Ok(Joined::There(earlier, read_line(&self.link, &parent).await?))
+                self.link.request(Request::delete(node.path, ANY_VERSION)).await?;
+                let parent = queue_path(&self.config, &claim.key);
+                Ok(Joined::Queued(earlier, read_queue(&self.link, &parent).await?))
             }
             // The earlier node belongs to another session and only has a copied name.
             _ => {
-                self.claims.seated(claim.id, node.clone());
-                Ok(Joined::There(node, lineup))
+                self.claims.set_node(claim.id, node.clone());
+                Ok(Joined::Queued(node, queue))
             }
         }
     }
@@ -196,7 +199,7 @@ impl Session {
     /// Also lists the queue, in one round trip unless a parent was deleted.
     async fn create(&self, claim: &Claim, parent: &str) -> LinkResult<(ClaimNode, Vec<String>)> {
         let path = format!("{parent}/{}", self.config.dialect.prefix(claim));
-        if !self.claims.doubt(claim.id, path.len() + NUMBER) {
+        if !self.claims.mark_in_doubt(claim.id, path.len() + SEQUENCE_DIGITS) {
             let detail = "this session has the maximum number of holds and waits that the servers \
                           can clean up at once. Release some, or use several clients";
             return Err(Failure::new(ErrorKind::Full, detail));
@@ -206,42 +209,42 @@ impl Session {
         let missing = self.parents.missing(parent).into_iter().map(Request::container).collect();
         let parents = || ancestors(parent).map(Request::container).collect();
         let join = || {
-            let joined = self.link.ask(Request::join(path.clone(), data.clone()));
-            let children = self.link.ask(Request::children(parent.to_owned()));
+            let joined = self.link.request(Request::join(path.clone(), data.clone()));
+            let children = self.link.request(Request::children(parent.to_owned()));
             async move {
                 let (path, created) = match joined.await {
                     Ok(joined) => joined,
-                    Err(failure) if failure.is(Code::NO_NODE) => return Ok(None),
+                    Err(failure) if failure.has_code(Code::NO_NODE) => return Ok(None),
                     Err(failure) => return Err(failure),
                 };
                 let fence = block::first(created);
                 let node = ClaimNode { path, fence, spare: block::spare(fence) };
                 // Record the node now, in case the connection breaks between the two responses.
-                self.claims.seated(claim.id, node.clone());
+                self.claims.set_node(claim.id, node.clone());
                 Ok(Some((node, children.await?)))
             }
         };
         with_parents(&self.link, missing, parents, join).await
     }
 
-    async fn look(
+    async fn reread_queue(
         &self,
         claim: &Claim,
         node: ClaimNode,
-    ) -> LinkResult<Option<(ClaimNode, Lineup)>> {
-        let path = line_path(&self.config, &claim.key);
-        let lineup = line_in(self.link.ask(Request::children(path)).await)?;
-        let there = lineup.position(name_of(&node.path)).is_some();
-        Ok(there.then_some((node, lineup)))
+    ) -> LinkResult<Option<(ClaimNode, Queue)>> {
+        let path = queue_path(&self.config, &claim.key);
+        let queue = parse_queue(self.link.request(Request::children(path)).await)?;
+        let there = queue.position(name_of(&node.path)).is_some();
+        Ok(there.then_some((node, queue)))
     }
 
     /// Finds a claim's node by its id, after a lost response or if another handle may have created
     /// or deleted it. Only this session's nodes qualify, because a new session must not adopt a
     /// node that will be deleted with the old one (CURATOR-604).
-    pub(super) async fn find(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, Lineup)>> {
-        let parent = line_path(&self.config, &claim.key);
-        let lineup = read_line(&self.link, &parent).await?;
-        let ours = lineup.contenders.iter().filter(|one| one.claim == Some(claim.id));
+    pub(super) async fn find(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, Queue)>> {
+        let parent = queue_path(&self.config, &claim.key);
+        let queue = read_queue(&self.link, &parent).await?;
+        let ours = queue.contenders.iter().filter(|one| one.claim == Some(claim.id));
         for contender in ours {
             let path = format!("{parent}/{}", contender.name);
             match read_node(&self.link, path.clone()).await? {
@@ -249,8 +252,8 @@ impl Session {
                     // If this handle created the node, it already knows the spare tokens. Otherwise
                     // another handle may have handed them out.
                     let node = ClaimNode { path, fence: block::first(stat.created), spare: None };
-                    self.claims.seated(claim.id, node.clone());
-                    return Ok(Some((node, lineup)));
+                    self.claims.set_node(claim.id, node.clone());
+                    return Ok(Some((node, queue)));
                 }
                 _ => {}
             }
@@ -261,8 +264,8 @@ impl Session {
     /// Finds a claim's path among the session's ephemeral nodes, which needs no permissions. Call
     /// this after reading the queue, which syncs the member.
     async fn own_node(&self, claim: &Claim) -> LinkResult<Option<String>> {
-        let nodes = self.link.ask(Request::ephemerals()).await?;
-        let parent = format!("{}/", line_path(&self.config, &claim.key));
+        let nodes = self.link.request(Request::ephemerals()).await?;
+        let parent = format!("{}/", queue_path(&self.config, &claim.key));
         let is_own = |path: &String| {
             let contender = path.strip_prefix(&parent).and_then(Contender::parse);
             contender.is_some_and(|one| one.claim == Some(claim.id))
@@ -276,14 +279,14 @@ impl Session {
         &self,
         claim: &Claim,
         node: &ClaimNode,
-        lineup: &Lineup,
+        queue: &Queue,
         position: usize,
     ) -> LinkResult<Option<Ahead>> {
-        let parent = line_path(&self.config, &claim.key);
+        let parent = queue_path(&self.config, &claim.key);
         let path_of = |name: &str| format!("{parent}/{name}");
-        let obstacles = lineup.obstacles(position);
+        let blockers = queue.blockers(position);
         let mut watches = Vec::new();
-        let known = obstacles.iter().map(|one| (path_of(&one.name), one.share.units));
+        let known = blockers.iter().map(|one| (path_of(&one.name), one.share.units));
         for (path, units) in known.chain([(node.path.clone(), 0)]) {
             if self.claims.watch(&path, claim.id) {
                 let watch = self.watch(claim.id, path);
@@ -291,26 +294,26 @@ impl Session {
             }
         }
         // Pipeline all requests.
-        let ahead = self.ahead(claim, lineup, position);
-        let (answers, ahead) = futures::future::join(join_all(watches), ahead).await;
-        for answer in answers {
+        let ahead = self.ahead(claim, queue, position);
+        let (responses, ahead) = futures::future::join(join_all(watches), ahead).await;
+        for response in responses {
             // The node may have been deleted or amended since the queue was evaluated.
-            let (found, judged) = answer?;
+            let (found, judged) = response?;
             if found.is_none_or(|units| units < judged) {
                 return Ok(None);
             }
         }
-        let deciding = lineup.deciding(position).map(|one| path_of(&one.name)).collect();
-        self.claims.decided_by(claim.id, deciding);
+        let grant_triggers = queue.grant_triggers(position).map(|one| path_of(&one.name)).collect();
+        self.claims.set_grant_triggers(claim.id, grant_triggers);
         ahead.map(Some)
     }
 
-    async fn ahead(&self, claim: &Claim, lineup: &Lineup, position: usize) -> LinkResult<Ahead> {
-        let rank = u32::try_from(position.saturating_sub(lineup.holders)).ok();
-        let Some(head) = lineup.contenders.first() else {
+    async fn ahead(&self, claim: &Claim, queue: &Queue, position: usize) -> LinkResult<Ahead> {
+        let rank = u32::try_from(position.saturating_sub(queue.holders)).ok();
+        let Some(head) = queue.contenders.first() else {
             return Ok(Ahead::new(rank, None, false));
         };
-        let path = format!("{}/{}", line_path(&self.config, &claim.key), head.name);
+        let path = format!("{}/{}", queue_path(&self.config, &claim.key), head.name);
         let holder = match read_node(&self.link, path).await {
             Ok(Some((data, stat))) => label::holder(head, &data, &stat),
             Ok(None) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => {
@@ -350,8 +353,8 @@ pub(super) mod tests {
     /// Enters the claim and returns its node's path.
     pub(in super::super) async fn enters(session: &Session, claim: &Claim) -> String {
         session.enter(claim, Enter::Wait).await.unwrap();
-        let seat = session.claims.seat(claim.id);
-        let Some(ClaimSeat::Known { node, .. }) = seat else { panic!("it is in line") };
+        let node_state = session.claims.node_state(claim.id);
+        let Some(NodeState::Known { node, .. }) = node_state else { panic!("it is in line") };
         node.path
     }
 
@@ -367,7 +370,7 @@ pub(super) mod tests {
         store.mailbox().expect(waiter);
         assert!(session.claims.watch(&path, waiter), "it is not watched yet");
         session.link.watch(path);
-        let told = tokio::time::timeout(RECHECK, store.mailbox().told(waiter)).await;
+        let told = tokio::time::timeout(RECHECK_INTERVAL, store.mailbox().told(waiter)).await;
         assert_eq!(told.expect("the claim is woken"), None);
     }
 
@@ -383,18 +386,18 @@ pub(super) mod tests {
         for (n, number) in [(2, "2147483647"), (3, "-2147483648")] {
             let late = claim(n);
             let path = format!("/k/{}{number}", session.config.dialect.prefix(&late));
-            session.link.ask(Request::create(path.clone(), Vec::new())).await.unwrap();
+            session.link.request(Request::create(path.clone(), Vec::new())).await.unwrap();
             let node = ClaimNode { path: path.clone(), fence: block::first(1), spare: None };
-            session.claims.seated(late.id, node);
+            session.claims.set_node(late.id, node);
             // The node does not belong to this session, so it stays.
             let Err(refused) = session.enter(&late, Enter::Wait).await else { panic!("{number}") };
             assert_eq!(refused.kind, ErrorKind::Full);
-            session.link.ask(Request::delete(path, ANY)).await.unwrap();
+            session.link.request(Request::delete(path, ANY_VERSION)).await.unwrap();
         }
         assert!(enters(&session, &hold).await.ends_with("-0000000003"));
-        session.count_anew(&hold).await.expect_err("the claim is there");
+        session.reset_sequence(&hold).await.expect_err("the claim is there");
         session.leave(&hold).await.unwrap();
-        session.count_anew(&hold).await.unwrap();
+        session.reset_sequence(&hold).await.unwrap();
         assert!(enters(&session, &hold).await.ends_with("-0000000000"));
     }
 
@@ -407,13 +410,13 @@ pub(super) mod tests {
         let [released, revived] = [claim(1), claim(2)];
         let path = enters(&session, &released).await;
         // Simulate a lost response, so that the release first searches for the node.
-        assert!(session.claims.doubt(released.id, path.len()));
+        assert!(session.claims.mark_in_doubt(released.id, path.len()));
         // Simulate a released claim that came back with older data.
         let path = format!("/k/{}", session.config.dialect.prefix(&revived));
-        session.link.ask(Request::join(path, Vec::new())).await.unwrap();
+        session.link.request(Request::join(path, Vec::new())).await.unwrap();
 
         // Responses arrive in request order.
-        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        let answered = async || session.link.request(Request::touch()).await.unwrap();
         let mut renewing = Box::pin(session.renew(Moment::ORIGIN, &[]));
         assert!(futures::poll!(&mut renewing).is_pending(), "the member hears it");
         answered().await;
@@ -424,7 +427,7 @@ pub(super) mod tests {
         let renewed = futures::poll!(&mut renewing);
         assert!(matches!(renewed, Poll::Ready(Ok(_))), "it waits for no deletion: {renewed:?}");
         assert_eq!(leaving.await.unwrap(), Left::Released);
-        let left = session.link.ask(Request::children("/k".to_owned())).await.unwrap();
+        let left = session.link.request(Request::children("/k".to_owned())).await.unwrap();
         assert!(left.is_empty(), "{left:?}");
     }
 
@@ -445,7 +448,7 @@ pub(super) mod tests {
         let other = ZooKeeper::new(&server.url()).unwrap();
         let resumed = other.session(&id).await.unwrap();
         // Responses arrive in request order.
-        let answered = async || resumed.link.ask(Request::touch()).await.unwrap();
+        let answered = async || resumed.link.request(Request::touch()).await.unwrap();
         for answers in 1..12 {
             let mut entering = Box::pin(resumed.enter(&waiter, Enter::Wait));
             for _ in 0..answers {
@@ -455,7 +458,7 @@ pub(super) mod tests {
                 answered().await;
             }
             drop(entering);
-            let line = resumed.link.ask(Request::children("/k".to_owned())).await.unwrap();
+            let line = resumed.link.request(Request::children("/k".to_owned())).await.unwrap();
             assert_eq!(line.len(), 2, "after {answers} answers: {line:?}");
         }
         assert_eq!(enters(&resumed, &waiter).await, path);
@@ -475,11 +478,11 @@ pub(super) mod tests {
         let last = claim(AHEAD);
         let mut entering = Box::pin(session.enter(&last, Enter::Wait));
         // Responses arrive in request order.
-        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        let answered = async || session.link.request(Request::touch()).await.unwrap();
         for path in ahead.into_iter().rev() {
             assert!(futures::poll!(&mut entering).is_pending(), "it looks at the line");
             answered().await;
-            session.link.ask(Request::delete(path, ANY)).await.unwrap();
+            session.link.request(Request::delete(path, ANY_VERSION)).await.unwrap();
             assert!(futures::poll!(&mut entering).is_pending(), "it watches the node");
             answered().await;
         }
@@ -496,9 +499,9 @@ pub(super) mod tests {
         enters(&session, &other).await;
         session.leave(&other).await.unwrap();
         let path = format!("/k/{}", session.config.dialect.prefix(&twice));
-        let (first, _) = session.link.ask(Request::join(path, Vec::new())).await.unwrap();
+        let (first, _) = session.link.request(Request::join(path, Vec::new())).await.unwrap();
         assert_eq!(enters(&session, &twice).await, first);
-        let line = session.link.ask(Request::children("/k".to_owned())).await.unwrap();
+        let line = session.link.request(Request::children("/k".to_owned())).await.unwrap();
         assert_eq!(line.len(), 1, "{line:?}");
         assert_eq!(session.leave(&twice).await.unwrap(), Left::Released);
     }
@@ -522,7 +525,7 @@ pub(super) mod tests {
         let [lost, held] = [claim(1), claim(2)];
         // The node is gone, and the event is still in flight.
         let node = ClaimNode { path: "/k/gone".to_owned(), fence: block::first(1), spare: None };
-        session.claims.seated(lost.id, node);
+        session.claims.set_node(lost.id, node);
         session.claims.holds(lost.id);
         assert_eq!(session.leave(&lost).await.unwrap(), Left::Gone);
         enters(&session, &held).await;

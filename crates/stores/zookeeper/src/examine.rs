@@ -12,10 +12,10 @@ use leasehold_store::majority;
 use leasehold_store::url::Member;
 
 use super::config::Config;
-use super::wire::{self, Code, EnsembleLink, Failure, LinkTimes, Request, Sign};
-use super::{TICKS_MIN, VISIT, ZooKeeper, patience};
+use super::wire::{self, Code, EnsembleLink, Failure, LinkOptions, Request, Sign};
+use super::{MIN_TTL_TICKS, TEMPORARY_SESSION_TIMEOUT, ZooKeeper, member_timeout};
 
-const CONFIGURATION: &str = "/zookeeper/config";
+const CONFIG_NODE: &str = "/zookeeper/config";
 const WHITELIST: &str = "4lw.commands.whitelist=srvr, conf   # in zoo.cfg, on each member";
 
 #[async_trait]
@@ -30,22 +30,22 @@ async fn examine(store: &ZooKeeper, ttl: Duration) -> Result<Examination, Failur
     let config = store.config();
     // This fails if no member is available.
     let tick = store.tick(ttl).await?;
-    let (link, granted) = store.passing_link(ttl, patience(ttl)).await?;
+    let (link, granted) = store.temporary_link(ttl, member_timeout(ttl)).await?;
     let ensemble = ensemble(&link).await;
-    let _ = link.ask(Request::close()).await;
+    let _ = link.request(Request::close()).await;
     let ensemble = ensemble?;
 
     let mut found = Examination::default();
-    let asked = join_all(config.members.iter().map(|member| ask(config, member))).await;
+    let queried = join_all(config.members.iter().map(|member| query_member(config, member))).await;
     let modes: Vec<Option<String>> =
-        asked.iter().map(|asked| asked.examined.role.clone()).collect();
-    let serving = asked.iter().filter(|asked| asked.failure.is_none()).count();
-    for asked in asked {
-        let findings = asked.judge(tick, config);
-        found.add_server(asked.examined, findings);
+        queried.iter().map(|queried| queried.examined.role.clone()).collect();
+    let serving = queried.iter().filter(|queried| queried.failure.is_none()).count();
+    for queried in queried {
+        let findings = queried.findings(tick, config);
+        found.add_server(queried.examined, findings);
     }
-    found.findings.extend(judge_session(ttl, granted, tick));
-    found.findings.extend(judge_ensemble(ensemble.as_deref(), &modes, serving));
+    found.findings.extend(check_session(ttl, granted, tick));
+    found.findings.extend(check_ensemble(ensemble.as_deref(), &modes, serving));
     if !config.login.has_password() {
         found.add(
             Finding::note(
@@ -68,8 +68,8 @@ async fn examine(store: &ZooKeeper, ttl: Duration) -> Result<Examination, Failur
 /// Returns the `server.N=…` lines of the member list, or `None` if it cannot be read. A standalone
 /// server has no such lines.
 async fn ensemble(link: &EnsembleLink) -> Result<Option<Vec<String>>, Failure> {
-    let path = CONFIGURATION.to_owned();
-    match link.ask(Request::data(path)).await {
+    let path = CONFIG_NODE.to_owned();
+    match link.request(Request::data(path)).await {
         Ok((data, _)) => {
             let text = String::from_utf8_lossy(&data).into_owned();
             let lines = text.lines().filter(|line| line.starts_with("server."));
@@ -80,47 +80,62 @@ async fn ensemble(link: &EnsembleLink) -> Result<Option<Vec<String>>, Failure> {
     }
 }
 
-struct MemberAnswers {
+struct MemberReport {
     examined: Examined,
     /// Why the member does not accept a session.
     failure: Option<Failure>,
     tick: Option<Duration>,
 }
 
-async fn ask(config: &Config, member: &Member) -> MemberAnswers {
+async fn query_member(config: &Config, member: &Member) -> MemberReport {
     let examined = Examined::new(member.to_string());
-    let (mut examined, failure) = match visit(config, member, examined.clone()).await {
+    let (mut examined, failure) = match probe_member(config, member, examined.clone()).await {
         Ok(examined) => (examined, None),
         Err(failure) => (examined, Some(failure)),
     };
-    let (srvr, conf) = futures::join!(say(config, member, "srvr"), say(config, member, "conf"));
+    let (srvr, conf) = futures::join!(
+        four_letter_command(config, member, "srvr"),
+        four_letter_command(config, member, "conf")
+    );
     let srvr = srvr.unwrap_or_default();
     let field = |name: &str| srvr.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
     examined.version = field("Zookeeper version:")
         .and_then(|version| version.split(['-', ',']).next())
         .map(str::to_owned);
     examined.role = field("Mode:").map(str::to_owned);
-    MemberAnswers { examined, failure, tick: conf.as_deref().and_then(tick_of) }
+    MemberReport { examined, failure, tick: conf.as_deref().and_then(tick_of) }
 }
 
 /// Opens a session on one specific member, which may be cut off from the others.
-async fn visit(config: &Config, member: &Member, examined: Examined) -> Result<Examined, Failure> {
+async fn probe_member(
+    config: &Config,
+    member: &Member,
+    examined: Examined,
+) -> Result<Examined, Failure> {
     let alone = Arc::new(Config { members: vec![member.clone()], ..config.clone() });
-    let pace = LinkTimes { timeout: VISIT, patience: patience(VISIT), detached: false };
+    let link_options = LinkOptions {
+        timeout: TEMPORARY_SESSION_TIMEOUT,
+        member_timeout: member_timeout(TEMPORARY_SESSION_TIMEOUT),
+        detached: false,
+    };
     let preferred = Arc::new(wire::Preferred::of(alone.members.len()));
-    let opened = wire::open(alone, preferred, None, pace, Box::new(|_| {})).await?;
+    let opened = wire::open(alone, preferred, None, link_options, Box::new(|_| {})).await?;
     let link = opened.link;
     let measured = examined.measure(|| async { link.touch().await.map(|()| None) }).await;
-    let _ = link.ask(Request::close()).await;
+    let _ = link.request(Request::close()).await;
     measured
 }
 
 /// Returns `None` if the command fails or is not allowed.
-async fn say(config: &Config, member: &Member, word: &str) -> Option<String> {
-    let answer = tokio::time::timeout(patience(VISIT), wire::say(config, member, word)).await;
-    let answer = answer.ok()?.ok()?;
-    let refused = answer.is_empty() || answer.contains("is not executed because");
-    (!refused).then_some(answer)
+async fn four_letter_command(config: &Config, member: &Member, word: &str) -> Option<String> {
+    let response = tokio::time::timeout(
+        member_timeout(TEMPORARY_SESSION_TIMEOUT),
+        wire::four_letter_command(config, member, word),
+    )
+    .await;
+    let response = response.ok()?.ok()?;
+    let refused = response.is_empty() || response.contains("is not executed because");
+    (!refused).then_some(response)
 }
 
 fn tick_of(conf: &str) -> Option<Duration> {
@@ -128,9 +143,9 @@ fn tick_of(conf: &str) -> Option<Duration> {
     Some(Duration::from_millis(millis.parse().ok()?))
 }
 
-impl MemberAnswers {
+impl MemberReport {
     /// `tick` is the value that the store assumes.
-    fn judge(&self, tick: Duration, config: &Config) -> Vec<Finding> {
+    fn findings(&self, tick: Duration, config: &Config) -> Vec<Finding> {
         if let Some(failure) = &self.failure {
             let error = failure.clone().into_error("open a session");
             return vec![majority::silent(&error.to_string())];
@@ -151,21 +166,21 @@ impl MemberAnswers {
                  acquired there.",
             )),
             Some(mode) => {
-                let says = format!(
+                let message = format!(
                     "The member is serving requests, and its role is {}.",
                     mode.escape_debug()
                 );
-                found.push(Finding::fine("member", says));
+                found.push(Finding::fine("member", message));
             }
         }
-        found.push(judge_tick(self.tick, tick, config.tick.is_some()));
+        found.push(check_tick(self.tick, tick, config.tick.is_some()));
         found
     }
 }
 
 /// A renewal waits half a tick for the member to report the session to the leader. If the assumed
 /// tick is too short, the renewal proves nothing.
-fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Finding {
+fn check_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Finding {
     const CUT_OFF: &str = "a member that is cut off may confirm a session that the others have \
                            expired, and two clients may hold the same lock.";
     let source = if configured { "from `tick=` in the URL" } else { "from the shortest session" };
@@ -187,16 +202,16 @@ fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Find
         )
         .change(format!("?tick={}ms   # in the store's URL", real.as_millis())),
         Some(real) => {
-            let says = format!("The tickTime is {real:?}, and renewals wait long enough.");
-            Finding::fine("tick", says)
+            let message = format!("The tickTime is {real:?}, and renewals wait long enough.");
+            Finding::fine("tick", message)
         }
     }
 }
 
-fn judge_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Finding> {
-    let mut found = vec![judge_timeout(ttl, granted, tick)];
-    let least = tick * TICKS_MIN;
-    if ttl < least {
+fn check_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Finding> {
+    let mut found = vec![check_timeout(ttl, granted, tick)];
+    let min_ttl = tick * MIN_TTL_TICKS;
+    if ttl < min_ttl {
         found.push(
             Finding::danger(
                 "tick",
@@ -205,13 +220,13 @@ fn judge_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Findin
                      because a renewal takes half the tickTime. No locks can be acquired."
                 ),
             )
-            .change(format!("--ttl {least:?}, or a shorter tickTime")),
+            .change(format!("--ttl {min_ttl:?}, or a shorter tickTime")),
         );
     }
     found
 }
 
-fn judge_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
+fn check_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
     match granted.cmp(&ttl) {
         Ordering::Less => Finding::danger(
             "session",
@@ -238,32 +253,32 @@ fn judge_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
             tick.as_millis()
         )),
         Ordering::Equal => {
-            let says = format!("The servers grant sessions of {ttl:?}, as the TTL requires.");
-            Finding::fine("session", says)
+            let message = format!("The servers grant sessions of {ttl:?}, as the TTL requires.");
+            Finding::fine("session", message)
         }
     }
 }
 
-fn judge_ensemble(
+fn check_ensemble(
     members: Option<&[String]>,
     modes: &[Option<String>],
     serving: usize,
 ) -> Vec<Finding> {
-    let asked = modes.len();
+    let queried = modes.len();
     let alone = modes.iter().flatten().any(|mode| mode == "standalone");
     let Some(members) = members else {
-        let says = "Could not read the member list, so the number of members is unknown.";
-        let change = format!("setAcl {CONFIGURATION} world:anyone:r");
-        return vec![Finding::unknown("members", says).change(change)];
+        let message = "Could not read the member list, so the number of members is unknown.";
+        let change = format!("setAcl {CONFIG_NODE} world:anyone:r");
+        return vec![Finding::unknown("members", message).change(change)];
     };
     let voters = members.iter().filter(|line| !line.contains(":observer")).count();
     let add = "add a server to zoo.cfg, on each member";
     if alone || voters <= 1 {
         return vec![majority::judge_size(1, 0, add)];
     }
-    let mut found = vec![majority::judge_size(voters, asked - serving, add)];
-    if asked < members.len() {
-        let unnamed = members.len() - asked;
+    let mut found = vec![majority::judge_size(voters, queried - serving, add)];
+    if queried < members.len() {
+        let unnamed = members.len() - queried;
         found.push(majority::unnamed(unnamed, members.len(), &members.join(" ")));
     }
     found
@@ -282,24 +297,24 @@ mod tests {
     #[test]
     fn an_assumed_tick_that_is_too_short_is_a_danger() {
         let second = Duration::from_secs(1);
-        assert_eq!(judge_tick(Some(2 * second), second, false).severity, Danger);
-        assert_eq!(judge_tick(Some(second), second, false).severity, Fine);
-        assert_eq!(judge_tick(Some(second), 2 * second, true).severity, Fine);
-        assert_eq!(judge_tick(None, second, false).severity, Unknown);
+        assert_eq!(check_tick(Some(2 * second), second, false).severity, Danger);
+        assert_eq!(check_tick(Some(second), second, false).severity, Fine);
+        assert_eq!(check_tick(Some(second), 2 * second, true).severity, Fine);
+        assert_eq!(check_tick(None, second, false).severity, Unknown);
         assert_eq!(tick_of("clientPort=1\r\ntickTime=200\n"), Some(second / 5));
     }
 
     #[test]
     fn a_session_needs_five_ticks() {
         let second = Duration::from_secs(1);
-        let session = |ttl: u32| judge_session(second * ttl, second * ttl, 2 * second);
+        let session = |ttl: u32| check_session(second * ttl, second * ttl, 2 * second);
         assert_eq!(worst(&session(9), "tick"), Some(Danger));
         assert_eq!(worst(&session(10), "tick"), None);
     }
 
     #[test]
     fn a_list_of_members_that_cannot_be_read_is_not_fine() {
-        assert_eq!(worst(&judge_ensemble(None, &[], 1), "members"), Some(Unknown));
+        assert_eq!(worst(&check_ensemble(None, &[], 1), "members"), Some(Unknown));
     }
 
     #[test]
@@ -311,8 +326,8 @@ mod tests {
         {
             let mut examined = Examined::new("h:1");
             examined.role = mode.map(str::to_owned);
-            let asked = MemberAnswers { examined, failure: None, tick };
-            let found = asked.judge(Duration::from_secs(1), &config);
+            let queried = MemberReport { examined, failure: None, tick };
+            let found = queried.findings(Duration::from_secs(1), &config);
             assert_eq!(worst(&found, "member"), Some(severity), "{mode:?}");
         }
     }

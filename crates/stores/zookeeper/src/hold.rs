@@ -3,10 +3,10 @@
 use leasehold_core::{Claim, Enter, Fences};
 use leasehold_store::error::ErrorKind;
 
-use super::claims::{ClaimNode, ClaimSeat};
+use super::claims::{ClaimNode, NodeState};
 use super::label;
 use super::names::Contender;
-use super::nodes::{LOOKS, LinkResult, line_path, name_of, read_fresh};
+use super::nodes::{LinkResult, MAX_WRITE_ATTEMPTS, name_of, queue_path, read_fresh};
 use super::session::Session;
 use super::wire::{Code, Failure, FailureExt as _, Request};
 
@@ -19,11 +19,11 @@ impl Session {
     pub(super) async fn amend(&self, claim: &Claim) -> LinkResult<bool> {
         let Some(path) = self.hold(claim).await? else { return Ok(false) };
         let named = Contender::parse(name_of(&path)).map_or(1, |named| named.share.units);
-        for _ in 0..LOOKS {
+        for _ in 0..MAX_WRITE_ATTEMPTS {
             let Some((data, stat)) = read_fresh(&self.link, &path).await? else {
                 return Ok(false);
             };
-            if let Some(detail) = label::refusal(&data) {
+            if let Some(detail) = label::format_error(&data) {
                 return Err(Failure::new(ErrorKind::Corrupt, detail));
             }
             let amended = label::amended(&data, &claim.note, named, claim.units());
@@ -31,10 +31,10 @@ impl Session {
                 return Ok(true);
             }
             let set = Request::set(path.clone(), amended, stat.version);
-            match self.link.ask(set).await {
+            match self.link.request(set).await {
                 Ok(_) => return Ok(true),
-                Err(failure) if failure.is(Code::NO_NODE) => return Ok(false),
-                Err(failure) if failure.is(Code::BAD_VERSION) => {}
+                Err(failure) if failure.has_code(Code::NO_NODE) => return Ok(false),
+                Err(failure) if failure.has_code(Code::BAD_VERSION) => {}
                 Err(failure) => return Err(failure),
             }
         }
@@ -60,16 +60,16 @@ impl Session {
 
     /// Returns the claim's node, if it has one, and whether it is held.
     pub(super) async fn node_of(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, bool)>> {
-        let parent = format!("{}/", line_path(&self.config, &claim.key));
-        if let Some(ClaimSeat::Known { node, holds: true }) = self.claims.seat(claim.id)
+        let parent = format!("{}/", queue_path(&self.config, &claim.key));
+        if let Some(NodeState::Known { node, holds: true }) = self.claims.node_state(claim.id)
             && node.path.strip_prefix(&parent).is_some_and(|name| !name.contains('/'))
         {
             return Ok(Some((node, true)));
         }
         // The claim may fit by now, although no request has noticed.
-        let Some((node, mut lineup)) = self.find(claim).await? else { return Ok(None) };
-        let holds = match lineup.position(name_of(&node.path)) {
-            Some(position) => self.judge(claim, &mut lineup, position, Enter::Try).await?,
+        let Some((node, mut queue)) = self.find(claim).await? else { return Ok(None) };
+        let holds = match queue.position(name_of(&node.path)) {
+            Some(position) => self.is_granted(claim, &mut queue, position, Enter::Try).await?,
             None => false,
         };
         if holds {
@@ -86,7 +86,7 @@ mod tests {
     use leasehold_core::Note;
 
     use super::super::enter::tests::{claim, enters, session};
-    use super::super::wire::ANY;
+    use super::super::wire::ANY_VERSION;
     use super::*;
 
     /// Another process writes or deletes the node between the read and the write.
@@ -97,21 +97,21 @@ mod tests {
         let hold = claim(1);
         let path = enters(&session, &hold).await;
         // Responses arrive in request order.
-        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        let answered = async || session.link.request(Request::touch()).await.unwrap();
         let noted = |note: &str| hold.amended(Note::new(note).unwrap(), NonZeroU32::MIN);
         let [first, second] = ["first", "second"].map(noted);
 
         let mut amending = Box::pin(session.amend(&first));
         assert!(futures::poll!(&mut amending).is_pending(), "it looks at the node");
         answered().await;
-        let other = Request::set(path.clone(), b"leasehold=1".to_vec(), ANY);
-        session.link.ask(other).await.unwrap();
+        let other = Request::set(path.clone(), b"leasehold=1".to_vec(), ANY_VERSION);
+        session.link.request(other).await.unwrap();
         assert!(amending.await.unwrap());
 
         let mut amending = Box::pin(session.amend(&second));
         assert!(futures::poll!(&mut amending).is_pending(), "it looks at the node");
         answered().await;
-        session.link.ask(Request::delete(path, ANY)).await.unwrap();
+        session.link.request(Request::delete(path, ANY_VERSION)).await.unwrap();
         assert!(!amending.await.unwrap());
     }
 }

@@ -17,7 +17,7 @@ use super::wire::Stat;
 const FORMAT: u32 = 2;
 
 /// Starts the default note from `leasehold acquire` in 22aa289d, but not in 2145e984.
-const ACQUIRE: &str = "acquire for process ";
+const ACQUIRE_NOTE_PREFIX: &str = "acquire for process ";
 
 pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     let mut label = form_urlencoded::Serializer::new(String::new());
@@ -53,8 +53,10 @@ pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<
 /// An upper bound on the claim's units, in addition to the one in the node's name.
 pub(super) fn units(data: &[u8]) -> u32 {
     let mut said = form_urlencoded::parse(data).filter(|(name, _)| name == "units");
-    let units =
-        said.next().filter(|_| refusal(data).is_none()).and_then(|(_, units)| units.parse().ok());
+    let units = said
+        .next()
+        .filter(|_| format_error(data).is_none())
+        .and_then(|(_, units)| units.parse().ok());
     units.filter(|units| *units > 0).unwrap_or(u32::MAX)
 }
 
@@ -68,7 +70,7 @@ fn format_of(data: &[u8]) -> Option<u32> {
 }
 
 /// Why this version cannot read or modify a claim's data, or `None` if it can.
-pub(super) fn refusal(data: &[u8]) -> Option<&'static str> {
+pub(super) fn format_error(data: &[u8]) -> Option<&'static str> {
     match format_of(data) {
         Some(1..=FORMAT) => None,
         Some(1..) => {
@@ -82,7 +84,7 @@ pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = party(contender, data, stat);
     let (fence, plain) = (Some(block::first(stat.created)), Some(block::plain(stat.created)));
     (party.fence, party.other_fence) = match format_of(data) {
-        Some(1) if party.note.as_str().starts_with(ACQUIRE) => (fence, plain),
+        Some(1) if party.note.as_str().starts_with(ACQUIRE_NOTE_PREFIX) => (fence, plain),
         // List the lower token first, because it lets no stale writer in.
         Some(1) => (plain, fence),
         Some(FORMAT) => (fence, None),

@@ -1,17 +1,17 @@
 #![doc = include_str!("../README.md")]
 
+mod admission;
 mod browse;
 mod claims;
 mod config;
 mod enter;
 mod examine;
 mod hold;
-mod judge;
 mod label;
-mod line;
 mod names;
 mod nodes;
 mod paths;
+mod queue;
 mod records;
 mod session;
 mod store;
@@ -32,13 +32,13 @@ use leasehold_store::store::{Guarantees, LeaseScope};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use self::claims::{ClaimSeat, SessionClaims};
+use self::claims::{NodeState, SessionClaims};
 use self::config::Config;
 use self::nodes::UsedParents;
 use self::records::Records;
 use self::session::{Session, Sessions, credentials, session_id};
 use self::wire::{
-    Credentials, EnsembleLink, Failure, FailureExt as _, LinkEvent, LinkTimes, Opened, Preferred,
+    Credentials, EnsembleLink, Failure, FailureExt as _, LinkEvent, LinkOptions, Opened, Preferred,
 };
 
 /// The README explains the conditions for these properties.
@@ -58,14 +58,14 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-const USUAL_TICK: Duration = Duration::from_secs(2);
+const DEFAULT_TICK: Duration = Duration::from_secs(2);
 
 const GUARANTEES: Guarantees = {
     // The shortest TTL for any ensemble. Most need five server ticks, which is 10 s with the
     // default `tickTime=2000`.
     let mut guarantees = Guarantees::new(Duration::from_millis(500), LeaseScope::Session);
     guarantees.properties = PROPERTIES;
-    guarantees.lapse_delay = USUAL_TICK;
+    guarantees.lapse_delay = DEFAULT_TICK;
     guarantees.reserves = true;
     guarantees.connects_sessions = true;
     guarantees
@@ -88,7 +88,7 @@ pub const DESCRIPTOR: Descriptor = {
 };
 
 /// A renewal waits for half a tick, and there must be time to retry it.
-const TICKS_MIN: u32 = 5;
+const MIN_TTL_TICKS: u32 = 5;
 
 /// A lock store backed by a ZooKeeper ensemble. Clones share the same sessions.
 #[derive(Clone)]
@@ -147,9 +147,9 @@ impl ZooKeeper {
     #[doc(hidden)]
     #[must_use]
     pub fn node_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
-        match self.carried(session)?.claims.seat(claim.id)? {
-            ClaimSeat::Known { node, .. } => Some(node.path),
-            ClaimSeat::Doubtful => None,
+        match self.cached_session(session)?.claims.node_state(claim.id)? {
+            NodeState::Known { node, .. } => Some(node.path),
+            NodeState::InDoubt => None,
         }
     }
 
@@ -197,7 +197,7 @@ impl ZooKeeper {
 
     /// Resumes the session from its id if this handle does not have it.
     async fn session(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
-        if let Some(session) = self.carried(id) {
+        if let Some(session) = self.cached_session(id) {
             return Ok(session);
         }
         let resume = || {
@@ -211,7 +211,7 @@ impl ZooKeeper {
     }
 
     async fn resume(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
-        if let Some(session) = self.carried(id) {
+        if let Some(session) = self.cached_session(id) {
             return Ok(session);
         }
         let (credentials, ttl) = credentials(id).ok_or(Failure::ended())?;
@@ -223,7 +223,7 @@ impl ZooKeeper {
         Ok(session)
     }
 
-    fn carried(&self, id: &SessionId) -> Option<Arc<Session>> {
+    fn cached_session(&self, id: &SessionId) -> Option<Arc<Session>> {
         let mut sessions = self.shared.sessions.lock();
         if sessions.get(id).is_some_and(|session| !session.link.is_usable()) {
             sessions.remove(id);
@@ -255,12 +255,13 @@ impl ZooKeeper {
             {
                 Self { shared }.forget(id);
             }
-            listening.told(event);
+            listening.handle_event(event);
         });
-        let pace = LinkTimes { timeout: ttl, patience: patience(ttl), detached };
+        let link_options =
+            LinkOptions { timeout: ttl, member_timeout: member_timeout(ttl), detached };
         let config = Arc::clone(&self.shared.config);
         let preferred = Arc::clone(&self.shared.preferred);
-        let opening = wire::open(Arc::clone(&config), preferred, resumed, pace, listener);
+        let opening = wire::open(Arc::clone(&config), preferred, resumed, link_options, listener);
         let (tick, Opened { link, credentials, timeout }) =
             futures::future::try_join(self.tick(ttl), opening).await?;
         let id = session_id(&credentials, ttl);
@@ -268,10 +269,19 @@ impl ZooKeeper {
         let _ = claims.session.set(id);
         // The leader collects each member's active sessions twice per tick. Add an eighth of a tick
         // for network delay.
-        let relay = tick * 5 / 8;
+        let relay_delay = tick * 5 / 8;
         let parents = Arc::clone(&self.shared.parents);
-        let session =
-            Session { config, owner, ttl, credentials, detached, link, claims, parents, relay };
+        let session = Session {
+            config,
+            owner,
+            ttl,
+            credentials,
+            detached,
+            link,
+            claims,
+            parents,
+            relay_delay,
+        };
         Ok((session, timeout))
     }
 
@@ -287,46 +297,48 @@ impl ZooKeeper {
         }
         let asking = async {
             let shortest = Duration::from_millis(1);
-            let (link, granted) = self.passing_link(shortest, patience(ttl)).await?;
+            let (link, granted) = self.temporary_link(shortest, member_timeout(ttl)).await?;
             // Do not wait for this, because the session expires within two ticks anyway.
-            tokio::spawn(async move { link.ask(wire::Request::close()).await });
+            tokio::spawn(async move { link.request(wire::Request::close()).await });
             Ok(granted / 2)
         };
         self.shared.tick.get_or_try_init(|| asking).await.copied()
     }
 
     /// Runs a request that needs a connection, but no particular session.
-    async fn visit<T>(
+    async fn with_any_link<T>(
         &self,
-        errand: impl AsyncFnOnce(&EnsembleLink) -> Result<T, Failure>,
+        request: impl AsyncFnOnce(&EnsembleLink) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         // Avoid a link that has to reconnect, because it may find that its session has expired.
         let lends = |session: &&Arc<Session>| !session.detached && session.link.is_connected();
-        let carried = self.shared.sessions.lock().values().find(lends).cloned();
-        if let Some(session) = carried {
-            return errand(&session.link).await;
+        let cached_session = self.shared.sessions.lock().values().find(lends).cloned();
+        if let Some(session) = cached_session {
+            return request(&session.link).await;
         }
-        let (link, _) = self.passing_link(VISIT, patience(VISIT)).await?;
-        let outcome = errand(&link).await;
-        let _ = link.ask(wire::Request::close()).await;
+        let (link, _) = self
+            .temporary_link(TEMPORARY_SESSION_TIMEOUT, member_timeout(TEMPORARY_SESSION_TIMEOUT))
+            .await?;
+        let outcome = request(&link).await;
+        let _ = link.request(wire::Request::close()).await;
         outcome
     }
 
-    async fn passing_link(
+    async fn temporary_link(
         &self,
         timeout: Duration,
-        patience: Duration,
+        member_timeout: Duration,
     ) -> Result<(EnsembleLink, Duration), Failure> {
-        let pace = LinkTimes { timeout, patience, detached: false };
+        let link_options = LinkOptions { timeout, member_timeout, detached: false };
         let config = Arc::clone(&self.shared.config);
         let preferred = Arc::clone(&self.shared.preferred);
-        let opened = wire::open(config, preferred, None, pace, Box::new(|_| {})).await?;
+        let opened = wire::open(config, preferred, None, link_options, Box::new(|_| {})).await?;
         Ok((opened.link, opened.timeout))
     }
 }
 
 fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
-    let min = tick * TICKS_MIN;
+    let min = tick * MIN_TTL_TICKS;
     (ttl < min).then(|| {
         format!(
             "a TTL of {ttl:?} is too short for servers with a tickTime of {tick:?}: it must be at \
@@ -335,11 +347,11 @@ fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
     })
 }
 
-const VISIT: Duration = Duration::from_secs(30);
+const TEMPORARY_SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long to wait for one member before trying another. Several attempts must fit in a TTL, but a
 /// GC pause must not be treated as a failure.
-fn patience(ttl: Duration) -> Duration {
+fn member_timeout(ttl: Duration) -> Duration {
     (ttl / 8).clamp(Duration::from_millis(500), Duration::from_secs(5))
 }
 
@@ -470,7 +482,7 @@ mod tests {
         let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: true };
         let session = opener.open(&terms).await.unwrap();
         let resumed = loop {
-            if let Some(resumed) = other.carried(&session) {
+            if let Some(resumed) = other.cached_session(&session) {
                 break Arc::downgrade(&resumed);
             }
             let _ = other.renew(&session, &[]).now_or_never();

@@ -15,13 +15,14 @@ pub(super) enum Dialect {
 
 /// These come from Curator's mutex (and the recipe in ZooKeeper's documentation), its read-write
 /// lock, its leader latch, and kazoo's locks.
-const MARKS: [&str; 6] = ["lock-", "__READ__", "__WRIT__", "latch-", "__lock__", "__rlock__"];
+const SEQUENCE_MARKERS: [&str; 6] =
+    ["lock-", "__READ__", "__WRIT__", "latch-", "__lock__", "__rlock__"];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contender {
     pub(super) name: String,
     /// The node's sequence number. The counter restarts with a new parent, so it only orders nodes
-    /// that exist at the same time. See also [`Contender::is_numbered`].
+    /// that exist at the same time. See also [`Contender::has_unique_sequence`].
     pub(super) sequence: i32,
     /// The claim id, if leasehold may have written the name.
     pub(super) claim: Option<ClaimId>,
@@ -80,14 +81,16 @@ impl Contender {
     /// Since ZooKeeper 3.6, the counter stops at its maximum (`DataTree.createNode`). Later nodes
     /// repeat that number, or get negative ones if several are created at once, so their order is
     /// unknown.
-    pub(super) fn is_numbered(&self) -> bool {
+    pub(super) fn has_unique_sequence(&self) -> bool {
         (0..i32::MAX).contains(&self.sequence)
     }
 
     pub(super) fn parse(name: &str) -> Option<Self> {
         let (front, sequence) = split_sequence(name)?;
-        let marked = MARKS.iter().find_map(|mark| front.strip_suffix(mark).map(|who| (who, *mark)));
-        let Some((who, mark)) = marked else {
+        let marked = SEQUENCE_MARKERS
+            .iter()
+            .find_map(|mark| front.strip_suffix(mark).map(|client_part| (client_part, *mark)));
+        let Some((client_part, mark)) = marked else {
             // The Java recipe from ZooKeeper's documentation: `x-<session>-`.
             let session = front.strip_prefix("x-")?.strip_suffix('-')?;
             let decimal = session.strip_prefix('-').unwrap_or(session);
@@ -95,17 +98,17 @@ impl Contender {
                 !decimal.is_empty() && decimal.bytes().all(|digit| digit.is_ascii_digit());
             return numbered.then(|| Self::foreign(name, sequence, None));
         };
-        let contender = match (mark, who_of(who)) {
+        let contender = match (mark, parse_client_part(client_part)) {
             ("latch-", _) | (_, None) => Self::foreign(name, sequence, None),
-            ("lock-" | "__lock__", Some(Who { claim, share: None, .. })) => {
+            ("lock-" | "__lock__", Some(ClientPart { claim, share: None, .. })) => {
                 // This could be Curator, kazoo or leasehold. Only the data can tell.
                 Self { claim: Some(claim), ..Self::foreign(name, sequence, None) }
             }
-            (_, Some(Who { claim, share: Some(share), .. })) => {
+            (_, Some(ClientPart { claim, share: Some(share), .. })) => {
                 Self { claim: Some(claim), share, ..Self::foreign(name, sequence, None) }
             }
-            ("__READ__", Some(Who { dialect: Dialect::Curator, .. }))
-            | ("__rlock__", Some(Who { dialect: Dialect::Kazoo, .. })) => {
+            ("__READ__", Some(ClientPart { dialect: Dialect::Curator, .. }))
+            | ("__rlock__", Some(ClientPart { dialect: Dialect::Kazoo, .. })) => {
                 Self::foreign(name, sequence, Some(Recipe::Reader))
             }
             ("__WRIT__", _) => Self::foreign(name, sequence, Some(Recipe::Writer)),
@@ -143,7 +146,7 @@ fn split_sequence(name: &str) -> Option<(&str, i32)> {
     Some((front, format!("-{tail}").parse().ok()?))
 }
 
-struct Who {
+struct ClientPart {
     claim: ClaimId,
     /// `None` for a mutex.
     share: Option<Share>,
@@ -151,23 +154,27 @@ struct Who {
 }
 
 /// Parses `_c_<uuid>-`, `_c_<uuid>-<units>of<limit>-`, `<hex>` and `<hex>-<units>of<limit>`.
-fn who_of(who: &str) -> Option<Who> {
-    let (dialect, id, rest) = if let Some(curator) = who.strip_prefix("_c_") {
+fn parse_client_part(client_part: &str) -> Option<ClientPart> {
+    let (dialect, id, rest) = if let Some(curator) = client_part.strip_prefix("_c_") {
         let (uuid, rest) = curator.split_at_checked(36)?;
         let rest = rest.strip_prefix('-')?;
         (Dialect::Curator, uuid.replace('-', ""), rest.strip_suffix('-').unwrap_or(rest))
     } else {
-        let (hex, rest) = who.split_at_checked(32)?;
+        let (hex, rest) = client_part.split_at_checked(32)?;
         let rest = if rest.is_empty() { rest } else { rest.strip_prefix('-')? };
         (Dialect::Kazoo, hex.to_owned(), rest)
     };
     let claim = ClaimId::from_hex(&id)?;
     if rest.is_empty() {
-        return Some(Who { claim, share: None, dialect });
+        return Some(ClientPart { claim, share: None, dialect });
     }
     let (units, limit) = rest.split_once("of")?;
     let share = Share { units: units.parse().ok()?, limit: limit.parse().ok()? };
-    (1..=share.limit).contains(&share.units).then_some(Who { claim, share: Some(share), dialect })
+    (1..=share.limit).contains(&share.units).then_some(ClientPart {
+        claim,
+        share: Some(share),
+        dialect,
+    })
 }
 
 #[cfg(test)]

@@ -11,15 +11,15 @@ use parking_lot::Mutex;
 
 use super::config::Config;
 use super::label;
-use super::line::Lineup;
 use super::paths::path_of;
+use super::queue::Queue;
 use super::wire::{Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TypedRequest};
 
-pub(super) const LOOKS: u32 = 16;
+pub(super) const MAX_WRITE_ATTEMPTS: u32 = 16;
 /// The server may delete a new parent while it is still empty.
-const PARENTS: u32 = 5;
+const MAX_PARENT_RETRIES: u32 = 5;
 /// The servers' `znode.container.checkIntervalMs`.
-const SWEEP: Duration = Duration::from_mins(1);
+const CONTAINER_SWEEP_INTERVAL: Duration = Duration::from_mins(1);
 
 pub(super) type LinkResult<T> = Result<T, Failure>;
 
@@ -37,7 +37,7 @@ impl UsedParents {
         let now = clock::now();
         let mut used = self.0.lock();
         let (since, paths) = &mut *used;
-        if *since + SWEEP <= now {
+        if *since + CONTAINER_SWEEP_INTERVAL <= now {
             (*since, *paths) = (now, HashSet::new());
         }
         ancestors(path).filter(|path| paths.insert(hash(path))).collect()
@@ -45,18 +45,18 @@ impl UsedParents {
 }
 
 /// The member may lag behind the leader, so it is synced first.
-pub(super) async fn read_line(link: &EnsembleLink, parent: &str) -> LinkResult<Lineup> {
-    let synced = link.ask(Request::sync(parent.to_owned()));
-    let children = link.ask(Request::children(parent.to_owned()));
+pub(super) async fn read_queue(link: &EnsembleLink, parent: &str) -> LinkResult<Queue> {
+    let synced = link.request(Request::sync(parent.to_owned()));
+    let children = link.request(Request::children(parent.to_owned()));
     synced.await?;
-    line_in(children.await)
+    parse_queue(children.await)
 }
 
 /// The queue is empty if the parent does not exist.
-pub(super) fn line_in(answer: LinkResult<Vec<String>>) -> LinkResult<Lineup> {
-    match answer {
-        Ok(children) => Ok(Lineup::of(&children)),
-        Err(failure) if failure.is(Code::NO_NODE) => Ok(Lineup::default()),
+pub(super) fn parse_queue(response: LinkResult<Vec<String>>) -> LinkResult<Queue> {
+    match response {
+        Ok(children) => Ok(Queue::of(&children)),
+        Err(failure) if failure.has_code(Code::NO_NODE) => Ok(Queue::default()),
         Err(failure) => Err(failure),
     }
 }
@@ -69,17 +69,17 @@ pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
     parents: impl Fn() -> Vec<TypedRequest<()>>,
     create: impl Fn() -> F,
 ) -> LinkResult<T> {
-    let mut refusal = Failure::answered(Code::NO_NODE);
-    for _ in 0..=PARENTS {
-        let making: Vec<_> = missing.into_iter().map(|parent| link.ask(parent)).collect();
+    let mut rejection = Failure::answered(Code::NO_NODE);
+    for _ in 0..=MAX_PARENT_RETRIES {
+        let making: Vec<_> = missing.into_iter().map(|parent| link.request(parent)).collect();
         let created = create();
         for made in join_all(making).await {
             // Keep the root cause. If one parent is rejected, its descendants fail with "no node".
             if let Err(failure) = made
-                && !failure.is(Code::NODE_EXISTS)
-                && !failure.is(Code::NO_NODE)
+                && !failure.has_code(Code::NODE_EXISTS)
+                && !failure.has_code(Code::NO_NODE)
             {
-                refusal = failure;
+                rejection = failure;
             }
         }
         if let Some(created) = created.await? {
@@ -87,20 +87,20 @@ pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
         }
         missing = parents();
     }
-    Err(refusal)
+    Err(rejection)
 }
 
 pub(super) async fn read_node(
     link: &EnsembleLink,
     path: String,
 ) -> LinkResult<Option<(Vec<u8>, Stat)>> {
-    node_in(link.ask(Request::data(path)).await)
+    node_in(link.request(Request::data(path)).await)
 }
 
-fn node_in(answer: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<(Vec<u8>, Stat)>> {
-    match answer {
+fn node_in(response: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<(Vec<u8>, Stat)>> {
+    match response {
         Ok(node) => Ok(Some(node)),
-        Err(failure) if failure.is(Code::NO_NODE) => Ok(None),
+        Err(failure) if failure.has_code(Code::NO_NODE) => Ok(None),
         Err(failure) => Err(failure),
     }
 }
@@ -110,14 +110,14 @@ pub(super) async fn read_fresh(
     link: &EnsembleLink,
     path: &str,
 ) -> LinkResult<Option<(Vec<u8>, Stat)>> {
-    let synced = link.ask(Request::sync(path.to_owned()));
+    let synced = link.request(Request::sync(path.to_owned()));
     let node = read_node(link, path.to_owned());
     let (synced, node) = futures::join!(synced, node);
     synced?;
     node
 }
 
-pub(super) fn line_path(config: &Config, key: &Key) -> String {
+pub(super) fn queue_path(config: &Config, key: &Key) -> String {
     format!("{}{}", config.chroot, path_of(key))
 }
 
@@ -134,6 +134,6 @@ pub(super) fn ancestors(path: &str) -> impl Iterator<Item = String> {
         .chain([path.to_owned()])
 }
 
-pub(super) fn units_in(answer: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<u32>> {
-    Ok(node_in(answer)?.map(|(data, _)| label::units(&data)))
+pub(super) fn parse_units(response: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<u32>> {
+    Ok(node_in(response)?.map(|(data, _)| label::units(&data)))
 }

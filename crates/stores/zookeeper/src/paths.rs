@@ -27,7 +27,7 @@ fn path_to(text: &str) -> String {
 
 /// The node under the chroot for everything except queues. No key maps to it, because in a key's
 /// path every `%` is followed by two hexadecimal digits.
-pub(super) const KEPT: &str = "/%leasehold";
+pub(super) const RESERVED_ROOT: &str = "/%leasehold";
 
 /// The paths of a key's record, relative to the chroot. Each consists of a hash and the whole key,
 /// so that parents have few children and never need deleting.
@@ -41,7 +41,7 @@ pub(super) fn record_paths(key: &Key) -> Vec<String> {
     let fnv = key.as_str().bytes().fold(0x811c_9dc5, step);
     let hashes = [hash(key.as_str()), u64::from(fnv ^ fnv >> 16)];
     let mut paths =
-        hashes.map(|hash| format!("{KEPT}/records/{:02x}/{name}", hash & 0xff)).to_vec();
+        hashes.map(|hash| format!("{RESERVED_ROOT}/records/{:02x}/{name}", hash & 0xff)).to_vec();
     paths.dedup();
     paths
 }
@@ -62,7 +62,7 @@ fn encode(segment: &str, first: bool, path: &mut String) {
         || (first && segment == "zookeeper")
         || Contender::parse(segment).is_some();
     for (at, character) in segment.char_indices() {
-        if matches!(character, '%' | '/') || is_refused(character) || (mistaken && at == 0) {
+        if matches!(character, '%' | '/') || is_forbidden(character) || (mistaken && at == 0) {
             let mut buffer = [0; 4];
             for byte in character.encode_utf8(&mut buffer).bytes() {
                 let _ = write!(path, "%{byte:02X}");
@@ -75,12 +75,12 @@ fn encode(segment: &str, first: bool, path: &mut String) {
 
 /// See ZooKeeper's `PathUtils.validatePath`. It checks UTF-16 units and rejects surrogates, which
 /// rules out everything above U+FFFF.
-const fn is_refused(character: char) -> bool {
+const fn is_forbidden(character: char) -> bool {
     matches!(character, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..)
 }
 
 pub(super) fn is_plain_segment(segment: &str) -> bool {
-    !matches!(segment, "" | "." | "..") && !segment.contains(is_refused)
+    !matches!(segment, "" | "." | "..") && !segment.contains(is_forbidden)
 }
 
 /// Decodes a path relative to the chroot into a key or key prefix.
@@ -163,9 +163,9 @@ mod tests {
 
     #[test]
     fn no_key_leads_to_what_is_kept_besides_lines() {
-        assert_eq!(key_of(KEPT), None);
+        assert_eq!(key_of(RESERVED_ROOT), None);
         assert_eq!(key_of(&record_paths(&key("jobs/42"))[0]), None);
-        assert_eq!(path_of(&key(&KEPT[1..])), "/%25leasehold");
+        assert_eq!(path_of(&key(&RESERVED_ROOT[1..])), "/%25leasehold");
     }
 
     #[test]

@@ -23,17 +23,18 @@ use leasehold_store::error::ErrorKind;
 use leasehold_store::random;
 
 use super::config::Config;
-use super::nodes::{LOOKS, LinkResult, ancestors, read_node, with_parents};
-use super::paths::{KEPT, key_of_record, record_paths};
+use super::nodes::{LinkResult, MAX_WRITE_ATTEMPTS, ancestors, read_node, with_parents};
+use super::paths::{RESERVED_ROOT, key_of_record, record_paths};
 use super::session::Session;
 use super::wire::{
-    ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TogetherOutcome, TypedRequest,
+    ANY_VERSION, Code, EnsembleLink, Failure, FailureExt as _, MultiOutcome, Request, Stat,
+    TypedRequest,
 };
 
 /// Longer than any request from before a record's expiry can be in flight.
-const AFTER: Duration = Duration::from_mins(10);
-const EACH: u64 = 16;
-const SWEPT: usize = 64;
+const EXPIRED_RETENTION: Duration = Duration::from_mins(10);
+const CREATES_PER_SWEEP: u64 = 16;
+const MAX_RECORDS_PER_SWEEP: usize = 64;
 
 pub(super) struct Records<'a> {
     pub(super) link: &'a EnsembleLink,
@@ -81,7 +82,7 @@ impl FoundRecord {
         Version::new(self.stat.written.unsigned_abs())
     }
 
-    fn ends(&self) -> Duration {
+    fn expires_at(&self) -> Duration {
         millis(self.stat.written_at) + self.keep
     }
 }
@@ -103,7 +104,7 @@ fn latest(nodes: &RecordNodes) -> Option<&FoundRecord> {
 }
 
 fn present(nodes: &RecordNodes, now: Duration) -> Option<&FoundRecord> {
-    latest(nodes).filter(|found| now < found.ends())
+    latest(nodes).filter(|found| now < found.expires_at())
 }
 
 fn parent_of(path: &str) -> &str {
@@ -125,7 +126,7 @@ fn writes(
 
 impl Records<'_> {
     pub(super) async fn read(&self, key: &Key) -> LinkResult<Reading> {
-        let (at, nodes) = self.look(&self.paths(key)).await?;
+        let (at, nodes) = self.read_with_time(&self.paths(key)).await?;
         let written = present(&nodes, at)
             .map(|found| Written { version: found.version(), value: found.value[..].into() });
         Ok(Reading { written, at: Some(at) })
@@ -134,16 +135,16 @@ impl Records<'_> {
     pub(super) async fn list(&self, prefix: &str) -> LinkResult<Vec<(Key, Duration)>> {
         let (now, mut found) = (self.now().await?, BTreeMap::new());
         for parent in 0..=u8::MAX {
-            let path = format!("{}{KEPT}/records/{parent:02x}", self.config.chroot);
-            let names = match self.link.ask(Request::children(path)).await {
-                Err(failure) if failure.is(Code::NO_NODE) => continue,
+            let path = format!("{}{RESERVED_ROOT}/records/{parent:02x}", self.config.chroot);
+            let names = match self.link.request(Request::children(path)).await {
+                Err(failure) if failure.has_code(Code::NO_NODE) => continue,
                 names => names?,
             };
             let mut keys: Vec<_> = names.iter().filter_map(|name| key_of_record(name)).collect();
             keys.retain(|key| key.as_str().starts_with(prefix) && !found.contains_key(key));
             let paths: Vec<_> = keys.iter().map(|key| self.paths(key)).collect();
             let nodes = try_join_all(paths.iter().map(|paths| self.nodes(paths))).await?;
-            let left = |nodes| Some(present(&nodes, now)?.ends().saturating_sub(now));
+            let left = |nodes| Some(present(&nodes, now)?.expires_at().saturating_sub(now));
             found.extend(
                 keys.into_iter().zip(nodes).filter_map(|(key, nodes)| Some((key, left(nodes)?))),
             );
@@ -164,11 +165,11 @@ impl Records<'_> {
         }
         let mut guards = None;
         loop {
-            let (at, nodes) = self.look(&paths).await?;
+            let (at, nodes) = self.read_with_time(&paths).await?;
             if present(&nodes, at).map(FoundRecord::version) != version {
                 return Ok(false);
             }
-            if guards.is_none() && nodes.iter().flatten().any(|found| found.ends() <= at) {
+            if guards.is_none() && nodes.iter().flatten().any(|found| found.expires_at() <= at) {
                 guards = Some(self.guards(&paths).await?);
                 continue;
             }
@@ -181,7 +182,7 @@ impl Records<'_> {
     /// Creates the record if it has no nodes.
     async fn make(&self, paths: &[String], record: &Record) -> LinkResult<bool> {
         let made = is_done(self.commit(writes(paths, repeat(None), record)).await?)?;
-        if made && random::seed().is_multiple_of(EACH) {
+        if made && random::seed().is_multiple_of(CREATES_PER_SWEEP) {
             // If the sweep fails, a later record triggers another.
             let _ = async { self.sweep(parent_of(&paths[0]), self.now().await?).await }.await;
         }
@@ -202,11 +203,11 @@ impl Records<'_> {
 
     /// The leader's time and the nodes are both up to date, because the first request is a write
     /// that a majority accepts.
-    async fn look(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
-        let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY));
+    async fn read_with_time(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
+        let ticked = self.link.request(Request::set(self.clock(), Vec::new(), ANY_VERSION));
         match futures::join!(ticked, self.nodes(paths)) {
             (Ok(stat), nodes) => Ok((millis(stat.written_at), nodes?)),
-            (Err(failure), _) if failure.is(Code::NO_NODE) => {
+            (Err(failure), _) if failure.has_code(Code::NO_NODE) => {
                 Ok((self.now().await?, self.nodes(paths).await?))
             }
             (Err(failure), _) => Err(failure),
@@ -217,7 +218,7 @@ impl Records<'_> {
     async fn now(&self) -> LinkResult<Duration> {
         let create = Request::Create { path: self.clock(), data: Vec::new() };
         is_done(self.commit(vec![create]).await?)?;
-        let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY)).await?;
+        let ticked = self.link.request(Request::set(self.clock(), Vec::new(), ANY_VERSION)).await?;
         Ok(millis(ticked.written_at))
     }
 
@@ -230,7 +231,7 @@ impl Records<'_> {
     }
 
     /// Runs the steps atomically, creating any missing parents.
-    async fn commit(&self, steps: Vec<Request>) -> LinkResult<TogetherOutcome> {
+    async fn commit(&self, steps: Vec<Request>) -> LinkResult<MultiOutcome> {
         let created = |step: &Request| match step {
             Request::Create { path, .. } => Some(path.clone()),
             _ => None,
@@ -238,10 +239,10 @@ impl Records<'_> {
         let new: Vec<Option<String>> = steps.iter().map(created).collect();
         let parents = || new.iter().flatten().flat_map(|path| self.parents(path)).collect();
         let commit = || {
-            let (asked, new) = (self.link.ask(Request::together(steps.clone())), &new);
+            let (asked, new) = (self.link.request(Request::together(steps.clone())), &new);
             async move {
                 Ok(match asked.await? {
-                    TogetherOutcome::Failed { step, code: Code::NO_NODE }
+                    MultiOutcome::Failed { step, code: Code::NO_NODE }
                         if new.get(step).is_some_and(Option::is_some) =>
                     {
                         None
@@ -266,17 +267,17 @@ impl Records<'_> {
 
     /// Deletes a few long-expired records under the parent `below`.
     async fn sweep(&self, below: &str, now: Duration) -> LinkResult<()> {
-        let mut names = self.link.ask(Request::children(below.to_owned())).await?;
+        let mut names = self.link.request(Request::children(below.to_owned())).await?;
         let start = random::below(names.len());
         names.rotate_left(start);
-        let keys = names.iter().take(SWEPT).filter_map(|name| key_of_record(name));
+        let keys = names.iter().take(MAX_RECORDS_PER_SWEEP).filter_map(|name| key_of_record(name));
         let records: Vec<Vec<String>> = keys.map(|key| self.paths(&key)).collect();
         let mut steps = self.guards(&records.concat()).await?;
         let found = join_all(records.iter().map(|paths| self.nodes(paths))).await;
         let mut deleted = Vec::new();
         for (paths, nodes) in records.into_iter().zip(found) {
             let Ok(nodes) = nodes else { continue };
-            if latest(&nodes).is_none_or(|found| now <= found.ends() + AFTER) {
+            if latest(&nodes).is_none_or(|found| now <= found.expires_at() + EXPIRED_RETENTION) {
                 continue;
             }
             // Delete both nodes together, or the older one would become the record.
@@ -292,7 +293,7 @@ impl Records<'_> {
     }
 
     fn clock(&self) -> String {
-        format!("{}{KEPT}/clock", self.config.chroot)
+        format!("{}{RESERVED_ROOT}/clock", self.config.chroot)
     }
 
     fn paths(&self, key: &Key) -> Vec<String> {
@@ -302,7 +303,7 @@ impl Records<'_> {
 
 impl Session {
     /// Writes a record, provided that this session's claim holds its key.
-    pub(super) async fn write_under(
+    pub(super) async fn write_under_hold(
         &self,
         records: &Records<'_>,
         claim: &Claim,
@@ -310,17 +311,17 @@ impl Session {
     ) -> LinkResult<bool> {
         let Some(hold) = self.hold(claim).await? else { return Ok(false) };
         let paths = records.paths(&claim.key);
-        let mut versions = vec![Some(ANY); paths.len()];
-        for _ in 0..LOOKS {
+        let mut versions = vec![Some(ANY_VERSION); paths.len()];
+        for _ in 0..MAX_WRITE_ATTEMPTS {
             let mut steps = vec![Request::Check { path: hold.clone() }];
             steps.extend(writes(&paths, versions.iter().copied(), record));
             // Guess that the next node is in the same state, which it usually is.
             let (step, version) = match records.commit(steps).await? {
-                TogetherOutcome::Done => return Ok(true),
-                TogetherOutcome::Failed { step: 0, code: Code::NO_NODE } => return Ok(false),
-                TogetherOutcome::Failed { step, code: Code::NO_NODE } => (step, None),
-                TogetherOutcome::Failed { step, code: Code::NODE_EXISTS } => (step, Some(ANY)),
-                TogetherOutcome::Failed { code, .. } => return Err(Failure::answered(code)),
+                MultiOutcome::Done => return Ok(true),
+                MultiOutcome::Failed { step: 0, code: Code::NO_NODE } => return Ok(false),
+                MultiOutcome::Failed { step, code: Code::NO_NODE } => (step, None),
+                MultiOutcome::Failed { step, code: Code::NODE_EXISTS } => (step, Some(ANY_VERSION)),
+                MultiOutcome::Failed { code, .. } => return Err(Failure::answered(code)),
             };
             for next in versions.iter_mut().skip(step.saturating_sub(1)) {
                 *next = version;
@@ -331,14 +332,14 @@ impl Session {
 }
 
 /// Any failure other than a write conflict is an error.
-fn is_done(outcome: TogetherOutcome) -> LinkResult<bool> {
+fn is_done(outcome: MultiOutcome) -> LinkResult<bool> {
     match outcome {
-        TogetherOutcome::Done => Ok(true),
-        TogetherOutcome::Failed {
+        MultiOutcome::Done => Ok(true),
+        MultiOutcome::Failed {
             code: Code::NO_NODE | Code::NODE_EXISTS | Code::BAD_VERSION,
             ..
         } => Ok(false),
-        TogetherOutcome::Failed { code, .. } => Err(Failure::answered(code)),
+        MultiOutcome::Failed { code, .. } => Err(Failure::answered(code)),
     }
 }
 

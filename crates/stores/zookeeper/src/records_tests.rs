@@ -25,7 +25,7 @@ impl Records<'_> {
     async fn put(&self, path: &str, data: Vec<u8>) {
         let create = Request::Create { path: path.to_owned(), data: data.clone() };
         if !is_done(self.commit(vec![create]).await.unwrap()).unwrap() {
-            self.link.ask(Request::set(path.to_owned(), data, ANY)).await.unwrap();
+            self.link.request(Request::set(path.to_owned(), data, ANY_VERSION)).await.unwrap();
         }
     }
 
@@ -85,10 +85,10 @@ async fn both_releases_and_this_version_read_each_others_records() {
         for (at, path) in paths.iter().enumerate() {
             records.put(path, write(&record("old", LONG))).await;
             if existing >> at & 1 == 0 {
-                session.link.ask(Request::delete(path.clone(), ANY)).await.unwrap();
+                session.link.request(Request::delete(path.clone(), ANY_VERSION)).await.unwrap();
             }
         }
-        assert!(session.write_under(&records, &hold, &record("held", LONG)).await.unwrap());
+        assert!(session.write_under_hold(&records, &hold, &record("held", LONG)).await.unwrap());
         assert_eq!(records.values(&hold.key).await, both("held"));
     }
 }
@@ -114,10 +114,10 @@ async fn an_expired_record_is_swept_with_its_older_node() {
         };
         forget().await;
         assert!(records.replace(&key, None, &record("new", LONG)).await.unwrap());
-        assert_eq!(sweep(AFTER * 2).await, 2, "it has not expired");
+        assert_eq!(sweep(EXPIRED_RETENTION * 2).await, 2, "it has not expired");
         forget().await;
         assert_eq!(sweep(Duration::ZERO).await, 2, "a request may be on its way");
-        assert_eq!(sweep(AFTER * 2).await, 0);
+        assert_eq!(sweep(EXPIRED_RETENTION * 2).await, 0);
     }
 }
 
@@ -132,8 +132,8 @@ async fn a_new_record_is_not_replaced_by_a_reader_of_the_old_one() {
     let paths = records.paths(&key);
     assert!(records.replace(&key, None, &record("old", BRIEF)).await.unwrap());
     let guards = records.guards(&paths).await.unwrap();
-    let (now, old) = records.look(&paths).await.unwrap();
-    records.sweep(parent_of(&paths[0]), now + AFTER * 2).await.unwrap();
+    let (now, old) = records.read_with_time(&paths).await.unwrap();
+    records.sweep(parent_of(&paths[0]), now + EXPIRED_RETENTION * 2).await.unwrap();
     assert!(records.replace(&key, None, &record("new", LONG)).await.unwrap());
 
     let late = [guards, writes(&paths, repeat(Some(0)), &record("late", LONG))].concat();
@@ -181,12 +181,16 @@ async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
     let path = enters(&session, &hold).await;
     let shown = async |label: Option<&str>| {
         if let Some(label) = label {
-            session.link.ask(Request::set(path.clone(), label.into(), ANY)).await.unwrap();
+            session
+                .link
+                .request(Request::set(path.clone(), label.into(), ANY_VERSION))
+                .await
+                .unwrap();
         }
         let holder = store.inspect(&hold.key).await.unwrap().holders.remove(0);
         holder.fences().map(Fence::get).collect::<Vec<_>>()
     };
-    let commit = session.link.ask(Request::exists(path.clone())).await.unwrap().created;
+    let commit = session.link.request(Request::exists(path.clone())).await.unwrap().created;
     let (plain, today) = (commit.unsigned_abs(), commit.unsigned_abs() * 256);
     assert_eq!(shown(None).await, [today]);
     assert!(shown(Some("leasehold=3&units=1")).await.is_empty());
@@ -198,7 +202,7 @@ async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
         let change = format!(r#"{{"term":{term},"owner":"","note":""}}"#);
         let history = format!(r#"{{"leasehold":"election/1","last":1,"changes":[{change}]}}"#);
         let records = store.records(&session.link);
-        assert!(session.write_under(&records, &hold, &record(&history, LONG)).await.unwrap());
+        assert!(session.write_under_hold(&records, &hold, &record(&history, LONG)).await.unwrap());
         let leader = client.election("k").unwrap().leader().await.unwrap().unwrap();
         assert_eq!(leader.term, Some(Fence::new(term)));
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use leasehold_core::{Claim, ClaimId, Moment, Note, Renewed, SessionId};
 use leasehold_store::clock;
 
-use super::claims::{ClaimSeat, SessionClaims};
+use super::claims::{NodeState, SessionClaims};
 use super::config::Config;
 use super::names::Contender;
 use super::nodes::{LinkResult, UsedParents, name_of};
@@ -26,7 +26,7 @@ pub(super) struct Session {
     pub(super) claims: Arc<SessionClaims>,
     pub(super) parents: Arc<UsedParents>,
     /// How long a member may take to report its active sessions to the leader.
-    pub(super) relay: Duration,
+    pub(super) relay_delay: Duration,
 }
 
 /// Another process can resume the session with this id.
@@ -58,7 +58,7 @@ impl Session {
     /// the session runs down. A renewal therefore has three steps:
     ///
     /// 1. The member receives our `Touch`, no earlier than `began`.
-    /// 2. The member reports it to the leader, within `relay`.
+    /// 2. The member reports it to the leader, within `relay_delay`.
     /// 3. A majority accepts our write, which deletes a version that no node has. The write fails,
     ///    but even a failed write needs a majority before its response. The member was therefore
     ///    still connected to the leader after step 2, and that leader had not been replaced. A new
@@ -69,11 +69,11 @@ impl Session {
     pub(super) async fn renew(&self, began: Moment, roll: &[Claim]) -> LinkResult<Renewed> {
         self.link.touch().await?;
         if self.link.connected() < began {
-            clock::sleep_until(clock::now() + self.relay).await;
+            clock::sleep_until(clock::now() + self.relay_delay).await;
         }
         let path = format!("{}/leasehold-beat", self.config.chroot);
-        let beat = self.link.ask(Request::delete(path, NO_VERSION));
-        let nodes = self.link.ask(Request::ephemerals());
+        let beat = self.link.request(Request::delete(path, NO_VERSION));
+        let nodes = self.link.request(Request::ephemerals());
         match beat.await {
             // The write is expected to fail with one of these.
             Ok(())
@@ -87,7 +87,7 @@ impl Session {
         let claims = |path: &String| Contender::parse(name_of(path))?.claim;
         let present: HashSet<ClaimId> = nodes.iter().filter_map(claims).collect();
         for path in &nodes {
-            if claims(path).is_some_and(|claim| self.came_back(claim, roll)) {
+            if claims(path).is_some_and(|claim| self.is_resurrected(claim, roll)) {
                 // Do not wait, because thousands of requests may be ahead and the holds depend on
                 // this renewal. If the deletion fails, the next renewal retries it.
                 self.link.delete(path.clone());
@@ -108,17 +108,17 @@ impl Session {
     ///
     /// A claim whose release is in progress does not qualify, since its caller retries a failed
     /// release. If the renewal deleted the node, the release would report the hold as lost.
-    fn came_back(&self, claim: ClaimId, roll: &[Claim]) -> bool {
+    fn is_resurrected(&self, claim: ClaimId, roll: &[Claim]) -> bool {
         !self.detached
-            && !self.claims.is_seated(claim)
+            && !self.claims.may_have_node(claim)
             && roll.iter().all(|rolled| rolled.id != claim)
     }
 
     /// Restores the watches that were lost with a broken connection.
     fn watch_holds(&self, roll: &[Claim]) {
         for claim in roll {
-            if let Some(ClaimSeat::Known { node, .. }) = self.claims.seat(claim.id)
-                && self.claims.watch_unheard(&node.path, claim.id)
+            if let Some(NodeState::Known { node, .. }) = self.claims.node_state(claim.id)
+                && self.claims.assume_watched(&node.path, claim.id)
             {
                 self.link.watch(node.path);
             }
@@ -126,7 +126,7 @@ impl Session {
     }
 
     pub(super) async fn close(&self) -> LinkResult<()> {
-        match self.link.ask(Request::close()).await {
+        match self.link.request(Request::close()).await {
             Ok(()) | Err(Failure { sign: Sign::Ended, .. }) => Ok(()),
             Err(failure) => Err(failure),
         }

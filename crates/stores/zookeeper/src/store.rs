@@ -16,7 +16,7 @@ use leasehold_store::store::{Guarantees, Store};
 use super::enter::Entered;
 use super::nodes::LinkResult;
 use super::wire::{EnsembleLink, Failure, Sign};
-use super::{GUARANTEES, TICKS_MIN, USUAL_TICK, ZooKeeper, browse};
+use super::{DEFAULT_TICK, GUARANTEES, MIN_TTL_TICKS, ZooKeeper, browse};
 
 impl ZooKeeper {
     fn failed_on(&self, attempt: &'static str, key: &Key) -> impl FnOnce(Failure) -> Error {
@@ -24,10 +24,10 @@ impl ZooKeeper {
     }
 }
 
-fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
-    match answer {
+fn unless_ended<T>(response: LinkResult<T>, otherwise: T) -> LinkResult<T> {
+    match response {
         Err(Failure { sign: Sign::Ended, .. }) => Ok(otherwise),
-        answer => answer,
+        response => response,
     }
 }
 
@@ -41,8 +41,8 @@ impl Store for ZooKeeper {
     fn guarantees(&self) -> Guarantees {
         // Sessions expire on tick boundaries.
         let mut guarantees = GUARANTEES;
-        guarantees.lapse_delay = self.known_tick().unwrap_or(USUAL_TICK);
-        let in_ticks = self.known_tick().unwrap_or_default() * TICKS_MIN;
+        guarantees.lapse_delay = self.known_tick().unwrap_or(DEFAULT_TICK);
+        let in_ticks = self.known_tick().unwrap_or_default() * MIN_TTL_TICKS;
         guarantees.min_ttl = guarantees.min_ttl.max(in_ticks);
         guarantees
     }
@@ -54,7 +54,7 @@ impl Store for ZooKeeper {
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         // If another process opened the session, resuming it is part of the renewal.
         let began = clock::now();
-        let _hurry = self.shared.preferred.for_a_hold();
+        let _hurry = self.shared.preferred.shorten_backoff();
         let renewed = async { self.session(session).await?.renew(began, roll).await }.await;
         let renewed = unless_ended(renewed, Renewed::Ended);
         if matches!(renewed, Ok(Renewed::Ended)) {
@@ -98,10 +98,13 @@ impl Store for ZooKeeper {
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
         let _leaving = self.mailbox().leaving(claim.id);
-        let _hurry = self.shared.preferred.for_a_hold();
+        let _hurry = self.shared.preferred.shorten_backoff();
         let left = async { self.session(session).await?.leave(claim).await }.await;
         // Servers allow few connections per address. The next request resumes the session.
-        if self.carried(session).is_some_and(|carried| carried.claims.is_idle_guest()) {
+        if self
+            .cached_session(session)
+            .is_some_and(|cached_session| cached_session.claims.is_resumed_and_empty())
+        {
             self.forget(session);
         }
         unless_ended(left, Left::Gone).map_err(self.failed_on("release", &claim.key))
@@ -124,7 +127,7 @@ impl Store for ZooKeeper {
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        let reading = self.visit(async |link| self.records(link).read(key).await).await;
+        let reading = self.with_any_link(async |link| self.records(link).read(key).await).await;
         reading.map_err(self.failed_on("read the record of", key))
     }
 
@@ -134,13 +137,13 @@ impl Store for ZooKeeper {
                 let replacing = async |link: &EnsembleLink| {
                     self.records(link).replace(key, version, record).await
                 };
-                self.visit(replacing).await
+                self.with_any_link(replacing).await
             }
             Provided::Held(session, claim) if claim.key == *key => {
                 let writing = async {
                     let session = self.session(session).await?;
                     let records = self.records(&session.link);
-                    session.write_under(&records, claim, record).await
+                    session.write_under_hold(&records, claim, record).await
                 };
                 unless_ended(writing.await, false)
             }
@@ -150,40 +153,39 @@ impl Store for ZooKeeper {
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        let listed = self.visit(async |link| self.records(link).list(prefix).await).await;
+        let listed = self.with_any_link(async |link| self.records(link).list(prefix).await).await;
         listed.map_err(|failure| failure.into_error("list the records").at(self))
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         let revoking =
             async |link: &EnsembleLink| browse::revoke(link, self.config(), key, *claim).await;
-        self.visit(revoking).await.map_err(self.failed_on("break the lock on", key))
+        self.with_any_link(revoking).await.map_err(self.failed_on("break the lock on", key))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
-        let looking =
-            async |link: &EnsembleLink| browse::head(link, self.config(), key, most).await;
-        self.visit(looking).await.map_err(self.failed_on("inspect", key))
+    async fn head(&self, key: &Key, max: usize) -> Result<LineHead> {
+        let looking = async |link: &EnsembleLink| browse::head(link, self.config(), key, max).await;
+        self.with_any_link(looking).await.map_err(self.failed_on("inspect", key))
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let looking =
             async |link: &EnsembleLink| browse::is_awaited(link, self.config(), key).await;
-        self.visit(looking).await.map_err(self.failed_on("inspect", key))
+        self.with_any_link(looking).await.map_err(self.failed_on("inspect", key))
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.visit(async |link| browse::keys(link, self.config(), prefix, 1).await)
+        self.with_any_link(async |link| browse::keys(link, self.config(), prefix, 1).await)
             .await
             .map_err(|failure| failure.into_error("list the keys").at(self))
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
-        self.visit(async |link| browse::keys(link, self.config(), prefix, 2).await)
+        self.with_any_link(async |link| browse::keys(link, self.config(), prefix, 2).await)
             .await
             .map_err(|failure| failure.into_error("list the keys").at(self))
     }

@@ -10,26 +10,26 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::oneshot;
 
 use super::failure::{Failure, FailureExt as _};
-use super::message::{Answer, Request};
+use super::message::{Request, Response};
 
 /// Fits the names of a million nodes.
-const ANSWER_MAX: usize = 256 << 20;
+const MAX_RESPONSE_SIZE: usize = 256 << 20;
 
 /// A short response is about 100 bytes.
-const READ: usize = 4096;
+const READ_BUFFER_SIZE: usize = 4096;
 
 /// The server handles requests in order, so a renewal waits for all that are in flight.
-const AT_ONCE: usize = 512;
+const MAX_IN_FLIGHT: usize = 512;
 
 /// Where to send a response, or `None` if no caller is waiting.
-pub(super) type ReplyTo = Option<oneshot::Sender<Result<Answer, Failure>>>;
+pub(super) type ReplyTo = Option<oneshot::Sender<Result<Response, Failure>>>;
 
 pub(super) struct Outgoing {
     pub(super) request: Request,
     pub(super) reply: ReplyTo,
 }
 
-pub(super) fn tell(reply: ReplyTo, outcome: Result<Answer, Failure>) {
+pub(super) fn send_reply(reply: ReplyTo, outcome: Result<Response, Failure>) {
     if let Some(reply) = reply {
         let _ = reply.send(outcome);
     }
@@ -67,26 +67,27 @@ impl LinkConnection {
     pub(super) fn new(stream: Box<dyn Stream>, private: bool) -> Self {
         let (reader, writer) = tokio::io::split(stream);
         Self {
-            input: LinkInput { reader, bytes: Vec::with_capacity(READ) },
+            input: LinkInput { reader, bytes: Vec::with_capacity(READ_BUFFER_SIZE) },
             output: LinkOutput { writer, bytes: VecDeque::new(), flushed: true },
             sent: VecDeque::new(),
             private,
         }
     }
 
-    pub(super) fn overdue_at(&self, patience: Duration) -> Option<Moment> {
-        self.sent.front().map(|sent| sent.at + patience)
+    pub(super) fn overdue_at(&self, member_timeout: Duration) -> Option<Moment> {
+        self.sent.front().map(|sent| sent.at + member_timeout)
     }
 
-    pub(super) fn is_overdue(&self, patience: Duration) -> bool {
-        self.overdue_at(patience).is_some_and(|overdue| overdue <= clock::now())
+    pub(super) fn is_overdue(&self, member_timeout: Duration) -> bool {
+        self.overdue_at(member_timeout).is_some_and(|overdue| overdue <= clock::now())
     }
 
     /// If there is a backlog, a renewal skips ahead, because it would be too late behind thousands
     /// of claims. A renewal's own requests stay in order, because its node listing must follow its
     /// write.
-    pub(super) fn line_up(&self, outgoing: Outgoing, unsent: &mut VecDeque<Outgoing>) {
-        let overtakes = self.sent.len() + unsent.len() >= AT_ONCE && outgoing.request.renews();
+    pub(super) fn enqueue(&self, outgoing: Outgoing, unsent: &mut VecDeque<Outgoing>) {
+        let overtakes =
+            self.sent.len() + unsent.len() >= MAX_IN_FLIGHT && outgoing.request.renews();
         let at = if overtakes {
             unsent.iter().rposition(|other| other.request.renews()).map_or(0, |last| last + 1)
         } else {
@@ -96,7 +97,7 @@ impl LinkConnection {
     }
 
     pub(super) fn send(&mut self, unsent: &mut VecDeque<Outgoing>, next_xid: &mut i32) {
-        while self.sent.len() < AT_ONCE
+        while self.sent.len() < MAX_IN_FLIGHT
             && let Some(outgoing) = unsent.pop_front()
         {
             self.put(outgoing, next_xid);
@@ -142,7 +143,7 @@ pub(super) fn frame(input: &[u8]) -> Result<Option<&[u8]>, Failure> {
         return Ok(None);
     };
     let length = u32::from_be_bytes(*length) as usize;
-    if length > ANSWER_MAX {
+    if length > MAX_RESPONSE_SIZE {
         return Err(Failure::foreign());
     }
     Ok(rest.get(..length))
@@ -173,28 +174,28 @@ mod tests {
     fn a_renewal_overtakes_the_claims_that_are_not_sent() {
         let mut connection = connection();
         let (mut unsent, mut next_xid) = (VecDeque::new(), 1);
-        let claims = (0..2 * AT_ONCE).map(|_| read("/k"));
+        let claims = (0..2 * MAX_IN_FLIGHT).map(|_| read("/k"));
         for request in claims.chain(renewal()).chain([read("/last")]) {
-            connection.line_up(Outgoing { request, reply: None }, &mut unsent);
+            connection.enqueue(Outgoing { request, reply: None }, &mut unsent);
         }
         connection.send(&mut unsent, &mut next_xid);
-        assert_eq!(connection.sent.len(), AT_ONCE);
+        assert_eq!(connection.sent.len(), MAX_IN_FLIGHT);
         let sent = connection.sent.iter().take(renewal().len()).map(|sent| &sent.request);
         assert!(sent.eq(&renewal()), "the renewal is the first");
         assert_eq!(unsent.back().map(|last| &last.request), Some(&read("/last")));
         connection.sent.clear();
         connection.send(&mut unsent, &mut next_xid);
-        assert_eq!(connection.sent.len(), AT_ONCE, "after the answers, others are sent");
+        assert_eq!(connection.sent.len(), MAX_IN_FLIGHT, "after the answers, others are sent");
     }
 
     /// The node listing must not overtake the write, even if only the write fits under the limit.
     #[test]
     fn a_renewal_does_not_overtake_itself() {
         let connection = connection();
-        for claims in AT_ONCE - renewal().len()..=AT_ONCE {
+        for claims in MAX_IN_FLIGHT - renewal().len()..=MAX_IN_FLIGHT {
             let mut unsent = VecDeque::new();
             for request in (0..claims).map(|_| read("/k")).chain(renewal()) {
-                connection.line_up(Outgoing { request, reply: None }, &mut unsent);
+                connection.enqueue(Outgoing { request, reply: None }, &mut unsent);
             }
             let renewing = unsent.iter().map(|unsent| &unsent.request).filter(|it| it.renews());
             assert!(renewing.eq(&renewal()), "behind {claims} claims");
@@ -204,10 +205,10 @@ mod tests {
     /// One system call should read many responses, not just one or two.
     #[tokio::test]
     async fn many_answers_are_read_at_once() {
-        let (stream, mut server) = tokio::io::duplex(READ);
+        let (stream, mut server) = tokio::io::duplex(READ_BUFFER_SIZE);
         let mut connection = LinkConnection::new(Box::new(stream), false);
-        server.write_all(&[0; READ]).await.unwrap();
+        server.write_all(&[0; READ_BUFFER_SIZE]).await.unwrap();
         connection.input.read().await.unwrap();
-        assert_eq!(connection.input.bytes.len(), READ);
+        assert_eq!(connection.input.bytes.len(), READ_BUFFER_SIZE);
     }
 }

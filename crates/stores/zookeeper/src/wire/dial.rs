@@ -14,9 +14,9 @@ use super::message::{self, Credentials};
 use crate::config::Config;
 
 /// ZooKeeper's handshake response is about 40 bytes.
-const HANDSHAKE_MAX: u32 = 1024;
+const MAX_HANDSHAKE_SIZE: u32 = 1024;
 
-const WORD_MAX: u64 = 64 * 1024;
+const MAX_COMMAND_RESPONSE_SIZE: u64 = 64 * 1024;
 
 #[derive(Debug, Clone)]
 pub(super) struct Hello {
@@ -51,7 +51,7 @@ async fn handshake(
     // On a busy machine, the server may close the connection before `connect` returns. An
     // interrupted TLS handshake has a different likely cause, which its failure names.
     let mut stream = dialled.map_err(|failure| match config.tls {
-        None => hung_up(failure.into()),
+        None => with_connection_limit_hint(failure.into()),
         Some(_) => failure.into(),
     })?;
     let mut frames =
@@ -60,30 +60,30 @@ async fn handshake(
         frames.extend(message::auth_frame(secret.as_bytes()));
     }
     let sent = clock::now();
-    stream.write_all(&frames).await.map_err(cut).map_err(hung_up)?;
-    let length = stream.read_u32().await.map_err(cut).map_err(hung_up)?;
-    if length > HANDSHAKE_MAX {
+    stream.write_all(&frames).await.map_err(cut).map_err(with_connection_limit_hint)?;
+    let length = stream.read_u32().await.map_err(cut).map_err(with_connection_limit_hint)?;
+    if length > MAX_HANDSHAKE_SIZE {
         return Err(Failure::foreign());
     }
-    let mut answer = vec![0; length as usize];
-    stream.read_exact(&mut answer).await.map_err(cut)?;
-    match message::connected(&answer).map_err(|_| Failure::foreign())? {
+    let mut response = vec![0; length as usize];
+    stream.read_exact(&mut response).await.map_err(cut)?;
+    match message::connected(&response).map_err(|_| Failure::foreign())? {
         Some((session, timeout_ms)) => Ok(Connected { stream, session, timeout_ms, sent }),
         None => Err(Failure::ended()),
     }
 }
 
 /// Four-letter commands bypass the normal protocol.
-pub(in super::super) async fn say(
+pub(in super::super) async fn four_letter_command(
     config: &Config,
     member: &Member,
     word: &str,
 ) -> Result<String, Failure> {
     let mut stream = dial::dial(&member.host, member.port, config.tls.as_ref()).await?;
     stream.write_all(word.as_bytes()).await.map_err(cut)?;
-    let mut answer = Vec::new();
-    stream.take(WORD_MAX).read_to_end(&mut answer).await.map_err(cut)?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    let mut response = Vec::new();
+    stream.take(MAX_COMMAND_RESPONSE_SIZE).read_to_end(&mut response).await.map_err(cut)?;
+    Ok(String::from_utf8_lossy(&response).into_owned())
 }
 
 fn cut(error: io::Error) -> Failure {
@@ -91,7 +91,7 @@ fn cut(error: io::Error) -> Failure {
 }
 
 /// A server silently closes a new connection if the address has too many.
-fn hung_up(failure: Failure) -> Failure {
+fn with_connection_limit_hint(failure: Failure) -> Failure {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
     let error = failure.source.as_deref().and_then(|source| source.downcast_ref::<io::Error>());
     let closed = matches!(

@@ -43,7 +43,7 @@ pub(crate) impl Failure {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown().with(Sign::Cut)
     }
 
-    fn strange_answer() -> Self {
+    fn unexpected_response() -> Self {
         let detail = "the server's response does not match the request";
         Self::new(ErrorKind::Corrupt, detail).outcome_unknown().with(Sign::Cut)
     }
@@ -59,11 +59,11 @@ pub(crate) impl Failure {
     }
 
     /// Whether trying another member may help.
-    fn is_passing(&self) -> bool {
+    fn is_retryable(&self) -> bool {
         self.kind == ErrorKind::Unavailable && matches!(self.sign, Sign::Unsent | Sign::Cut)
     }
 
-    fn is(&self, code: Code) -> bool {
+    fn has_code(&self, code: Code) -> bool {
         self.sign == Sign::Answered(code)
     }
 }

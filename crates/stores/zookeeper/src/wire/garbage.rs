@@ -30,7 +30,7 @@ proptest! {
             Request::Sync { path },
             Request::Together(both),
         ] {
-            let _ = request.answer(&bytes);
+            let _ = request.decode_response(&bytes);
         }
     }
 }

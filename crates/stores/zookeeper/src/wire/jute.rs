@@ -1,7 +1,7 @@
 //! Jute, ZooKeeper's serialization format: big-endian numbers and length-prefixed byte strings.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Garbled;
+pub(super) struct Malformed;
 
 #[derive(Debug)]
 pub(super) struct FrameWriter(Vec<u8>);
@@ -54,41 +54,41 @@ impl<'a> FrameReader<'a> {
         Self(body)
     }
 
-    fn take(&mut self, count: usize) -> Result<&'a [u8], Garbled> {
-        let (taken, rest) = self.0.split_at_checked(count).ok_or(Garbled)?;
+    fn take(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
+        let (taken, rest) = self.0.split_at_checked(count).ok_or(Malformed)?;
         self.0 = rest;
         Ok(taken)
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N], Garbled> {
-        self.take(N)?.try_into().map_err(|_| Garbled)
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], Malformed> {
+        self.take(N)?.try_into().map_err(|_| Malformed)
     }
 
-    pub(super) fn int(&mut self) -> Result<i32, Garbled> {
+    pub(super) fn int(&mut self) -> Result<i32, Malformed> {
         self.array().map(i32::from_be_bytes)
     }
 
-    pub(super) fn bool(&mut self) -> Result<bool, Garbled> {
+    pub(super) fn bool(&mut self) -> Result<bool, Malformed> {
         self.array().map(|[byte]| byte != 0)
     }
 
-    pub(super) fn long(&mut self) -> Result<i64, Garbled> {
+    pub(super) fn long(&mut self) -> Result<i64, Malformed> {
         self.array().map(i64::from_be_bytes)
     }
 
     /// Reads a byte string. Null, which has length -1, is treated as empty.
-    pub(super) fn bytes(&mut self) -> Result<&'a [u8], Garbled> {
+    pub(super) fn bytes(&mut self) -> Result<&'a [u8], Malformed> {
         match usize::try_from(self.int()?) {
             Ok(length) => self.take(length),
             Err(_) => Ok(&[]),
         }
     }
 
-    pub(super) fn text(&mut self) -> Result<&'a str, Garbled> {
-        std::str::from_utf8(self.bytes()?).map_err(|_| Garbled)
+    pub(super) fn text(&mut self) -> Result<&'a str, Malformed> {
+        std::str::from_utf8(self.bytes()?).map_err(|_| Malformed)
     }
 
-    pub(super) fn texts(&mut self) -> Result<Vec<String>, Garbled> {
+    pub(super) fn texts(&mut self) -> Result<Vec<String>, Malformed> {
         let count = usize::try_from(self.int()?).unwrap_or(0);
         // Each string takes at least four bytes, which bounds the allocation if the count is wrong.
         let mut texts = Vec::with_capacity(count.min(self.0.len() / 4));
@@ -118,15 +118,15 @@ mod tests {
         assert_eq!(reader.take(1), Ok(&[1][..]));
         assert_eq!(reader.text(), Ok("鍵"));
         assert_eq!(reader.bytes(), Ok(&[0, 255][..]));
-        assert_eq!(reader.int(), Err(Garbled));
+        assert_eq!(reader.int(), Err(Malformed));
     }
 
     #[test]
     fn garbage_is_refused_and_costs_no_memory() {
         let huge = i32::MAX.to_be_bytes();
-        assert_eq!(FrameReader::new(&huge).bytes(), Err(Garbled));
-        assert_eq!(FrameReader::new(&huge).texts(), Err(Garbled));
-        assert_eq!(FrameReader::new(&[0, 0, 0, 1, 255]).text(), Err(Garbled));
+        assert_eq!(FrameReader::new(&huge).bytes(), Err(Malformed));
+        assert_eq!(FrameReader::new(&huge).texts(), Err(Malformed));
+        assert_eq!(FrameReader::new(&[0, 0, 0, 1, 255]).text(), Err(Malformed));
         assert_eq!(FrameReader::new(&(-1_i32).to_be_bytes()).bytes(), Ok(&[][..]));
     }
 }

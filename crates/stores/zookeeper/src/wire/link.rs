@@ -17,11 +17,11 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::connection::{LinkConnection, LinkInput, Outgoing, SentRequest, frame, tell};
+use super::connection::{LinkConnection, LinkInput, Outgoing, SentRequest, frame, send_reply};
 use super::dial::{Connected, Hello};
 use super::failure::{Failure, FailureExt as _, Sign};
 use super::members::{MemberDialer, Preferred};
-use super::message::{self, Answer, Code, Credentials, Frame, Request};
+use super::message::{self, Code, Credentials, Frame, Request, Response};
 use super::typed::TypedRequest;
 use crate::config::Config;
 
@@ -29,22 +29,22 @@ use crate::config::Config;
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
 /// No lease is at stake yet during the first connection.
-const OPENING: Duration = Duration::from_secs(3);
+const MIN_OPEN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Most holds are released within this time. They skip the watch, which would add a tenth to the
 /// cost of acquiring and releasing.
-const BRIEF: Duration = Duration::from_millis(50);
+const WATCH_DELAY: Duration = Duration::from_millis(50);
 
 /// How long a waiter waits after another process took over its session.
-const TAKEN: Duration = Duration::from_secs(1);
+const TAKEOVER_RECHECK_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy)]
-pub(in super::super) struct LinkTimes {
+pub(in super::super) struct LinkOptions {
     /// The session timeout to request. After this long without a response, the link only reconnects
     /// on demand.
     pub(in super::super) timeout: Duration,
     /// How long a member may take to respond to a request or a new connection.
-    pub(in super::super) patience: Duration,
+    pub(in super::super) member_timeout: Duration,
     /// Whether another process may take over the session. If so, the link only reconnects on
     /// demand, because connecting extends the session and takes it from that process.
     pub(in super::super) detached: bool,
@@ -61,11 +61,11 @@ pub(in super::super) enum LinkEvent {
     /// The server rejected the watch, so the node's deletion will not be reported.
     Unwatched(String),
     /// The connection broke, and all watches are lost.
-    Broken,
+    Disconnected,
     /// The connection broke a while ago, and no request has needed one since.
     Idle,
     /// The link has reconnected.
-    Mended,
+    Reconnected,
     /// The session has expired or was closed.
     Ended,
 }
@@ -107,20 +107,26 @@ pub(in super::super) async fn open(
     config: Arc<Config>,
     preferred: Arc<Preferred>,
     resumed: Option<Credentials>,
-    pace: LinkTimes,
+    link_options: LinkOptions,
     listener: LinkListener,
 ) -> Result<Opened, Failure> {
     config.login.ready().await?;
-    let timeout_ms = i32::try_from(pace.timeout.as_millis()).unwrap_or(i32::MAX);
+    let timeout_ms = i32::try_from(link_options.timeout.as_millis()).unwrap_or(i32::MAX);
     let hello = Hello { resumed, timeout_ms, last_zxid: 0 };
-    let mut dialer = MemberDialer { config, preferred, at: 0, hello, patience: pace.patience };
+    let mut dialer = MemberDialer {
+        config,
+        preferred,
+        at: 0,
+        hello,
+        member_timeout: link_options.member_timeout,
+    };
     let connected = if dialer.hello.resumed.is_some() {
         dialer.round().await?
     } else {
-        dialer.patience = pace.patience.max(OPENING);
+        dialer.member_timeout = link_options.member_timeout.max(MIN_OPEN_TIMEOUT);
         dialer.race().await?
     };
-    dialer.patience = pace.patience;
+    dialer.member_timeout = link_options.member_timeout;
     let timeout = Duration::from_millis(u64::from(connected.timeout_ms.unsigned_abs()));
     let credentials = connected.session.clone();
     dialer.hello.resumed = Some(credentials.clone());
@@ -133,8 +139,8 @@ pub(in super::super) async fn open(
         requests,
         unsent: VecDeque::new(),
         listener,
-        pace: LinkTimes { timeout, ..pace },
-        heard: clock::now(),
+        link_options: LinkOptions { timeout, ..link_options },
+        last_response_at: clock::now(),
         next_xid: 1,
         backoff: random::backoff(BACKOFF),
         shared: Arc::clone(&shared),
@@ -151,18 +157,18 @@ impl EnsembleLink {
     /// Requests are pipelined and executed in call order, except that a renewal may overtake a
     /// backlog. A request is only held back if hundreds are in flight, and is skipped if its future
     /// is dropped before it is sent.
-    pub(in super::super) fn ask<A>(
+    pub(in super::super) fn request<A>(
         &self,
         request: TypedRequest<A>,
     ) -> impl Future<Output = Result<A, Failure>> + Send + use<A> {
         let (request, read) = request.split();
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let shared = Arc::clone(&self.shared);
         // If the task is gone, the reply channel closes and the future fails.
         let _ = self.outgoing.send(Outgoing { request, reply: Some(reply) });
         async move {
-            match answer.await {
-                Ok(answer) => answer.and_then(read),
+            match response.await {
+                Ok(response) => response.and_then(read),
                 Err(_) if shared.ended.load(Ordering::Acquire) => Err(Failure::ended()),
                 // The link's runtime has shut down. The request may have been sent.
                 Err(_) => Err(Failure::cut()),
@@ -172,7 +178,7 @@ impl EnsembleLink {
 
     /// Sends the cheapest request, to show the member that the session is active.
     pub(in super::super) async fn touch(&self) -> Result<(), Failure> {
-        heard(self.ask(Request::touch()).await)
+        confirms_receipt(self.request(Request::touch()).await)
     }
 
     /// Watches a node until [`LinkEvent::Deleted`], which is reported even if it is already gone.
@@ -184,7 +190,7 @@ impl EnsembleLink {
 
     /// Does not wait for the response, which may be behind thousands of others.
     pub(in super::super) fn delete(&self, path: String) {
-        let request = Request::Delete { path, version: message::ANY };
+        let request = Request::Delete { path, version: message::ANY_VERSION };
         let _ = self.outgoing.send(Outgoing { request, reply: None });
     }
 
@@ -196,7 +202,7 @@ impl EnsembleLink {
     ) {
         let outgoing = self.outgoing.clone();
         self.runtime.spawn(async move {
-            tokio::time::sleep(BRIEF).await;
+            tokio::time::sleep(WATCH_DELAY).await;
             if wanted(&path) {
                 let request = Request::Data { path, watch: true };
                 let _ = outgoing.send(Outgoing { request, reply: None });
@@ -223,8 +229,8 @@ struct LinkTask {
     requests: UnboundedReceiver<Outgoing>,
     unsent: VecDeque<Outgoing>,
     listener: LinkListener,
-    pace: LinkTimes,
-    heard: Moment,
+    link_options: LinkOptions,
+    last_response_at: Moment,
     next_xid: i32,
     backoff: Backoff,
     shared: Arc<LinkState>,
@@ -236,9 +242,9 @@ impl LinkTask {
         loop {
             let private = self.dialer.config.login.has_password();
             let mut connection = LinkConnection::new(connected.stream, private);
-            let connected_at = self.heard;
+            let connected_at = self.last_response_at;
             let failure = self.serve(&mut connection).await;
-            let silent = connection.is_overdue(self.pace.patience);
+            let silent = connection.is_overdue(self.link_options.member_timeout);
             tracing::debug!(?failure, "the connection to ZooKeeper was closed");
             let outcome = match failure.sign {
                 Sign::Ended | Sign::Answered(_) => failure.clone(),
@@ -246,11 +252,11 @@ impl LinkTask {
                 Sign::Cut | Sign::Unsent => Failure::cut(),
             };
             for sent in connection.sent.drain(..) {
-                tell(sent.reply, Err(outcome.clone()));
+                send_reply(sent.reply, Err(outcome.clone()));
             }
             // Try this member first if it was responding until the connection broke. Try it last if
             // it timed out or never responded.
-            if silent || self.heard <= connected_at {
+            if silent || self.last_response_at <= connected_at {
                 self.dialer.prefer(self.dialer.at + 1);
             } else {
                 self.dialer.prefer(self.dialer.at);
@@ -259,27 +265,29 @@ impl LinkTask {
                 return self.end().await;
             }
             self.shared.broken.store(true, Ordering::Release);
-            (self.listener)(LinkEvent::Broken);
-            if matches!(failure.sign, Sign::Answered(_)) || !silent && self.heard <= connected_at {
+            (self.listener)(LinkEvent::Disconnected);
+            if matches!(failure.sign, Sign::Answered(_))
+                || !silent && self.last_response_at <= connected_at
+            {
                 // The server rejected the login or closed the connection without responding, and
                 // would do so again immediately.
                 tokio::time::sleep(self.backoff.next_wait()).await;
             }
             let Some(again) = self.reconnect().await else { return self.end().await };
             connected = again;
-            self.heard = clock::now();
+            self.last_response_at = clock::now();
             self.shared.connected.store(connected.sent.as_nanos(), Ordering::Release);
             self.shared.broken.store(false, Ordering::Release);
-            (self.listener)(LinkEvent::Mended);
+            (self.listener)(LinkEvent::Reconnected);
         }
     }
 
     async fn serve(&mut self, connection: &mut LinkConnection) -> Failure {
         loop {
             connection.send(&mut self.unsent, &mut self.next_xid);
-            let patience = connection.overdue_at(self.pace.patience);
+            let deadline = connection.overdue_at(self.link_options.member_timeout);
             let silence = async {
-                match patience {
+                match deadline {
                     // This clock includes time spent suspended. The branches are polled in order,
                     // so after a resume, a waiting response is read first.
                     Some(until) => clock::sleep_until(until).await,
@@ -289,14 +297,14 @@ impl LinkTask {
             tokio::select! {
                 biased;
                 read = connection.input.read() => {
-                    if let Err(failure) = read.and_then(|()| self.take(connection)) {
+                    if let Err(failure) = read.and_then(|()| self.process_frames(connection)) {
                         return failure;
                     }
                 }
                 Some(outgoing) = self.requests.recv() => {
-                    connection.line_up(outgoing, &mut self.unsent);
+                    connection.enqueue(outgoing, &mut self.unsent);
                     while let Ok(outgoing) = self.requests.try_recv() {
-                        connection.line_up(outgoing, &mut self.unsent);
+                        connection.enqueue(outgoing, &mut self.unsent);
                     }
                 }
                 written = connection.output.write(), if !connection.output.flushed => {
@@ -309,9 +317,9 @@ impl LinkTask {
         }
     }
 
-    fn take(&mut self, connection: &mut LinkConnection) -> Result<(), Failure> {
-        self.heard = clock::now();
-        let LinkConnection { input: LinkInput { bytes: input, .. }, sent: under_way, .. } =
+    fn process_frames(&mut self, connection: &mut LinkConnection) -> Result<(), Failure> {
+        self.last_response_at = clock::now();
+        let LinkConnection { input: LinkInput { bytes: input, .. }, sent: in_flight, .. } =
             connection;
         let mut at = 0;
         while let Some(frame) = frame(&input[at..])? {
@@ -326,13 +334,13 @@ impl LinkTask {
                 Frame::Other | Frame::Auth { code: 0 } => {}
                 Frame::Auth { .. } => return Err(Failure::answered(Code::AUTH_FAILED)),
                 Frame::Reply { xid, zxid, code, body } => {
-                    let Some(sent) = under_way.pop_front_if(|sent| sent.xid == xid) else {
+                    let Some(sent) = in_flight.pop_front_if(|sent| sent.xid == xid) else {
                         // Responses must arrive in request order.
                         return Err(Failure::foreign());
                     };
                     self.dialer.hello.last_zxid = self.dialer.hello.last_zxid.max(zxid);
                     self.backoff.reset();
-                    self.answered(sent, Code(code), body)?;
+                    self.deliver(sent, Code(code), body)?;
                 }
             }
         }
@@ -341,13 +349,13 @@ impl LinkTask {
     }
 
     /// Returns an error if the connection must be closed.
-    fn answered(&self, sent: SentRequest, code: Code, body: &[u8]) -> Result<(), Failure> {
+    fn deliver(&self, sent: SentRequest, code: Code, body: &[u8]) -> Result<(), Failure> {
         let SentRequest { request, reply, .. } = sent;
-        let (answer, end) = match code {
+        let (response, end) = match code {
             Code(0) => {
                 let closed = request == Request::Close;
-                let answer = request.answer(body).map_err(|_| Failure::foreign())?;
-                (Ok(answer), closed.then(Failure::ended))
+                let response = request.decode_response(body).map_err(|_| Failure::foreign())?;
+                (Ok(response), closed.then(Failure::ended))
             }
             Code::SESSION_EXPIRED => (Err(Failure::ended()), Some(Failure::ended())),
             Code::SESSION_MOVED => (Err(Failure::cut()), Some(Failure::cut())),
@@ -355,13 +363,13 @@ impl LinkTask {
         };
         match (reply, request) {
             (None, Request::Data { path, .. }) if end.is_none() => {
-                (self.listener)(match answer {
-                    Ok(Answer::Data { data, .. }) => LinkEvent::Seen(path, data),
-                    Err(failure) if failure.is(Code::NO_NODE) => LinkEvent::Deleted(path),
+                (self.listener)(match response {
+                    Ok(Response::Data { data, .. }) => LinkEvent::Seen(path, data),
+                    Err(failure) if failure.has_code(Code::NO_NODE) => LinkEvent::Deleted(path),
                     _ => LinkEvent::Unwatched(path),
                 });
             }
-            (reply, _) => tell(reply, answer),
+            (reply, _) => send_reply(reply, response),
         }
         end.map_or(Ok(()), Err)
     }
@@ -369,17 +377,19 @@ impl LinkTask {
     /// Returns a new connection, or `None` if the session is gone.
     async fn reconnect(&mut self) -> Option<Connected> {
         loop {
-            let lapsed = self.heard + self.pace.timeout;
+            let lapsed = self.last_response_at + self.link_options.timeout;
             if clock::now() >= lapsed {
                 // A member rejects a client that has seen newer data. After a restore or a data
                 // loss it would do so forever, and by now the old data no longer matters.
                 self.dialer.hello.last_zxid = 0;
             }
-            if (self.pace.detached || clock::now() >= lapsed) && self.unsent.is_empty() {
+            if (self.link_options.detached || clock::now() >= lapsed) && self.unsent.is_empty() {
                 // Nothing needs the session now. The next request finds out whether it has expired.
                 let request = tokio::select! {
                     request = self.requests.recv() => request,
-                    () = tokio::time::sleep(TAKEN), if self.pace.detached => {
+                    () = tokio::time::sleep(TAKEOVER_RECHECK_DELAY),
+                        if self.link_options.detached =>
+                    {
                         (self.listener)(LinkEvent::Idle);
                         self.requests.recv().await
                     }
@@ -394,7 +404,7 @@ impl LinkTask {
                         self.unsent.push_back(outgoing);
                     }
                     for outgoing in self.unsent.drain(..) {
-                        tell(outgoing.reply, Err(failure.clone()));
+                        send_reply(outgoing.reply, Err(failure.clone()));
                     }
                     tokio::time::sleep(self.backoff.next_wait()).await;
                 }
@@ -406,10 +416,10 @@ impl LinkTask {
         self.shared.ended.store(true, Ordering::Release);
         self.requests.close();
         for outgoing in self.unsent.drain(..) {
-            tell(outgoing.reply, Err(Failure::ended()));
+            send_reply(outgoing.reply, Err(Failure::ended()));
         }
         while let Some(outgoing) = self.requests.recv().await {
-            tell(outgoing.reply, Err(Failure::ended()));
+            send_reply(outgoing.reply, Err(Failure::ended()));
         }
         (self.listener)(LinkEvent::Ended);
     }
@@ -417,8 +427,8 @@ impl LinkTask {
 
 /// A permission error also proves that the member received the request: ZooKeeper 3.8.4, 3.9.2 and
 /// later reject a `Touch` unless the user may read the root.
-fn heard(answer: Result<(), Failure>) -> Result<(), Failure> {
-    match answer {
+fn confirms_receipt(response: Result<(), Failure>) -> Result<(), Failure> {
+    match response {
         Ok(()) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => Ok(()),
         Err(failure) => Err(failure),
     }
@@ -431,7 +441,7 @@ mod tests {
     /// A user only needs permissions for the lock nodes.
     #[test]
     fn a_member_that_refuses_a_request_has_heard_us() {
-        assert!(heard(Err(Failure::answered(Code::NO_AUTH))).is_ok());
-        assert!(heard(Err(Failure::cut())).is_err());
+        assert!(confirms_receipt(Err(Failure::answered(Code::NO_AUTH))).is_ok());
+        assert!(confirms_receipt(Err(Failure::cut())).is_err());
     }
 }

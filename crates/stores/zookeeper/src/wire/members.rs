@@ -41,7 +41,7 @@ impl Preferred {
     }
 
     /// Lasts until the result is dropped. Use it for requests that a hold depends on.
-    pub(in super::super) fn for_a_hold(&self) -> Hurry<'_> {
+    pub(in super::super) fn shorten_backoff(&self) -> Hurry<'_> {
         self.members[0].pace.hurry()
     }
 }
@@ -52,7 +52,7 @@ pub(super) struct MemberDialer {
     /// The member of the latest connection.
     pub(super) at: usize,
     pub(super) hello: Hello,
-    pub(super) patience: Duration,
+    pub(super) member_timeout: Duration,
 }
 
 impl MemberDialer {
@@ -65,7 +65,7 @@ impl MemberDialer {
             self.prefer(at + 1);
             failure = match self.dial(at).await {
                 Ok(connected) => return Ok(self.connected(at, connected)),
-                Err(failure) if !failure.is_passing() => return Err(failure),
+                Err(failure) if !failure.is_retryable() => return Err(failure),
                 Err(failure) => failure,
             };
         }
@@ -79,7 +79,7 @@ impl MemberDialer {
         let open = |at| {
             let opening = async move {
                 match dialer.dial(at).await {
-                    Err(failure) if failure.is_passing() => Err(failure),
+                    Err(failure) if failure.is_retryable() => Err(failure),
                     // The other members would reject the session too.
                     ended => Ok((at, ended)),
                 }
@@ -112,13 +112,13 @@ impl MemberDialer {
         let MemberState { pace, failure } = &self.preferred.members[at];
         let last = failure.lock().clone();
         if let Some(last) = last
-            && !pace.turn(self.patience / 2).await
+            && !pace.turn(self.member_timeout / 2).await
         {
             return Err(last);
         }
         let dialled = self.dial_now(at).await;
         // Trying a closed port is cheap, so skip the backoff to detect a restart immediately.
-        let failed = dialled.as_ref().err().filter(|it| it.is_passing() && !it.is_nobody_there());
+        let failed = dialled.as_ref().err().filter(|it| it.is_retryable() && !it.is_nobody_there());
         *failure.lock() = failed.cloned();
         if failed.is_none() {
             pace.reset();
@@ -131,10 +131,10 @@ impl MemberDialer {
         let Member { host, port } = member;
         let at =
             Port { scheme: self.config.scheme(), secure: Some("zookeepers"), host, number: *port };
-        let patience = self.patience;
-        let dialling = at.connect(patience, dial(&self.config, member, &self.hello).boxed());
-        tokio::time::timeout(patience, dialling).await.unwrap_or_else(|_| {
-            let detail = format!("{host}:{port} did not respond within {patience:.1?}");
+        let member_timeout = self.member_timeout;
+        let dialling = at.connect(member_timeout, dial(&self.config, member, &self.hello).boxed());
+        tokio::time::timeout(member_timeout, dialling).await.unwrap_or_else(|_| {
+            let detail = format!("{host}:{port} did not respond within {member_timeout:.1?}");
             Err(Failure::unreachable(detail))
         })
     }

@@ -1,6 +1,6 @@
 //! Encodes the requests that this store needs, and decodes their responses.
 
-use super::jute::{FrameReader, FrameWriter, Garbled};
+use super::jute::{FrameReader, FrameWriter, Malformed};
 
 const AUTH_XID: i32 = -4;
 const EVENT_XID: i32 = -1;
@@ -11,7 +11,7 @@ const ALL_PERMISSIONS: i32 = 31;
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
 const CONTAINER: i32 = 4;
 /// Matches every version of a node's data.
-pub(in super::super) const ANY: i32 = -1;
+pub(in super::super) const ANY_VERSION: i32 = -1;
 /// Matches no version.
 pub(in super::super) const NO_VERSION: i32 = i32::MIN;
 const PERSISTENT: i32 = 0;
@@ -73,17 +73,17 @@ pub(in super::super) enum Request {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum Response {
     Joined { path: String, created: i64 },
     Data { data: Vec<u8>, stat: Stat },
     Stat(Stat),
     Names(Vec<String>),
-    Together(TogetherOutcome),
+    Together(MultiOutcome),
     Done,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in super::super) enum TogetherOutcome {
+pub(in super::super) enum MultiOutcome {
     Done,
     /// Nothing was executed, because the request at this index failed.
     Failed {
@@ -188,7 +188,7 @@ impl Request {
                 frame.text(path).int(*version);
             }
             Self::Check { path } => {
-                frame.text(path).int(ANY);
+                frame.text(path).int(ANY_VERSION);
             }
             Self::Together(requests) => {
                 for request in requests {
@@ -216,25 +216,25 @@ impl Request {
         }
     }
 
-    pub(super) fn answer(&self, body: &[u8]) -> Result<Answer, Garbled> {
+    pub(super) fn decode_response(&self, body: &[u8]) -> Result<Response, Malformed> {
         let mut body = FrameReader::new(body);
         Ok(match self {
             Self::Join { .. } => {
                 let path = body.text()?.to_owned();
-                Answer::Joined { path, created: stat(&mut body)?.created }
+                Response::Joined { path, created: stat(&mut body)?.created }
             }
             Self::Create { .. } => {
                 body.text()?;
-                Answer::Stat(stat(&mut body)?)
+                Response::Stat(stat(&mut body)?)
             }
-            Self::Set { .. } | Self::Exists { .. } => Answer::Stat(stat(&mut body)?),
-            Self::Together(requests) => Answer::Together(together(requests, &mut body)?),
+            Self::Set { .. } | Self::Exists { .. } => Response::Stat(stat(&mut body)?),
+            Self::Together(requests) => Response::Together(together(requests, &mut body)?),
             Self::Data { .. } => {
                 let data = body.bytes()?.to_vec();
-                Answer::Data { data, stat: stat(&mut body)? }
+                Response::Data { data, stat: stat(&mut body)? }
             }
-            Self::Children { .. } | Self::Ephemerals => Answer::Names(body.texts()?),
-            _ => Answer::Done,
+            Self::Children { .. } | Self::Ephemerals => Response::Names(body.texts()?),
+            _ => Response::Done,
         })
     }
 }
@@ -245,22 +245,22 @@ fn create(frame: &mut FrameWriter, path: &str, data: &[u8], private: bool, flags
 }
 
 /// If one step of a `multi` failed, all have an error code, which is 0 for the steps before it.
-fn together(requests: &[Request], body: &mut FrameReader<'_>) -> Result<TogetherOutcome, Garbled> {
+fn together(requests: &[Request], body: &mut FrameReader<'_>) -> Result<MultiOutcome, Malformed> {
     for step in 0..requests.len() {
         let (kind, _done, _error) = (body.int()?, body.bool()?, body.int()?);
         if kind != FAILED {
             // This step was executed, so all of them were.
-            return Ok(TogetherOutcome::Done);
+            return Ok(MultiOutcome::Done);
         }
         let code = Code(body.int()?);
         if code.0 != 0 {
-            return Ok(TogetherOutcome::Failed { step, code });
+            return Ok(MultiOutcome::Failed { step, code });
         }
     }
-    Err(Garbled)
+    Err(Malformed)
 }
 
-fn stat(body: &mut FrameReader<'_>) -> Result<Stat, Garbled> {
+fn stat(body: &mut FrameReader<'_>) -> Result<Stat, Malformed> {
     let (created, written, created_at, written_at) =
         (body.long()?, body.long()?, body.long()?, body.long()?);
     let (version, _children_version, _acl_version) = (body.int()?, body.int()?, body.int()?);
@@ -274,7 +274,7 @@ pub(super) fn auth_frame(secret: &[u8]) -> Vec<u8> {
     frame.finish()
 }
 
-pub(super) fn read(frame: &[u8]) -> Result<Frame<'_>, Garbled> {
+pub(super) fn read(frame: &[u8]) -> Result<Frame<'_>, Malformed> {
     let mut reader = FrameReader::new(frame);
     let (xid, zxid, code) = (reader.int()?, reader.long()?, reader.int()?);
     match xid {
@@ -323,7 +323,7 @@ pub(super) fn connect_frame(
 
 /// Decodes the handshake response into the session and its timeout in milliseconds. Returns `None`
 /// if the server no longer knows the session.
-pub(super) fn connected(frame: &[u8]) -> Result<Option<(Credentials, i32)>, Garbled> {
+pub(super) fn connected(frame: &[u8]) -> Result<Option<(Credentials, i32)>, Malformed> {
     let mut reader = FrameReader::new(frame);
     let (_version, timeout_ms, id) = (reader.int()?, reader.int()?, reader.long()?);
     let password = reader.bytes()?.to_vec();

@@ -17,9 +17,9 @@ mod members;
 mod message;
 mod typed;
 
-pub(super) use dial::say;
+pub(super) use dial::four_letter_command;
 pub(super) use failure::{Failure, FailureExt, Sign};
-pub(super) use link::{EnsembleLink, LinkEvent, LinkTimes, Opened, open};
+pub(super) use link::{EnsembleLink, LinkEvent, LinkOptions, Opened, open};
 pub(super) use members::Preferred;
-pub(super) use message::{ANY, Code, Credentials, NO_VERSION, Request, Stat, TogetherOutcome};
+pub(super) use message::{ANY_VERSION, Code, Credentials, MultiOutcome, NO_VERSION, Request, Stat};
 pub(super) use typed::TypedRequest;

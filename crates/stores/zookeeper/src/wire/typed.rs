@@ -1,25 +1,25 @@
 //! Pairs each request with its response type.
 
 use super::failure::{Failure, FailureExt as _};
-use super::message::{Answer, Request, Stat, TogetherOutcome};
+use super::message::{MultiOutcome, Request, Response, Stat};
 
 #[derive(Debug, Clone)]
 pub(in super::super) struct TypedRequest<A> {
     request: Request,
     /// Returns the response as an error if it belongs to a different kind of request.
-    read: fn(Answer) -> Result<A, Answer>,
+    read: fn(Response) -> Result<A, Response>,
 }
 
 impl<A> TypedRequest<A> {
-    pub(super) fn split(self) -> (Request, impl FnOnce(Answer) -> Result<A, Failure> + Send) {
+    pub(super) fn split(self) -> (Request, impl FnOnce(Response) -> Result<A, Failure> + Send) {
         let Self { request, read } = self;
-        (request, move |answer| read(answer).map_err(|_| Failure::strange_answer()))
+        (request, move |response| read(response).map_err(|_| Failure::unexpected_response()))
     }
 }
 
 impl TypedRequest<Stat> {
     pub(in super::super) fn without_stat(self) -> TypedRequest<()> {
-        TypedRequest { request: self.request, read: |answer| stat(answer).map(drop) }
+        TypedRequest { request: self.request, read: |response| stat(response).map(drop) }
     }
 }
 
@@ -45,7 +45,7 @@ impl Request {
         TypedRequest { request: Self::Delete { path, version }, read: done }
     }
 
-    pub(in super::super) fn together(requests: Vec<Self>) -> TypedRequest<TogetherOutcome> {
+    pub(in super::super) fn together(requests: Vec<Self>) -> TypedRequest<MultiOutcome> {
         TypedRequest { request: Self::Together(requests), read: outcome }
     }
 
@@ -82,44 +82,44 @@ impl Request {
     }
 }
 
-fn joined(answer: Answer) -> Result<(String, i64), Answer> {
-    match answer {
-        Answer::Joined { path, created } => Ok((path, created)),
+fn joined(response: Response) -> Result<(String, i64), Response> {
+    match response {
+        Response::Joined { path, created } => Ok((path, created)),
         other => Err(other),
     }
 }
 
-fn node(answer: Answer) -> Result<(Vec<u8>, Stat), Answer> {
-    match answer {
-        Answer::Data { data, stat } => Ok((data, stat)),
+fn node(response: Response) -> Result<(Vec<u8>, Stat), Response> {
+    match response {
+        Response::Data { data, stat } => Ok((data, stat)),
         other => Err(other),
     }
 }
 
-fn stat(answer: Answer) -> Result<Stat, Answer> {
-    match answer {
-        Answer::Stat(stat) => Ok(stat),
+fn stat(response: Response) -> Result<Stat, Response> {
+    match response {
+        Response::Stat(stat) => Ok(stat),
         other => Err(other),
     }
 }
 
-fn names(answer: Answer) -> Result<Vec<String>, Answer> {
-    match answer {
-        Answer::Names(names) => Ok(names),
+fn names(response: Response) -> Result<Vec<String>, Response> {
+    match response {
+        Response::Names(names) => Ok(names),
         other => Err(other),
     }
 }
 
-fn outcome(answer: Answer) -> Result<TogetherOutcome, Answer> {
-    match answer {
-        Answer::Together(outcome) => Ok(outcome),
+fn outcome(response: Response) -> Result<MultiOutcome, Response> {
+    match response {
+        Response::Together(outcome) => Ok(outcome),
         other => Err(other),
     }
 }
 
-fn done(answer: Answer) -> Result<(), Answer> {
-    match answer {
-        Answer::Done => Ok(()),
+fn done(response: Response) -> Result<(), Response> {
+    match response {
+        Response::Done => Ok(()),
         other => Err(other),
     }
 }
@@ -136,8 +136,8 @@ mod tests {
         fn reads<A>(request: TypedRequest<A>) {
             let (request, read) = request.split();
             // Zeros decode as empty strings, empty lists and node metadata.
-            let answer = request.answer(&[0; 128]).unwrap();
-            assert!(read(answer).is_ok(), "{request:?}");
+            let response = request.decode_response(&[0; 128]).unwrap();
+            assert!(read(response).is_ok(), "{request:?}");
         }
         let path = || "/k".to_owned();
         reads(Request::join(path(), Vec::new()));
@@ -161,7 +161,7 @@ mod tests {
     #[test]
     fn a_strange_answer_is_no_broken_connection() {
         let (_, read) = Request::children("/k".to_owned()).split();
-        let failure = read(Answer::Done).unwrap_err();
+        let failure = read(Response::Done).unwrap_err();
         assert_eq!(failure.kind, ErrorKind::Corrupt, "{failure}");
         assert_eq!(failure.sign, Sign::Cut, "the request may have been carried out");
     }

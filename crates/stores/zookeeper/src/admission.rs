@@ -7,10 +7,10 @@ use futures::future::join_all;
 use leasehold_core::line;
 use leasehold_core::{Claim, ClaimId, Enter};
 
-use super::claims::ClaimSeat;
+use super::claims::NodeState;
 use super::label;
-use super::line::Lineup;
-use super::nodes::{LinkResult, line_path, read_node, units_in};
+use super::nodes::{LinkResult, parse_units, queue_path, read_node};
+use super::queue::Queue;
 use super::session::Session;
 use super::wire::{Code, Request};
 use crate::wire::FailureExt as _;
@@ -21,35 +21,35 @@ impl Session {
     ///
     /// The nodes are read at different times. That is safe, because no claim can get ahead of
     /// another and a claim's units never increase.
-    pub(super) async fn judge(
+    pub(super) async fn is_granted(
         &self,
         claim: &Claim,
-        lineup: &mut Lineup,
+        queue: &mut Queue,
         position: usize,
         enter: Enter,
     ) -> LinkResult<bool> {
-        let parent = line_path(&self.config, &claim.key);
+        let parent = queue_path(&self.config, &claim.key);
         let mut asked = HashSet::new();
         // An exclusive claim must be alone, however few units the others have.
-        while !lineup.holds(position) && !claim.is_exclusive() {
-            let obstacles = lineup.obstacles_at(position);
-            let unknown: Vec<usize> = obstacles
-                .filter(|at| lineup.contenders[*at].may_be_amended() && asked.insert(*at))
+        while !queue.holds(position) && !claim.is_exclusive() {
+            let blockers = queue.blocker_range(position);
+            let unknown: Vec<usize> = blockers
+                .filter(|at| queue.contenders[*at].may_be_amended() && asked.insert(*at))
                 .collect();
             if unknown.is_empty() {
                 break;
             }
             let asking = unknown.iter().map(|at| {
-                let path = format!("{parent}/{}", lineup.contenders[*at].name);
+                let path = format!("{parent}/{}", queue.contenders[*at].name);
                 self.units(claim.id, path, enter)
             });
             let mut units = Vec::new();
-            for (at, answer) in unknown.iter().zip(join_all(asking).await) {
-                units.push((*at, answer?));
+            for (at, response) in unknown.iter().zip(join_all(asking).await) {
+                units.push((*at, response?));
             }
-            lineup.amend(units);
+            queue.amend(units);
         }
-        Ok(lineup.holds(position))
+        Ok(queue.holds(position))
     }
 
     /// An upper bound on a node's units, or 0 if it is gone. A waiter also watches the node.
@@ -60,15 +60,15 @@ impl Session {
         let units = if enter != Enter::Try && self.claims.watch(&path, claim) {
             self.watch(claim, path).await?
         } else {
-            units_in(self.link.ask(Request::data(path)).await)?
+            parse_units(self.link.request(Request::data(path)).await)?
         };
         Ok(units.unwrap_or_default())
     }
 
     /// Watches a node for a claim. Returns an upper bound on its units, or `None` if it is gone.
     pub(super) async fn watch(&self, claim: ClaimId, path: String) -> LinkResult<Option<u32>> {
-        let asked = self.link.ask(Request::watched_data(path.clone()));
-        let units = units_in(asked.await);
+        let asked = self.link.request(Request::watched_data(path.clone()));
+        let units = parse_units(asked.await);
         match units {
             Ok(Some(units)) => self.claims.watched(&path, claim, units),
             _ => self.claims.unwatched(&path, claim),
@@ -81,12 +81,12 @@ impl Session {
     pub(super) async fn disagreement(
         &self,
         claim: &Claim,
-        lineup: &Lineup,
+        queue: &Queue,
         position: usize,
     ) -> LinkResult<Option<u32>> {
-        let ahead = &lineup.contenders[..position];
+        let ahead = &queue.contenders[..position];
         let holds =
-            matches!(self.claims.seat(claim.id), Some(ClaimSeat::Known { holds: true, .. }));
+            matches!(self.claims.node_state(claim.id), Some(NodeState::Known { holds: true, .. }));
         let named = line::disagreement(ahead.iter().map(|one| one.share), claim.limit());
         if holds || named.is_none() {
             return Ok(None);
@@ -94,10 +94,10 @@ impl Session {
         for one in ahead.iter().filter(|one| one.claim.is_some()) {
             // A leasehold mutex is named like a Curator or kazoo one, so check the data.
             let ours = one.share.limit > 1 || {
-                let path = format!("{}/{}", line_path(&self.config, &claim.key), one.name);
+                let path = format!("{}/{}", queue_path(&self.config, &claim.key), one.name);
                 match read_node(&self.link, path).await {
                     Ok(node) => node.is_some_and(|(data, _)| label::is_ours(&data)),
-                    Err(failure) if failure.is(Code::NO_AUTH) => false,
+                    Err(failure) if failure.has_code(Code::NO_AUTH) => false,
                     Err(failure) => return Err(failure),
                 }
             };

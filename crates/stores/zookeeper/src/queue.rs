@@ -6,17 +6,17 @@ use leasehold_core::line::{Share, holders};
 
 use super::names::{Contender, Recipe};
 
-const FEW: usize = 32;
+const MAX_GRANT_TRIGGERS: usize = 32;
 
 /// A key's holders and waiters, called *contenders*, in arrival order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Lineup {
+pub(super) struct Queue {
     pub(super) contenders: Vec<Contender>,
     /// The number of holders, which come first.
     pub(super) holders: usize,
 }
 
-impl Lineup {
+impl Queue {
     pub(super) fn of(children: &[String]) -> Self {
         let mut contenders: Vec<Contender> =
             children.iter().filter_map(|name| Contender::parse(name)).collect();
@@ -28,9 +28,9 @@ impl Lineup {
                 (contender.sequence.wrapping_sub(origin), is_foreign_reader(contender))
             });
         }
-        let mut lineup = Self { contenders, holders: 0 };
-        lineup.count();
-        lineup
+        let mut queue = Self { contenders, holders: 0 };
+        queue.count();
+        queue
     }
 
     pub(super) fn position(&self, name: &str) -> Option<usize> {
@@ -68,11 +68,11 @@ impl Lineup {
     /// Otherwise it is the nearest contenders whose units, plus the waiter's, exceed their smallest
     /// limit. With a limit above 1, watching only the predecessor would miss another holder's
     /// release.
-    pub(super) fn obstacles(&self, position: usize) -> &[Contender] {
-        &self.contenders[self.obstacles_at(position)]
+    pub(super) fn blockers(&self, position: usize) -> &[Contender] {
+        &self.contenders[self.blocker_range(position)]
     }
 
-    pub(super) fn obstacles_at(&self, position: usize) -> Range<usize> {
+    pub(super) fn blocker_range(&self, position: usize) -> Range<usize> {
         let ahead = &self.contenders[..position];
         let waiter = &self.contenders[position];
         let own = waiter.share;
@@ -91,12 +91,12 @@ impl Lineup {
         position - near.count()..position
     }
 
-    /// The [blockers](Self::obstacles) whose deletion alone grants `position`. No claim can get
+    /// The [blockers](Self::blockers) whose deletion alone grants `position`. No claim can get
     /// ahead of it, and other deletions only make more room. Curator's writers are excluded,
     /// because a reader may take their place.
-    pub(super) fn deciding(&self, position: usize) -> impl Iterator<Item = &Contender> {
+    pub(super) fn grant_triggers(&self, position: usize) -> impl Iterator<Item = &Contender> {
         // With more blockers, it is cheaper to query the server again.
-        let few = Some(self.obstacles(position)).filter(|some| some.len() <= FEW);
+        let few = Some(self.blockers(position)).filter(|some| some.len() <= MAX_GRANT_TRIGGERS);
         few.unwrap_or_default().iter().filter(move |one| {
             let line = self.contenders[..=position].iter().filter(|other| other != one);
             one.recipe != Some(Recipe::Writer) && holders(shares(line)) == position
@@ -113,7 +113,7 @@ fn shares<'a>(line: impl IntoIterator<Item = &'a Contender>) -> impl Iterator<It
     let (mut reader, mut counted) = (false, false);
     line.into_iter().map(move |one| {
         reader |= is_foreign_reader(one);
-        counted |= is_counted(one);
+        counted |= is_semaphore(one);
         if reader && counted { Share::MUTEX } else { one.share }
     })
 }
@@ -121,7 +121,7 @@ fn shares<'a>(line: impl IntoIterator<Item = &'a Contender>) -> impl Iterator<It
 fn blocks(one: &Contender, waiter: &Contender) -> bool {
     let units = u64::from(one.share.units) + u64::from(waiter.share.units);
     units > u64::from(one.share.limit.min(waiter.share.limit))
-        || is_foreign_reader(one) && is_counted(waiter)
+        || is_foreign_reader(one) && is_semaphore(waiter)
 }
 
 fn is_foreign_reader(one: &Contender) -> bool {
@@ -129,7 +129,7 @@ fn is_foreign_reader(one: &Contender) -> bool {
 }
 
 /// Whether the claim belongs to a semaphore, rather than a mutex or a read-write lock.
-const fn is_counted(one: &Contender) -> bool {
+const fn is_semaphore(one: &Contender) -> bool {
     !matches!(one.share.limit, 1 | u32::MAX)
 }
 
@@ -152,24 +152,24 @@ mod tests {
         for children in
             [[&before, &after, &last], [&last, &after, &before], [&after, &before, &last]]
         {
-            let lineup = Lineup::of(&children.map(Clone::clone));
-            let names: Vec<&String> = lineup.contenders.iter().map(|one| &one.name).collect();
+            let queue = Queue::of(&children.map(Clone::clone));
+            let names: Vec<&String> = queue.contenders.iter().map(|one| &one.name).collect();
             assert_eq!(names, [&before, &after, &last]);
-            assert_eq!(lineup.holders, 1);
+            assert_eq!(queue.holders, 1);
         }
     }
 
     #[test]
     fn of_two_holders_either_may_leave_first() {
-        let lineup = Lineup::of(&[name(1, 1, 2, 0), name(2, 1, 2, 1), name(3, 1, 2, 2)]);
-        assert_eq!(lineup.holders, 2);
-        assert_eq!(lineup.obstacles(2).len(), 2, "watching b alone sleeps through a's leave");
+        let queue = Queue::of(&[name(1, 1, 2, 0), name(2, 1, 2, 1), name(3, 1, 2, 2)]);
+        assert_eq!(queue.holders, 2);
+        assert_eq!(queue.blockers(2).len(), 2, "watching b alone sleeps through a's leave");
     }
 
     #[test]
     fn a_claim_watches_all_whose_end_may_let_it_in() {
-        let lineup = Lineup::of(&[name(1, 1, 5, 0), name(2, 2, 5, 1), name(3, 3, 5, 2)]);
-        assert_eq!((lineup.holders, lineup.obstacles(2).len()), (2, 2));
+        let queue = Queue::of(&[name(1, 1, 5, 0), name(2, 2, 5, 1), name(3, 3, 5, 2)]);
+        assert_eq!((queue.holders, queue.blockers(2).len()), (2, 2));
     }
 
     #[test]
@@ -183,30 +183,30 @@ mod tests {
             name(3, 1, max, 3),
             name(4, 1, max, 4),
         ];
-        let lineup = Lineup::of(&children);
-        assert_eq!((lineup.holders, &lineup.contenders[2].name), (2, &writer));
+        let queue = Queue::of(&children);
+        assert_eq!((queue.holders, &queue.contenders[2].name), (2, &writer));
         for reader in [3, 4] {
-            assert_eq!(lineup.obstacles(reader), &lineup.contenders[2..3]);
+            assert_eq!(queue.blockers(reader), &queue.contenders[2..3]);
         }
     }
 
     #[test]
     fn the_end_of_a_sole_holder_decides() {
         let children: Vec<String> = (0..3).map(|n| format!("{n:032x}__lock__{n:010}")).collect();
-        let lineup = Lineup::of(&children);
-        assert_eq!(lineup.deciding(1).collect::<Vec<_>>(), [&lineup.contenders[0]]);
-        assert_eq!(lineup.deciding(2).count(), 0, "the holder is still there");
+        let queue = Queue::of(&children);
+        assert_eq!(queue.grant_triggers(1).collect::<Vec<_>>(), [&queue.contenders[0]]);
+        assert_eq!(queue.grant_triggers(2).count(), 0, "the holder is still there");
         let two =
-            Lineup::of(&[name(1, 1, 2, 0), name(2, 1, 2, 1), name(3, 1, 2, 2), name(4, 1, 2, 3)]);
-        assert_eq!(two.deciding(2).count(), 2);
-        assert_eq!(two.deciding(3).count(), 0);
+            Queue::of(&[name(1, 1, 2, 0), name(2, 1, 2, 1), name(3, 1, 2, 2), name(4, 1, 2, 3)]);
+        assert_eq!(two.grant_triggers(2).count(), 2);
+        assert_eq!(two.grant_triggers(3).count(), 0);
     }
 
     #[test]
     fn a_foreign_holder_takes_everything() {
-        let lineup = Lineup::of(&["x-1-0000000000".into(), name(1, 1, 5, 1)]);
-        assert_eq!(lineup.holders, 1);
-        assert!(!lineup.with(Share { units: 1, limit: 5 }).holds(2));
+        let queue = Queue::of(&["x-1-0000000000".into(), name(1, 1, 5, 1)]);
+        assert_eq!(queue.holders, 1);
+        assert!(!queue.with(Share { units: 1, limit: 5 }).holds(2));
     }
 
     fn reader(sequence: i32) -> String {
@@ -221,12 +221,12 @@ mod tests {
     fn readers_of_others_stand_beside_readers_only() {
         let max = u32::MAX;
         for foreign in [reader(0), curator("__READ__", 0)] {
-            let beside = Lineup::of(&[foreign.clone(), name(1, 1, max, 1), reader(2)]);
+            let beside = Queue::of(&[foreign.clone(), name(1, 1, max, 1), reader(2)]);
             assert_eq!(beside.holders, 3);
             for other in [name(1, max, max, 1), name(1, 1, 1, 1), name(1, 1, 3, 1)] {
-                let lineup = Lineup::of(&[foreign.clone(), other, name(2, 1, max, 2)]);
-                assert_eq!(lineup.holders, 1);
-                assert_eq!(lineup.obstacles(1), &lineup.contenders[..1]);
+                let queue = Queue::of(&[foreign.clone(), other, name(2, 1, max, 2)]);
+                assert_eq!(queue.holders, 1);
+                assert_eq!(queue.blockers(1), &queue.contenders[..1]);
             }
         }
     }
@@ -234,10 +234,10 @@ mod tests {
     /// The reader came first and is waiting under its own library's rules.
     #[test]
     fn a_semaphore_does_not_overtake_a_reader_of_others() {
-        let lineup = Lineup::of(&[name(1, 1, 3, 0), reader(1), name(2, 1, 3, 2)]);
-        assert_eq!(lineup.holders, 1);
-        assert_eq!(lineup.obstacles(2), &lineup.contenders[1..2]);
-        let trying = lineup.with(Share { units: 1, limit: 3 });
+        let queue = Queue::of(&[name(1, 1, 3, 0), reader(1), name(2, 1, 3, 2)]);
+        assert_eq!(queue.holders, 1);
+        assert_eq!(queue.blockers(2), &queue.contenders[1..2]);
+        let trying = queue.with(Share { units: 1, limit: 3 });
         assert!(!trying.holds(3));
     }
 
@@ -245,16 +245,16 @@ mod tests {
     fn the_end_of_curators_writer_decides_nothing() {
         let max = u32::MAX;
         let writes = [curator("__WRIT__", 0), name(1, max, max, 1)];
-        assert_eq!(Lineup::of(&writes).deciding(1).count(), 0);
+        assert_eq!(Queue::of(&writes).grant_triggers(1).count(), 0);
         // The writer also reads, using two nodes with the same number.
         for [first, second] in [["__WRIT__", "__READ__"], ["__READ__", "__WRIT__"]] {
             let both = [curator(first, 0), curator(second, 0), name(1, max, max, 1)];
-            let lineup = Lineup::of(&both);
-            assert_eq!((lineup.holders, &lineup.contenders[0].name), (1, &writes[0]));
-            assert_eq!(lineup.deciding(2).count(), 0);
+            let queue = Queue::of(&both);
+            assert_eq!((queue.holders, &queue.contenders[0].name), (1, &writes[0]));
+            assert_eq!(queue.grant_triggers(2).count(), 0);
         }
         let reads = [curator("__READ__", 0), name(1, max, max, 1)];
-        assert_eq!(Lineup::of(&reads).deciding(1).count(), 1);
+        assert_eq!(Queue::of(&reads).grant_triggers(1).count(), 1);
     }
 
     /// Fragments of the node names that libraries use.
@@ -292,10 +292,10 @@ mod tests {
             ),
         ) {
             let names: Vec<String> = names.iter().map(|pieces| pieces.concat()).collect();
-            let lineup = Lineup::of(&names);
-            for position in 0..lineup.contenders.len() {
-                assert!(lineup.obstacles(position).len() <= position);
-                assert!(lineup.deciding(position).count() <= position);
+            let queue = Queue::of(&names);
+            for position in 0..queue.contenders.len() {
+                assert!(queue.blockers(position).len() <= position);
+                assert!(queue.grant_triggers(position).count() <= position);
             }
         }
     }
@@ -318,7 +318,7 @@ mod tests {
                     _ => name(n, units.min(limit), limit, sequence),
                 }
             }).collect();
-            let before = Lineup::of(&children);
+            let before = Queue::of(&children);
             let leaver = leaver % children.len();
             let mut after = children.clone();
             let after = if amends {
@@ -327,7 +327,7 @@ mod tests {
                 after
             } else {
                 after.remove(leaver);
-                Lineup::of(&after)
+                Queue::of(&after)
             };
             // Only holds are amended.
             let waiting = before.holders..before.contenders.len();
@@ -336,7 +336,7 @@ mod tests {
                 let now = after.position(&waiter.name);
                 if now.is_some_and(|now| after.holds(now)) {
                     let gone = &before.contenders[leaver];
-                    prop_assert!(before.obstacles(position).contains(gone));
+                    prop_assert!(before.blockers(position).contains(gone));
                     prop_assert!(!amends || waiter.share.units < waiter.share.limit, "exclusive");
                 }
             }
