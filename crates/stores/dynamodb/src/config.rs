@@ -8,9 +8,9 @@ use leasehold_store::credentials::Authenticator;
 use leasehold_store::error::Result;
 use leasehold_store::url::{StoreUrl, invalid};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 /// AWS publishes no skew bound for the `Date` header, so this matches the S3 default.
-const SKEW: Duration = Duration::from_secs(5);
+const DEFAULT_SKEW: Duration = Duration::from_secs(5);
 
 pub(crate) const OPTIONS: &[&str] =
     &["region", "endpoint", "skew", "timeout", "ca", "password_file"];
@@ -47,8 +47,8 @@ impl Config {
         Ok(Self {
             table: url.hosts.to_owned(),
             access: Access::read(login, &mut options)?,
-            timeout: read_timeout(&mut options, TIMEOUT)?,
-            skew: read_skew(&mut options, SKEW)?,
+            timeout: read_timeout(&mut options, DEFAULT_TIMEOUT)?,
+            skew: read_skew(&mut options, DEFAULT_SKEW)?,
         })
     }
 }

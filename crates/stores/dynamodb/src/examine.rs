@@ -10,7 +10,7 @@ use leasehold_store::failure::Failure;
 use leasehold_store::findings::{Examination, Examine, Finding};
 
 use crate::description::Replication;
-use crate::store::{PROBE, Table, USE_SAFE_TABLE};
+use crate::store::{PROBE_KEY, Table, USE_SAFE_TABLE};
 
 #[async_trait]
 impl Examine for Table {
@@ -30,7 +30,7 @@ impl Table {
             findings.extend(self.missing_permissions().await?);
             (server, findings)
         };
-        findings.push(judge(replication));
+        findings.push(replication_finding(replication));
         findings.extend(tls);
         let says = format!(
             "This client uses the table in {}. A table with the same name in another region or \
@@ -46,8 +46,8 @@ impl Table {
     /// Tests the permissions that only listing and cleanup need, which the test lock does not
     /// cover.
     async fn missing_permissions(&self) -> Result<Vec<Finding>, Failure> {
-        let scan = self.wire.sample_idle(PROBE, 1, ServerTime(0)).await.map(drop);
-        let delete = self.wire.delete(PROBE, "no item has this version").await.map(drop);
+        let scan = self.wire.sample_idle(PROBE_KEY, 1, ServerTime(0)).await.map(drop);
+        let delete = self.wire.delete(PROBE_KEY, "no item has this version").await.map(drop);
         let mut findings = Vec::new();
         for (outcome, action, consequence) in [
             (scan, "Scan", "keys cannot be listed and unused items are never deleted"),
@@ -66,7 +66,7 @@ impl Table {
     }
 }
 
-fn judge(replication: Replication) -> Finding {
+fn replication_finding(replication: Replication) -> Finding {
     const TOPIC: &str = "global-table";
     match replication {
         Replication::SingleRegion => {

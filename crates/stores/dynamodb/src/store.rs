@@ -26,11 +26,11 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
 ]);
 
 /// A key for requests that only test the table. It is never written.
-pub(crate) const PROBE: &str = "leasehold:probe";
+pub(crate) const PROBE_KEY: &str = "leasehold:probe";
 pub(crate) const USE_SAFE_TABLE: &str =
     "Use a table without replicas, or a global table whose MultiRegionConsistency is STRONG";
 /// How many items a cleanup examines for each item that it may delete.
-const SAMPLED: usize = 4;
+const SAMPLE_FACTOR: usize = 4;
 
 /// A DynamoDB table that contains locks.
 pub struct Table {
@@ -89,7 +89,7 @@ impl Table {
     ) -> Result<Vec<(Item, ServerTime)>, Failure> {
         self.prepare().await?;
         // This read also fails on a table with the wrong key, which a scan would report as empty.
-        let (_, now) = self.wire.get(PROBE).await?;
+        let (_, now) = self.wire.get(PROBE_KEY).await?;
         let needed_at = Duration::from(now).saturating_sub(self.skew).into();
         self.wire.list(Filter { prefix, needed_at, only_with_claims }).await
     }
@@ -145,7 +145,7 @@ impl Register for Table {
     /// takes a sample. It starts at a random position, because short-lived processes cannot keep a
     /// cursor, and would otherwise all examine the same items.
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
-        let count = most.saturating_mul(SAMPLED).max(1);
+        let count = most.saturating_mul(SAMPLE_FACTOR).max(1);
         let items = self.wire.sample_idle(&token()?, count, ServerTime(before)).await?;
         let mut keys: Vec<_> = items.iter().filter_map(key_of).collect();
         // In a small table, the sample wraps around and overlaps itself.

@@ -9,10 +9,10 @@ use leasehold_store::url::{self, StoreUrl, invalid};
 
 use crate::names;
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 /// An unresponsive admission webhook delays each write by its own timeout, 10 s by default.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(12);
-const SKEW: Duration = Duration::from_secs(5);
+const DEFAULT_WRITE_TIMEOUT: Duration = Duration::from_secs(12);
+const DEFAULT_SKEW: Duration = Duration::from_secs(5);
 pub(crate) const OPTIONS: &[&str] = &["kubeconfig", "context", "timeout", "skew"];
 
 #[derive(Debug, Clone)]
@@ -54,14 +54,14 @@ impl Config {
         }
         let mut options = url.options(OPTIONS)?;
         let is_given = options.has("timeout");
-        let timeout = read_timeout(&mut options, TIMEOUT)?;
+        let timeout = read_timeout(&mut options, DEFAULT_TIMEOUT)?;
         Ok(Self {
             namespace: Some(url.hosts.to_owned()).filter(|name| !name.is_empty()),
             kubeconfig: options.text("kubeconfig")?,
             context: options.text("context")?,
             timeout,
-            write_timeout: if is_given { timeout } else { WRITE_TIMEOUT },
-            skew: read_skew(&mut options, SKEW)?,
+            write_timeout: if is_given { timeout } else { DEFAULT_WRITE_TIMEOUT },
+            skew: read_skew(&mut options, DEFAULT_SKEW)?,
         })
     }
 }

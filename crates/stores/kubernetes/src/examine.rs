@@ -11,7 +11,7 @@ use leasehold_store::findings::{Examination, Examine, Examined, Finding};
 use serde_json::{Value as Json, json};
 
 use crate::store::Leases;
-use crate::wire::failure::role;
+use crate::wire::failure::role_commands;
 use crate::wire::{Connection, Verb, Wire};
 
 const GROUP: &str = "coordination.k8s.io";
@@ -25,12 +25,12 @@ impl Examine for Leases {
 
 async fn examine(leases: &Leases) -> Result<Examination, Failure> {
     let wire = &*leases.wire;
-    let version = wire.ask(Verb::Status, "/version", None).await?.body;
+    let version = wire.call(Verb::Status, "/version", None).await?.body;
     let connection = wire.connection().await?;
     let mut server = Examined::new(&connection.server);
     server.version = version["gitVersion"].as_str().map(str::to_owned);
     let (server, mut findings) = examine_leases(leases, &connection.namespace, server).await?;
-    findings.extend(judge_connection(&connection));
+    findings.extend(connection_findings(&connection));
     if !wire.is_ready().await {
         let says = "The API server reports that it is not ready, so renewals may fail.";
         findings
@@ -53,19 +53,19 @@ async fn examine_leases(
     server: Examined,
 ) -> Result<(Examined, Vec<Finding>), Failure> {
     let wire = &*leases.wire;
-    let refusal = match leasehold_register::examine(leases, server.clone()).await {
+    let denial = match leasehold_register::examine(leases, server.clone()).await {
         Ok((server, mut findings)) => {
-            findings.push(rights(wire, namespace, None).await?);
+            findings.push(check_permissions(wire, namespace, None).await?);
             return Ok((server, findings));
         }
         Err(failure) if failure.kind == ErrorKind::Denied => failure,
         Err(failure) => return Err(failure),
     };
     let named = named_leases(wire, namespace).await.unwrap_or_default();
-    let Some(first) = named.first() else { return Err(refusal) };
+    let Some(first) = named.first() else { return Err(denial) };
     let (server, mut findings) = leasehold_register::examine_clocks(leases, first, server).await?;
     for key in &named {
-        let mut finding = rights(wire, namespace, Some(key)).await?;
+        let mut finding = check_permissions(wire, namespace, Some(key)).await?;
         finding.says = format!("For the Lease {key:?}: {}", finding.says);
         findings.push(finding);
     }
@@ -77,7 +77,7 @@ async fn examine_leases(
     Ok((server, findings))
 }
 
-fn judge_connection(connection: &Connection) -> [Finding; 2] {
+fn connection_findings(connection: &Connection) -> [Finding; 2] {
     let Connection { namespace, source, .. } = connection;
     let place = format!("Locks are Leases in the namespace {namespace}, accessed with {source}.");
     let tls = if connection.is_verified {
@@ -92,7 +92,11 @@ fn judge_connection(connection: &Connection) -> [Finding; 2] {
 }
 
 /// `lease` limits the check to one Lease. Any user may query their own permissions.
-async fn rights(wire: &Wire, namespace: &str, lease: Option<&Key>) -> Result<Finding, Failure> {
+async fn check_permissions(
+    wire: &Wire,
+    namespace: &str,
+    lease: Option<&Key>,
+) -> Result<Finding, Failure> {
     let mut missing = Vec::new();
     for verb in Verb::ON_LEASES {
         // These two requests name no Lease.
@@ -116,8 +120,8 @@ async fn rights(wire: &Wire, namespace: &str, lease: Option<&Key>) -> Result<Fin
         return Ok(Finding::fine("rights", "The user has every verb that leasehold needs."));
     }
     let user = review(wire, "authentication", "SelfSubjectReview", json!({})).await?;
-    let cure = role(namespace, user["userInfo"]["username"].as_str()).join("\n");
-    Ok(judge_rights(&missing).change(cure))
+    let advice = role_commands(namespace, user["userInfo"]["username"].as_str()).join("\n");
+    Ok(permissions_finding(&missing).change(advice))
 }
 
 /// The Leases that the user's Roles list by name.
@@ -144,10 +148,10 @@ async fn review(wire: &Wire, group: &str, kind: &str, spec: Json) -> Result<Json
     let version = format!("{group}.k8s.io/v1");
     let path = format!("/apis/{version}/{}s", kind.to_lowercase());
     let body = json!({ "apiVersion": version, "kind": kind, "spec": spec });
-    Ok(wire.ask(Verb::Review, &path, Some(&body)).await?.body["status"].clone())
+    Ok(wire.call(Verb::Review, &path, Some(&body)).await?.body["status"].clone())
 }
 
-fn judge_rights(missing: &[Verb]) -> Finding {
+fn permissions_finding(missing: &[Verb]) -> Finding {
     let each = missing.iter().map(|verb| {
         let consequence = match verb {
             Verb::List => "`ls`, `why` and the dashboard fail, and idle Leases are not deleted",

@@ -10,15 +10,15 @@ use serde_json::{Value as Json, json};
 
 use crate::names;
 
-const STATE: &str = "leasehold/state";
+const STATE_ANNOTATION: &str = "leasehold/state";
 /// The key cannot be recovered from a hashed name.
-const KEY: &str = "leasehold/key";
+const KEY_ANNOTATION: &str = "leasehold/key";
 /// The Unix time at which the last claim and the record have expired. Only Leases that leasehold
 /// created have this label, so cleanup never finds others.
-pub(crate) const NEEDED: &str = "leasehold/needed-until";
+pub(crate) const NEEDED_UNTIL_LABEL: &str = "leasehold/needed-until";
 /// Kubernetes' own components use the same default.
-const DURATION: u64 = 15;
-pub(crate) const MICROS: u64 = 1_000_000;
+const DEFAULT_DURATION_SECS: u64 = 15;
+pub(crate) const MICROS_PER_SEC: u64 = 1_000_000;
 
 /// A Lease object as returned by the API server.
 ///
@@ -47,17 +47,17 @@ impl Lease {
     pub(crate) fn key(&self) -> Option<Key> {
         let metadata = &self.0["metadata"];
         let name = metadata["name"].as_str()?;
-        let texts = metadata["annotations"][KEY].as_str().into_iter().chain([name]);
+        let texts = metadata["annotations"][KEY_ANNOTATION].as_str().into_iter().chain([name]);
         texts.filter_map(|text| Key::new(text).ok()).find(|key| names::of(key) == name)
     }
 
     pub(crate) fn into_stored(self) -> Stored<Self> {
-        let text = self.0["metadata"]["annotations"][STATE].as_str().unwrap_or_default();
-        Stored { text: text.to_owned(), shown: shown(&self.0["spec"]), version: self }
+        let text = self.0["metadata"]["annotations"][STATE_ANNOTATION].as_str().unwrap_or_default();
+        Stored { text: text.to_owned(), shown: read_holder(&self.0["spec"]), version: self }
     }
 
     /// The request body that deletes only this version.
-    pub(crate) fn deletion(&self) -> Json {
+    pub(crate) fn delete_body(&self) -> Json {
         let metadata = &self.0["metadata"];
         let (uid, version) = (&metadata["uid"], &metadata["resourceVersion"]);
         json!({ "preconditions": { "uid": uid, "resourceVersion": version } })
@@ -65,35 +65,38 @@ impl Lease {
 }
 
 /// The request body that writes `value` to the Lease `before`, or to a new Lease.
-pub(crate) fn written(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> Json {
+pub(crate) fn write_body(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> Json {
     let new = || json!({ "metadata": { "name": names::of(key) } });
     let mut lease = before.map_or_else(new, |lease| Json::clone(&lease.0));
     // List items lack these two fields.
     lease["apiVersion"] = "coordination.k8s.io/v1".into();
     lease["kind"] = "Lease".into();
     let metadata = &mut lease["metadata"];
-    metadata["annotations"][KEY] = key.as_str().into();
-    metadata["annotations"][STATE] = value.text.into();
-    if before.is_none() || metadata["labels"].get(NEEDED).is_some() {
-        metadata["labels"][NEEDED] = value.needed_until.0.div_ceil(MICROS).to_string().into();
+    metadata["annotations"][KEY_ANNOTATION] = key.as_str().into();
+    metadata["annotations"][STATE_ANNOTATION] = value.text.into();
+    if before.is_none() || metadata["labels"].get(NEEDED_UNTIL_LABEL).is_some() {
+        metadata["labels"][NEEDED_UNTIL_LABEL] =
+            value.needed_until.0.div_ceil(MICROS_PER_SEC).to_string().into();
         // Turn off field ownership tracking, which slows down every update.
         metadata["managedFields"] = json!([{}]);
     }
-    show(&mut lease["spec"], value.leading, value.time);
+    write_holder(&mut lease["spec"], value.leading, value.time);
     lease
 }
 
-fn shown(spec: &Json) -> Option<Foreign> {
+fn read_holder(spec: &Json) -> Option<Foreign> {
     let identity = spec["holderIdentity"].as_str().filter(|identity| !identity.is_empty())?;
     Some(Foreign {
         identity: identity.to_owned(),
         beat: format!("{} {}", spec["leaseTransitions"], spec["renewTime"]).replace('"', ""),
-        ttl: Duration::from_secs(spec["leaseDurationSeconds"].as_u64().unwrap_or(DURATION)),
+        ttl: Duration::from_secs(
+            spec["leaseDurationSeconds"].as_u64().unwrap_or(DEFAULT_DURATION_SECS),
+        ),
     })
 }
 
 /// Follows client-go's conventions.
-fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
+fn write_holder(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
     match leading {
         Leading::Untouched => {}
         Leading::Nobody => {
@@ -109,7 +112,7 @@ fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
                 // client-go ignores fractional seconds, and takes over a Lease that looks
                 // unchanged. Make each renewal within the same second visible by increasing the
                 // duration.
-                if renewed / MICROS == last / MICROS {
+                if renewed / MICROS_PER_SEC == last / MICROS_PER_SEC {
                     seconds = seconds.max(spec["leaseDurationSeconds"].as_u64().unwrap_or(0) + 1);
                 }
             } else {
@@ -140,11 +143,15 @@ mod tests {
 
     use super::*;
 
-    const NOW: ServerTime = ServerTime(1_000_000_000 * MICROS);
+    const NOW: ServerTime = ServerTime(1_000_000_000 * MICROS_PER_SEC);
 
     fn hold(spec: &mut Json, identity: &str, millis: u64) {
         let (fence, ttl) = (Fence::new(1), Duration::from_millis(2_001));
-        show(spec, Leading::Held { identity, fence, ttl }, ServerTime(NOW.0 + millis * 1000));
+        write_holder(
+            spec,
+            Leading::Held { identity, fence, ttl },
+            ServerTime(NOW.0 + millis * 1000),
+        );
     }
 
     /// Writers' clocks differ, so a timestamp may be earlier than the previous one.
@@ -181,7 +188,7 @@ mod tests {
             "spec": { "holderIdentity": "go", "strategy": "Later" },
         });
         let before = Lease::new(theirs.clone()).unwrap();
-        let after = written(&Key::new("k").unwrap(), Some(&before), &Value::new("{}", NOW));
+        let after = write_body(&Key::new("k").unwrap(), Some(&before), &Value::new("{}", NOW));
         assert_eq!(after["spec"], theirs["spec"]);
         assert_eq!(after["metadata"]["annotations"]["c"], "d");
         for field in ["uid", "resourceVersion", "labels"] {

@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 use leasehold_core::Key;
 use sha2::{Digest as _, Sha256};
 
-const MARK: &str = "lh-";
-const HASH: usize = 16;
-const SLUG: usize = 40;
+const HASHED_PREFIX: &str = "lh-";
+const HASH_BYTES: usize = 16;
+const MAX_SLUG_LEN: usize = 40;
 
 /// A key that is a valid name is used as is, because client-go must find the same Lease. Other keys
 /// become `lh-SLUG-HASH`, as do keys that already look like that.
@@ -18,9 +18,9 @@ pub(crate) fn of(key: &Key) -> String {
     }
     let words = key.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let mut slug = words.collect::<Vec<_>>().join("-").to_ascii_lowercase();
-    slug.truncate(SLUG);
-    let mut name = format!("{MARK}{slug}").trim_end_matches('-').to_owned() + "-";
-    for byte in &Sha256::digest(key)[..HASH] {
+    slug.truncate(MAX_SLUG_LEN);
+    let mut name = format!("{HASHED_PREFIX}{slug}").trim_end_matches('-').to_owned() + "-";
+    for byte in &Sha256::digest(key)[..HASH_BYTES] {
         let _ = write!(name, "{byte:02x}");
     }
     name
@@ -38,7 +38,9 @@ fn is_label(text: &str) -> bool {
 
 fn looks_hashed(key: &str) -> bool {
     let last = key.rsplit('-').next().unwrap_or_default();
-    key.starts_with(MARK) && last.len() == 2 * HASH && last.bytes().all(|b| b.is_ascii_hexdigit())
+    key.starts_with(HASHED_PREFIX)
+        && last.len() == 2 * HASH_BYTES
+        && last.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
 #[cfg(test)]

@@ -14,10 +14,10 @@ use leasehold_store::url;
 use serde_json::Value as Json;
 
 use crate::config::Config;
-use crate::lease::{self, Lease, MICROS, NEEDED};
+use crate::lease::{self, Lease, MICROS_PER_SEC, NEEDED_UNTIL_LABEL};
 use crate::names;
 use crate::wire::watch::Watches;
-use crate::wire::{Answer, Verb, Wire, failure};
+use crate::wire::{ApiResponse, Verb, Wire, failure};
 
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
@@ -36,8 +36,8 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
 ]);
 
 /// The `Date` header only has whole seconds.
-const RESOLUTION: Duration = Duration::from_secs(1);
-const PAGE: usize = 200;
+const CLOCK_RESOLUTION: Duration = Duration::from_secs(1);
+const PAGE_SIZE: usize = 200;
 
 /// The Leases in one namespace, and the backend of [`Kubernetes`](crate::Kubernetes).
 pub struct Leases {
@@ -57,12 +57,12 @@ impl Leases {
         Ok(Self { wire: Arc::new(Wire::new(Config::parse(url)?)), watches: Watches::default() })
     }
 
-    async fn page(&self, query: &str) -> Result<(Vec<Lease>, Answer), Failure> {
-        let answer = self.wire.leases(Verb::List, query, None).await?;
-        let mut answer = self.wire.accepted(Verb::List, answer).await?;
-        let items = answer.body.get_mut("items").map(Json::take);
-        let Some(Json::Array(items)) = items else { return Err(failure::no_lease()) };
-        Ok((items.into_iter().filter_map(Lease::new).collect(), answer))
+    async fn page(&self, query: &str) -> Result<(Vec<Lease>, ApiResponse), Failure> {
+        let response = self.wire.leases(Verb::List, query, None).await?;
+        let mut response = self.wire.error_for_status(Verb::List, response).await?;
+        let items = response.body.get_mut("items").map(Json::take);
+        let Some(Json::Array(items)) = items else { return Err(failure::not_a_lease()) };
+        Ok((items.into_iter().filter_map(Lease::new).collect(), response))
     }
 }
 
@@ -71,7 +71,7 @@ impl Register for Leases {
     type Version = Lease;
 
     fn profile(&self) -> Profile {
-        let mut profile = Profile::new(PROPERTIES, RESOLUTION);
+        let mut profile = Profile::new(PROPERTIES, CLOCK_RESOLUTION);
         profile.min_ttl = Duration::from_secs(2);
         profile.skew = self.wire.config.skew;
         profile.watches = true;
@@ -79,13 +79,13 @@ impl Register for Leases {
     }
 
     async fn read(&self, key: &Key) -> Result<Loaded<Lease>, Failure> {
-        let answer = self.wire.leases(Verb::Get, &path(key), None).await?;
-        if answer.is_missing() {
-            return Ok(Loaded { stored: None, time: answer.time()? });
+        let response = self.wire.leases(Verb::Get, &path(key), None).await?;
+        if response.is_missing() {
+            return Ok(Loaded { stored: None, time: response.time()? });
         }
-        let answer = self.wire.accepted(Verb::Get, answer).await?;
-        let time = answer.time()?;
-        let lease = Lease::new(answer.body).ok_or_else(failure::no_lease)?;
+        let response = self.wire.error_for_status(Verb::Get, response).await?;
+        let time = response.time()?;
+        let lease = Lease::new(response.body).ok_or_else(failure::not_a_lease)?;
         Ok(Loaded { stored: Some(lease.into_stored()), time })
     }
 
@@ -99,22 +99,23 @@ impl Register for Leases {
             Some(_) => (Verb::Update, path(key)),
             None => (Verb::Create, String::new()),
         };
-        let body = lease::written(key, expected, &value);
-        let answer = self.wire.leases(verb, &rest, Some(&body)).await?;
-        if answer.is_conflict() {
+        let body = lease::write_body(key, expected, &value);
+        let response = self.wire.leases(verb, &rest, Some(&body)).await?;
+        if response.is_conflict() {
             return Ok(Swapped::Conflict);
         }
-        let answer = self.wire.accepted(verb, answer).await?;
-        let time = answer.time().map_err(Failure::outcome_unknown)?;
-        let version = Lease::new(answer.body).ok_or_else(failure::no_lease)?;
+        let response = self.wire.error_for_status(verb, response).await?;
+        let time = response.time().map_err(Failure::outcome_unknown)?;
+        let version = Lease::new(response.body).ok_or_else(failure::not_a_lease)?;
         Ok(Swapped::Written { version, time })
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Lease>>, Failure> {
         let (mut listed, mut next) = (Vec::new(), String::new());
         loop {
-            let (leases, answer) = self.page(&format!("?limit={PAGE}&continue={next}")).await?;
-            let time = answer.time()?;
+            let (leases, response) =
+                self.page(&format!("?limit={PAGE_SIZE}&continue={next}")).await?;
+            let time = response.time()?;
             // Later pages show the Leases as of the first page.
             let is_fresh = next.is_empty();
             listed.extend(leases.into_iter().filter_map(|lease| {
@@ -122,7 +123,7 @@ impl Register for Leases {
                 let loaded = is_fresh.then(|| Loaded { stored: Some(lease.into_stored()), time });
                 Some(Listed { key, loaded })
             }));
-            next = url::encode(answer.body["metadata"]["continue"].as_str().unwrap_or_default());
+            next = url::encode(response.body["metadata"]["continue"].as_str().unwrap_or_default());
             if next.is_empty() {
                 return Ok(listed);
             }
@@ -139,18 +140,18 @@ impl Register for Leases {
     }
 
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
-        let selector = url::encode(&format!("{NEEDED}<{}", before / MICROS));
+        let selector = url::encode(&format!("{NEEDED_UNTIL_LABEL}<{}", before / MICROS_PER_SEC));
         let (leases, _) = self.page(&format!("?limit={most}&labelSelector={selector}")).await?;
         Ok(leases.iter().filter_map(Lease::key).take(most).collect())
     }
 
     async fn delete(&self, key: &Key, expected: &Lease) -> Result<bool, Failure> {
-        let body = expected.deletion();
-        let answer = self.wire.leases(Verb::Delete, &path(key), Some(&body)).await?;
-        if answer.is_conflict() {
+        let body = expected.delete_body();
+        let response = self.wire.leases(Verb::Delete, &path(key), Some(&body)).await?;
+        if response.is_conflict() {
             return Ok(false);
         }
-        self.wire.accepted(Verb::Delete, answer).await.map(|_| true)
+        self.wire.error_for_status(Verb::Delete, response).await.map(|_| true)
     }
 }
 

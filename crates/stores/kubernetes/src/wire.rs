@@ -28,10 +28,10 @@ pub(crate) use self::verb::Verb;
 use crate::config::Config;
 
 /// Fits a page of the largest Leases.
-const LONGEST: usize = 128 << 20;
-const LONGEST_PAUSE: Duration = Duration::from_mins(1);
+const MAX_RESPONSE_BYTES: usize = 128 << 20;
+const MAX_RETRY_AFTER: Duration = Duration::from_mins(1);
 /// A connection that has not responded for this long may be dead.
-const SILENT: Duration = Duration::from_secs(1);
+const RECONNECT_AFTER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Wire {
     pub(crate) config: Config,
@@ -41,14 +41,14 @@ pub(crate) struct Wire {
     not_before: Mutex<HashMap<Verb, Moment>>,
 }
 
-pub(crate) struct Answer {
+pub(crate) struct ApiResponse {
     pub(crate) status: StatusCode,
     /// Null if the body is not JSON.
     pub(crate) body: Json,
     date: Option<ServerTime>,
 }
 
-impl Answer {
+impl ApiResponse {
     pub(crate) fn time(&self) -> Result<ServerTime, Failure> {
         let detail = "the response has no valid Date header, which is needed to tell when leases \
                       expire. Configure the proxy in front of the API server to forward it";
@@ -82,8 +82,8 @@ impl Wire {
         verb: Verb,
         rest: &str,
         body: Option<&Json>,
-    ) -> Result<Answer, Failure> {
-        self.ask(verb, &self.path_of_leases(rest).await?, body).await
+    ) -> Result<ApiResponse, Failure> {
+        self.call(verb, &self.path_of_leases(rest).await?, body).await
     }
 
     async fn path_of_leases(&self, rest: &str) -> Result<String, Failure> {
@@ -91,17 +91,17 @@ impl Wire {
         Ok(format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{rest}"))
     }
 
-    pub(crate) async fn ask(
+    pub(crate) async fn call(
         &self,
         verb: Verb,
         path: &str,
         body: Option<&Json>,
-    ) -> Result<Answer, Failure> {
-        let answered = async {
+    ) -> Result<ApiResponse, Failure> {
+        let exchange = async {
             let (response, connection) = self.send(verb, path, body).await?;
             self.read(verb, response, &connection).await
         };
-        answered.await.map_err(|mut failure| {
+        exchange.await.map_err(|mut failure| {
             if !verb.writes() {
                 failure.effect = Effect::None;
             }
@@ -109,17 +109,17 @@ impl Wire {
         })
     }
 
-    async fn in_time<T>(
+    async fn with_timeout<T>(
         &self,
         verb: Verb,
         connection: &Connection,
         step: impl Future<Output = Result<T, Failure>>,
     ) -> Result<T, Failure> {
         let limit = if verb.writes() { self.config.write_timeout } else { self.config.timeout };
-        let mut pending = Pending { connection, since: Some(clock::now()) };
+        let mut pending = ReconnectGuard { connection, since: Some(clock::now()) };
         let Ok(outcome) = tokio::time::timeout(limit, step).await else {
             connection.reconnect();
-            return Err(failure::unanswered(verb, limit));
+            return Err(failure::timed_out(verb, limit));
         };
         pending.since = None;
         outcome
@@ -147,14 +147,14 @@ impl Wire {
             let request = request(verb, path, body)?;
             let sent = async {
                 let sent = connection.send(request).await;
-                let response = sent.map_err(|error| failure::unsent(error, &connection));
+                let response = sent.map_err(|error| failure::from_driver(error, &connection));
                 response.inspect_err(|failure| match failure.kind {
                     ErrorKind::Unavailable if failure.had_no_effect() => {}
                     ErrorKind::Unavailable => connection.reconnect(),
-                    _ => self.login.forget(&connection),
+                    _ => self.login.invalidate(&connection),
                 })
             };
-            let response = self.in_time(verb, &connection, sent).await?;
+            let response = self.with_timeout(verb, &connection, sent).await?;
             let is_throttled = response.status() == StatusCode::TOO_MANY_REQUESTS;
             if is_throttled || response.headers().contains_key(RETRY_AFTER) {
                 let until = clock::now() + retry_after(response.headers());
@@ -163,7 +163,7 @@ impl Wire {
             }
             if response.status() == StatusCode::UNAUTHORIZED && !is_new_login {
                 is_new_login = true;
-                self.login.forget(&connection);
+                self.login.invalidate(&connection);
             } else if !is_throttled {
                 return Ok((response, connection));
             }
@@ -175,29 +175,41 @@ impl Wire {
         verb: Verb,
         response: Response<Body>,
         connection: &Connection,
-    ) -> Result<Answer, Failure> {
+    ) -> Result<ApiResponse, Failure> {
         let (head, body) = response.into_parts();
-        let whole = async { Limited::new(body, LONGEST).collect().await.map_err(failure::broken) };
-        let bytes = self.in_time(verb, connection, whole).await?.to_bytes();
+        let whole = async {
+            Limited::new(body, MAX_RESPONSE_BYTES).collect().await.map_err(failure::connection_lost)
+        };
+        let bytes = self.with_timeout(verb, connection, whole).await?.to_bytes();
         let date = head.headers.get(DATE).and_then(|at| at.to_str().ok());
-        Ok(Answer {
+        Ok(ApiResponse {
             status: head.status,
             body: serde_json::from_slice(&bytes).unwrap_or_default(),
             date: date.and_then(ServerTime::from_http_date),
         })
     }
 
-    pub(crate) async fn accepted(&self, verb: Verb, answer: Answer) -> Result<Answer, Failure> {
-        if answer.status.is_success() { Ok(answer) } else { Err(self.refusal(verb, &answer).await) }
+    pub(crate) async fn error_for_status(
+        &self,
+        verb: Verb,
+        response: ApiResponse,
+    ) -> Result<ApiResponse, Failure> {
+        if response.status.is_success() {
+            Ok(response)
+        } else {
+            Err(self.rejection(verb, &response).await)
+        }
     }
 
-    async fn refusal(&self, verb: Verb, answer: &Answer) -> Failure {
+    async fn rejection(&self, verb: Verb, response: &ApiResponse) -> Failure {
         let mut failure = match self.connection().await {
-            Ok(connection) => failure::refused(verb, answer.status, &answer.body, &connection),
+            Ok(connection) => {
+                failure::from_response(verb, response.status, &response.body, &connection)
+            }
             Err(failure) => return failure.outcome_unknown(),
         };
         // A starting server forbids everything until it has loaded the Roles.
-        if answer.status == StatusCode::FORBIDDEN && !self.is_ready().await {
+        if response.status == StatusCode::FORBIDDEN && !self.is_ready().await {
             failure.kind = ErrorKind::Unavailable;
             failure.detail = format!("the API server is not ready. If it is: {}", failure.detail);
         }
@@ -206,23 +218,25 @@ impl Wire {
 
     /// Whether the server has started and can reach its etcd.
     pub(crate) async fn is_ready(&self) -> bool {
-        self.ask(Verb::Status, "/readyz", None).await.is_ok_and(|Answer { status, .. }| {
-            !status.is_server_error() && status != StatusCode::FORBIDDEN
-        })
+        self.call(Verb::Status, "/readyz", None).await.is_ok_and(
+            |ApiResponse { status, .. }| {
+                !status.is_server_error() && status != StatusCode::FORBIDDEN
+            },
+        )
     }
 }
 
 /// Reconnects if a request is dropped after a long wait, because a firewall may have dropped its
 /// connection and the idle ones.
-struct Pending<'a> {
+struct ReconnectGuard<'a> {
     connection: &'a Connection,
     /// `None` once the response has arrived.
     since: Option<Moment>,
 }
 
-impl Drop for Pending<'_> {
+impl Drop for ReconnectGuard<'_> {
     fn drop(&mut self) {
-        if self.since.is_some_and(|since| clock::now().since(since) >= SILENT) {
+        if self.since.is_some_and(|since| clock::now().since(since) >= RECONNECT_AFTER) {
             self.connection.reconnect();
         }
     }
@@ -240,5 +254,5 @@ fn request(verb: Verb, path: &str, body: Option<&Json>) -> Result<Request<Body>,
 
 fn retry_after(headers: &HeaderMap) -> Duration {
     let seconds = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
-    Duration::from_secs(seconds.unwrap_or(1).max(1)).min(LONGEST_PAUSE)
+    Duration::from_secs(seconds.unwrap_or(1).max(1)).min(MAX_RETRY_AFTER)
 }

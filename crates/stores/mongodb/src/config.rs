@@ -26,13 +26,13 @@ const OPTIONS: &[&str] = &[
 ];
 
 /// Driver options. The store chooses its own read and write concerns, server and limits.
-const IGNORED: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal localThresholdMS \
-    maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize readConcernLevel \
-    readPreference readPreferenceTags retryReads retryWrites serverSelectionTimeoutMS \
-    socketTimeoutMS timeoutMS uuidRepresentation w waitQueueTimeoutMS wtimeoutMS \
-    zlibCompressionLevel";
+const IGNORED_OPTIONS: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal \
+    localThresholdMS maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize \
+    readConcernLevel readPreference readPreferenceTags retryReads retryWrites \
+    serverSelectionTimeoutMS socketTimeoutMS timeoutMS uuidRepresentation w waitQueueTimeoutMS \
+    wtimeoutMS zlibCompressionLevel";
 
-const INSECURE: [&str; 3] =
+const INSECURE_OPTIONS: [&str; 3] =
     ["tlsInsecure", "tlsAllowInvalidCertificates", "tlsAllowInvalidHostnames"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub(crate) struct TlsFiles {
 pub(crate) struct Config {
     pub(crate) servers: Servers,
     /// The database in the URL, which also contains the user unless `auth_source` is set.
-    pub(crate) named: Option<String>,
+    pub(crate) url_database: Option<String>,
     pub(crate) login: Authenticator,
     pub(crate) auth_source: Option<String>,
     pub(crate) mechanism: Mechanism,
@@ -92,7 +92,8 @@ impl Config {
                 return Err(invalid("a MongoDB URL must start with mongodb:// or mongodb+srv://"));
             }
         };
-        let unlisted: Vec<_> = IGNORED.split(' ').chain(INSECURE).chain(["ssl"]).collect();
+        let unlisted: Vec<_> =
+            IGNORED_OPTIONS.split(' ').chain(INSECURE_OPTIONS).chain(["ssl"]).collect();
         let mut options = url.options_in_any_spelling(OPTIONS, &unlisted)?;
         let mechanism = mechanism(&mut options)?;
         let login = match mechanism {
@@ -107,13 +108,13 @@ impl Config {
         Ok(Self {
             tls: tls(&mut options, matches!(servers, Servers::Srv(_)))?,
             servers,
-            named: database(&url.path)?,
+            url_database: database(&url.path)?,
             login,
             auth_source: options.text("authSource")?,
             mechanism,
             replica_set: options.text("replicaSet")?,
-            direct: switch(&mut options, "directConnection")?,
-            load_balanced: switch(&mut options, "loadBalanced")?,
+            direct: bool_option(&mut options, "directConnection")?,
+            load_balanced: bool_option(&mut options, "loadBalanced")?,
             app_name: options.optional("appName"),
             timeout: read_timeout(&mut options, Duration::from_secs(3))?,
             skew: read_skew(&mut options, Duration::from_secs(1))?,
@@ -122,7 +123,7 @@ impl Config {
 
     /// The database for the locks. `admin` is ignored, because providers only use it for the login.
     pub(crate) fn database(&self) -> &str {
-        self.named.as_deref().filter(|name| *name != "admin").unwrap_or("leasehold")
+        self.url_database.as_deref().filter(|name| *name != "admin").unwrap_or("leasehold")
     }
 
     pub(crate) fn hosts(&self) -> String {
@@ -147,7 +148,7 @@ fn database(path: &str) -> Result<Option<String>> {
     }
 }
 
-fn switch(options: &mut Options, name: &str) -> Result<Option<bool>> {
+fn bool_option(options: &mut Options, name: &str) -> Result<Option<bool>> {
     options.read(name, "true or false", |text| text.to_ascii_lowercase().parse().ok())
 }
 
@@ -165,8 +166,8 @@ fn mechanism(options: &mut Options) -> Result<Mechanism> {
 }
 
 fn tls(options: &mut Options, by_default: bool) -> Result<Option<TlsFiles>> {
-    for name in INSECURE {
-        if switch(options, name)? == Some(true) {
+    for name in INSECURE_OPTIONS {
+        if bool_option(options, name)? == Some(true) {
             return Err(invalid(format!(
                 "certificates are always verified. Remove `{name}`, and specify the CA file with \
                  `tlsCAFile=`"
@@ -177,7 +178,7 @@ fn tls(options: &mut Options, by_default: bool) -> Result<Option<TlsFiles>> {
         ca: options.text("tlsCAFile")?.map(PathBuf::from),
         identity: options.text("tlsCertificateKeyFile")?.map(PathBuf::from),
     };
-    let chosen = switch(options, "tls")?.max(switch(options, "ssl")?);
+    let chosen = bool_option(options, "tls")?.max(bool_option(options, "ssl")?);
     Ok((chosen.unwrap_or(by_default) || files != TlsFiles::default()).then_some(files))
 }
 

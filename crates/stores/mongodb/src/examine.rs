@@ -19,8 +19,8 @@ impl Examine for Collection {
 
 impl Collection {
     async fn findings(&self, ttl: Duration) -> Result<Examination, Failure> {
-        let (role, members) = members(&self.wire.ask(doc! { "hello": 1 }).await?);
-        let build = self.wire.ask(doc! { "buildInfo": 1 }).await.unwrap_or_default();
+        let (role, members) = members(&self.wire.query(doc! { "hello": 1 }).await?);
+        let build = self.wire.query(doc! { "buildInfo": 1 }).await.unwrap_or_default();
         let mut server = Examined::new(self.wire.config.hosts());
         server.version = build.get_str("version").ok().map(str::to_owned);
         server.role = Some(role.to_owned());

@@ -71,8 +71,8 @@ impl Collection {
         let mut command =
             doc! { "findAndModify": COLLECTION, "query": query, "fields": { "written": 1 } };
         command.extend(how);
-        let answer = self.wire.write(command).await?;
-        let found = answer.as_ref().and_then(|answer| answer.get_document("value").ok());
+        let response = self.wire.write(command).await?;
+        let found = response.as_ref().and_then(|response| response.get_document("value").ok());
         found.map(|found| time(found, "written").map_err(Failure::outcome_unknown)).transpose()
     }
 }
@@ -99,7 +99,7 @@ impl Register for Collection {
                 Err(Failure::new(ErrorKind::Corrupt, detail))
             }
             None => {
-                let hello = self.wire.ask(doc! { "hello": 1 }).await?;
+                let hello = self.wire.query(doc! { "hello": 1 }).await?;
                 Ok(Loaded { stored: None, time: time(&hello, "localTime")? })
             }
         }
@@ -195,21 +195,21 @@ fn key_in(found: &Document) -> Option<Key> {
 }
 
 fn loaded(found: &Document) -> Result<Loaded<String>, Failure> {
-    let text = |field| found.get_str(field).map(str::to_owned).map_err(|_| damaged());
+    let text = |field| found.get_str(field).map(str::to_owned).map_err(|_| corrupt_document());
     let stored = Stored { text: text("value")?, version: text("version")?, shown: None };
     Ok(Loaded { stored: Some(stored), time: time(found, "now")? })
 }
 
 fn time(found: &Document, field: &str) -> Result<ServerTime, Failure> {
-    let millis = found.get_datetime(field).map_err(|_| damaged())?.timestamp_millis();
-    Ok(ServerTime(u64::try_from(millis).map_err(|_| damaged())?.saturating_mul(1000)))
+    let millis = found.get_datetime(field).map_err(|_| corrupt_document())?.timestamp_millis();
+    Ok(ServerTime(u64::try_from(millis).map_err(|_| corrupt_document())?.saturating_mul(1000)))
 }
 
 fn date(micros: u64) -> DateTime {
     DateTime::from_millis((micros / 1000).cast_signed())
 }
 
-fn damaged() -> Failure {
+fn corrupt_document() -> Failure {
     let detail = "its document in leasehold_locks was not written by leasehold. Delete the \
                   document";
     Failure::new(ErrorKind::Corrupt, detail)

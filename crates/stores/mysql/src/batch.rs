@@ -10,17 +10,17 @@ use leasehold_store::{ErrorKind, clock};
 use parking_lot::Mutex;
 
 use crate::sql::{self, RowPart};
-use crate::wire::{Answer, Refusal, Row, Trouble, Wire};
+use crate::wire::{Rejection, Response, Row, SqlFailure, Wire};
 
-const MOST: usize = 64;
+const MAX_BATCH_SIZE: usize = 64;
 /// Longer values are sent individually, which keeps a statement below 1 MB.
-const LONGEST_VALUE: usize = 8192;
+const MAX_VALUE_BYTES: usize = 8192;
 /// How long the next batch waits for the previous one, whose connection may hang.
-const TURN: Duration = Duration::from_millis(100);
+const MAX_BATCH_WAIT: Duration = Duration::from_millis(100);
 /// A server without `SKIP LOCKED` would reject every batch.
-const AFTER_REFUSAL: Duration = Duration::from_mins(1);
+const PAUSE_AFTER_REJECTION: Duration = Duration::from_mins(1);
 /// Shorter, because the batch may not have caused the failure.
-const AFTER_FAILURE: Duration = Duration::from_secs(1);
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verb {
@@ -33,9 +33,9 @@ pub(crate) enum Verb {
 /// A request's row after its batch, as in [`sql::select`]. An insert or update was applied if and
 /// only if the row has its version. `None` means that the request had no effect and must be sent
 /// individually.
-type RowOutcome = Result<Option<Row>, Trouble>;
+type RowOutcome = Result<Option<Row>, SqlFailure>;
 
-/// A statement in flight, which may outlast `TURN`.
+/// A statement in flight, which may outlast `MAX_BATCH_WAIT`.
 type SentBatch = Shared<BoxFuture<'static, Arc<[RowOutcome]>>>;
 
 pub(crate) struct Batcher {
@@ -43,26 +43,26 @@ pub(crate) struct Batcher {
     wire: Arc<Wire>,
     table: String,
     writable: String,
-    batches: Batches<RowPart, (SentBatch, usize), Refusal>,
+    batches: Batches<RowPart, (SentBatch, usize), Rejection>,
     paused_until: Mutex<Moment>,
 }
 
 impl Batcher {
     pub(crate) fn new(verb: Verb, wire: &Arc<Wire>, table: &str, writable: &str) -> Arc<Self> {
         let (wire, table, writable) = (Arc::clone(wire), table.to_owned(), writable.to_owned());
-        let (batches, paused_until) = (Batches::in_turns(MOST), Mutex::default());
+        let (batches, paused_until) = (Batches::in_turns(MAX_BATCH_SIZE), Mutex::default());
         Arc::new(Self { verb, wire, table, writable, batches, paused_until })
     }
 
-    pub(crate) async fn ask(self: &Arc<Self>, part: RowPart) -> RowOutcome {
-        if part.value.len() > LONGEST_VALUE || clock::now() < *self.paused_until.lock() {
+    pub(crate) async fn submit(self: &Arc<Self>, part: RowPart) -> RowOutcome {
+        if part.value.len() > MAX_VALUE_BYTES || clock::now() < *self.paused_until.lock() {
             return Ok(None);
         }
         let own = Arc::clone(self);
         let take_turn = move |parts: Vec<RowPart>| async move {
             let count = parts.len();
-            let sent: SentBatch = own.serve(parts).boxed().shared();
-            let _ = tokio::time::timeout(TURN, sent.clone()).await;
+            let sent: SentBatch = own.run_batch(parts).boxed().shared();
+            let _ = tokio::time::timeout(MAX_BATCH_WAIT, sent.clone()).await;
             Ok((0..count).map(|at| Some((sent.clone(), at))).collect())
         };
         // The claim id is unused. A release need not wait for its claim's batch, because its own
@@ -73,23 +73,25 @@ impl Batcher {
         }
     }
 
-    async fn serve(self: Arc<Self>, parts: Vec<RowPart>) -> Arc<[RowOutcome]> {
-        let trouble = match self.send(&parts).await {
+    async fn run_batch(self: Arc<Self>, parts: Vec<RowPart>) -> Arc<[RowOutcome]> {
+        let failure = match self.send(&parts).await {
             Ok(outcomes) => return outcomes.into(),
-            Err(trouble) => trouble,
+            Err(failure) => failure,
         };
         // Retrying individually shows which request caused the rejection.
-        let (pause, outcome) = match trouble.sign {
-            Refusal::None => (AFTER_FAILURE, Err(trouble)),
-            Refusal::Other => (AFTER_REFUSAL, Ok(None)),
-            Refusal::Conflict | Refusal::NoTable | Refusal::ReadOnly => (Duration::ZERO, Ok(None)),
+        let (pause, outcome) = match failure.sign {
+            Rejection::None => (PAUSE_AFTER_FAILURE, Err(failure)),
+            Rejection::Other => (PAUSE_AFTER_REJECTION, Ok(None)),
+            Rejection::Conflict | Rejection::NoTable | Rejection::ReadOnly => {
+                (Duration::ZERO, Ok(None))
+            }
         };
         let mut paused_until = self.paused_until.lock();
         *paused_until = (clock::now() + pause).max(*paused_until);
         vec![outcome; parts.len()].into()
     }
 
-    async fn send(&self, parts: &[RowPart]) -> Result<Vec<RowOutcome>, Trouble> {
+    async fn send(&self, parts: &[RowPart]) -> Result<Vec<RowOutcome>, SqlFailure> {
         let sql = match self.verb {
             Verb::Select => {
                 return Ok(self.read(parts).await?.into_iter().map(Some).map(Ok).collect());
@@ -98,8 +100,8 @@ impl Batcher {
             Verb::Update => sql::update_all(&self.table, &self.writable, parts),
             Verb::Delete => sql::delete_all(&self.table, &self.writable, parts),
         };
-        let Answer { changed_rows, noted, .. } = self.wire.write(&sql).await?;
-        Ok(match noted {
+        let Response { changed_rows, last_insert_id, .. } = self.wire.write(&sql).await?;
+        Ok(match last_insert_id {
             _ if self.verb == Verb::Delete => vec![Ok(Some(Row::new())); parts.len()],
             _ if changed_rows == 0 => vec![Ok(None); parts.len()],
             Some(time) if changed_rows == parts.len() as u64 => {
@@ -114,7 +116,7 @@ impl Batcher {
     async fn find_written(&self, parts: &[RowPart], changed: u64) -> Vec<RowOutcome> {
         let rows = match self.read(parts).await {
             Ok(rows) => rows,
-            Err(trouble) => return vec![Err(trouble.outcome_unknown()); parts.len()],
+            Err(failure) => return vec![Err(failure.outcome_unknown()); parts.len()],
         };
         let is_written = |(part, row): (&RowPart, &Row)| row[1] == part.version.as_bytes();
         let found = parts.iter().zip(&rows).filter(|pair| is_written(*pair)).count();
@@ -123,13 +125,13 @@ impl Batcher {
                 return Ok(Some(row));
             }
             let detail = "another client may already have overwritten the write. Try again";
-            Err(Trouble::new(ErrorKind::Unavailable, detail).outcome_unknown())
+            Err(SqlFailure::new(ErrorKind::Unavailable, detail).outcome_unknown())
         };
         parts.iter().zip(rows).map(outcome).collect()
     }
 
     /// Returns one row per part, in order.
-    async fn read(&self, parts: &[RowPart]) -> Result<Vec<Row>, Trouble> {
+    async fn read(&self, parts: &[RowPart]) -> Result<Vec<Row>, SqlFailure> {
         let sql = sql::select_all(&self.table, &self.writable, parts);
         let rows = self.wire.read_at_primary(&sql).await?;
         let row_of = |part: &RowPart| {

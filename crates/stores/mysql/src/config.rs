@@ -19,7 +19,7 @@ pub(crate) const OPTIONS: &[&str] = &[
     "socket",
     "password_file",
     "credentials_file",
-    CLEARTEXT[0],
+    CLEARTEXT_OPTIONS[0],
     "timeout",
     "skew",
     "galera_member",
@@ -81,23 +81,23 @@ const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
 };
 
 /// As named by the `mysql` CLI and the Go driver.
-const CLEARTEXT: [&str; 2] = ["enable-cleartext-plugin", "allowCleartextPasswords"];
+const CLEARTEXT_OPTIONS: [&str; 2] = ["enable-cleartext-plugin", "allowCleartextPasswords"];
 
-const SOCKET: [&str; 3] = ["socket", "unix_socket", "socketPath"];
+const SOCKET_OPTIONS: [&str; 3] = ["socket", "unix_socket", "socketPath"];
 
 /// Java's and Prisma's options for certificates that are not PEM files.
-const KEY_STORES: &str = "clientCertificateKeyStorePassword clientCertificateKeyStoreUrl keyStore \
-    keyStorePassword sslidentity sslpassword trustCertificateKeyStorePassword \
+const KEY_STORE_OPTIONS: &str = "clientCertificateKeyStorePassword clientCertificateKeyStoreUrl \
+    keyStore keyStorePassword sslidentity sslpassword trustCertificateKeyStorePassword \
     trustCertificateKeyStoreUrl trustStore trustStorePassword";
 
 /// Other clients' options. The store configures its own sessions.
-const IGNORED: &str = "advisory_locks allowMultiQueries allowNativePasswords allowOldPasswords \
-    allowPublicKeyRetrieval auth_plugin autocommit autoReconnect binary_prefix cachePrepStmts \
-    cacheResultSetMetadata cacheServerConfiguration characterEncoding characterSetResults charset \
-    checkConnLiveness checkout_timeout clientFoundRows collation columnsWithAlias connect_timeout \
-    connection_limit connectionCollation connectionTimeZone createDatabaseIfNotExist \
-    elideSetAutoCommits enabledTLSProtocols encoding failOverReadOnly idle_timeout init_command \
-    interpolateParams loc local_infile maintainTimeStats max_connections \
+const IGNORED_OPTIONS: &str = "advisory_locks allowMultiQueries allowNativePasswords \
+    allowOldPasswords allowPublicKeyRetrieval auth_plugin autocommit autoReconnect binary_prefix \
+    cachePrepStmts cacheResultSetMetadata cacheServerConfiguration characterEncoding \
+    characterSetResults charset checkConnLiveness checkout_timeout clientFoundRows collation \
+    columnsWithAlias connect_timeout connection_limit connectionCollation connectionTimeZone \
+    createDatabaseIfNotExist elideSetAutoCommits enabledTLSProtocols encoding failOverReadOnly \
+    idle_timeout init_command interpolateParams loc local_infile maintainTimeStats max_connections \
     max_idle_connection_lifetime maxAllowedPacket maxReconnects multiStatements \
     nullCatalogMeansCurrent nullDatabaseMeansCurrent parseTime pool pool_recycle pool_timeout \
     prepared_statements prepStmtCacheSize prepStmtCacheSqlLimit readTimeout reaping_frequency \
@@ -161,10 +161,10 @@ impl Config {
             return Err(invalid("a MySQL URL must start with mysql:// or mariadb://"));
         }
         let unlisted = (TLS_CHOICES.iter().map(|(name, _)| *name))
-            .chain(SOCKET)
-            .chain(["user", "password", "serverSslCert", CLEARTEXT[1]])
-            .chain(KEY_STORES.split(' '))
-            .chain(IGNORED.split(' '));
+            .chain(SOCKET_OPTIONS)
+            .chain(["user", "password", "serverSslCert", CLEARTEXT_OPTIONS[1]])
+            .chain(KEY_STORE_OPTIONS.split(' '))
+            .chain(IGNORED_OPTIONS.split(' '));
         let mut options = url.options_in_any_spelling(OPTIONS, &unlisted.collect::<Vec<_>>())?;
         let address = address(&mut url, &mut options)?;
         let tls = tls_files(&mut options)?;
@@ -221,7 +221,7 @@ fn table(path: &str, options: &mut Options) -> Result<(Option<String>, String)> 
 }
 
 fn tls_files(options: &mut Options) -> Result<Tls> {
-    if let Some(name) = KEY_STORES.split(' ').find(|name| options.has(name)) {
+    if let Some(name) = KEY_STORE_OPTIONS.split(' ').find(|name| options.has(name)) {
         return Err(invalid(format!(
             "`{name}` refers to a key store, which leasehold cannot read. Export its contents to \
              PEM files, and specify them with `ssl-ca`, `ssl-cert` and `ssl-key`"
@@ -260,7 +260,7 @@ fn address(url: &mut StoreUrl<'_>, options: &mut Options) -> Result<Address> {
     }
     let (host, _) = url::host_and_port(url.hosts)?;
     let mut socket = host.starts_with('/').then_some(host);
-    for name in SOCKET {
+    for name in SOCKET_OPTIONS {
         socket = one_of("socket", socket, options.text(name)?)?;
     }
     Ok(match socket {
@@ -299,7 +299,7 @@ fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMo
 
 fn allows_cleartext(mode: SslMode, options: &mut Options) -> Result<bool> {
     let mut allows = false;
-    for name in CLEARTEXT {
+    for name in CLEARTEXT_OPTIONS {
         allows |=
             options.read(name, "true or false", |text| text.parse::<bool>().ok())? == Some(true);
     }

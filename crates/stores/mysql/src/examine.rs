@@ -10,19 +10,19 @@ use leasehold_store::property::Property;
 
 use crate::settings::Settings;
 use crate::sql::literal;
-use crate::store::{Table, plain};
-use crate::wire::{Refusal, Trouble};
+use crate::store::{Table, plain_failure};
+use crate::wire::{Rejection, SqlFailure};
 
 #[async_trait]
 impl Examine for Table {
     async fn examine(&self, _ttl: Duration) -> Result<Examination> {
-        self.findings().await.map_err(|trouble| trouble.during("check the server", self, None))
+        self.findings().await.map_err(|failure| failure.during("check the server", self, None))
     }
 }
 
 impl Table {
     async fn findings(&self) -> Result<Examination, Failure> {
-        let settings = Settings::read(&self.wire).await.map_err(plain)?;
+        let settings = Settings::read(&self.wire).await.map_err(plain_failure)?;
         let sources = self.wire.read("SHOW REPLICA STATUS").await.ok();
         let is_replica = sources.map(|sources| !sources.is_empty());
         let mut server = Examined::new(self.wire.config.address.to_string());
@@ -30,15 +30,15 @@ impl Table {
         server.role = is_replica.map(|is| if is { "replica" } else { "primary" }.to_owned());
         let member = self.wire.config.galera_member.as_deref();
         // The measurement's reads would fail on a read-only server or the wrong member.
-        let is_refused = settings.is_read_only() || settings.ensure_one_writer(member).is_err();
-        let (server, mut findings) = if is_refused {
+        let is_rejected = settings.is_read_only() || settings.ensure_one_writer(member).is_err();
+        let (server, mut findings) = if is_rejected {
             (server, Vec::new())
         } else {
             leasehold_register::examine(self, server).await?
         };
         findings.extend([durability(&settings), writers(&settings, member, is_replica)]);
-        findings.extend(self.shape().await.map_err(plain)?);
-        findings.extend(self.neighbours().await);
+        findings.extend(self.check_table().await.map_err(plain_failure)?);
+        findings.extend(self.check_shared_database().await);
         findings.push(Finding::note(
             "failover",
             "Unless replication is synchronous, a promoted replica may be missing the latest \
@@ -51,7 +51,7 @@ impl Table {
     }
 
     /// An administrator may have created the table. Returns `None` if the user cannot see it.
-    async fn shape(&self) -> Result<Option<Finding>, Trouble> {
+    async fn check_table(&self) -> Result<Option<Finding>, SqlFailure> {
         let database = literal(self.wire.config.database());
         let table = &self.wire.config.table;
         let ours =
@@ -62,7 +62,7 @@ impl Table {
         );
         let row = match self.wire.read(&sql).await {
             Ok(mut rows) => rows.pop(),
-            Err(trouble) if trouble.sign == Refusal::None => return Err(trouble),
+            Err(failure) if failure.sign == Rejection::None => return Err(failure),
             Err(_) => return Ok(Some(Finding::unknown("table", "Could not check the table."))),
         };
         Ok(row.map(|row| match &row[..] {
@@ -79,7 +79,7 @@ impl Table {
         }))
     }
 
-    async fn neighbours(&self) -> Option<Finding> {
+    async fn check_shared_database(&self) -> Option<Finding> {
         let sql = format!(
             "SELECT 1 FROM information_schema.tables WHERE table_schema = CONVERT({} USING utf8mb4) \
              AND table_name <> '{}' AND table_name NOT LIKE 'leasehold%' LIMIT 1",
@@ -96,18 +96,22 @@ impl Table {
 
 fn durability(settings: &Settings) -> Finding {
     const TOPIC: &str = "durability";
-    let (flush, lacking) = (settings.get("innodb_flush_log_at_trx_commit"), settings.lacking());
+    let (flush, missing_properties) =
+        (settings.get("innodb_flush_log_at_trx_commit"), settings.missing_properties());
     if flush.is_empty() {
         return Finding::unknown(
             TOPIC,
             "The server does not report whether it syncs commits to disk.",
         );
     }
-    if lacking.is_empty() {
+    if missing_properties.is_empty() {
         return Finding::fine(TOPIC, "Every grant is written to disk before it is acknowledged.");
     }
-    let event =
-        if lacking.contains(Property::SurvivesCrash) { "A crash" } else { "A power failure" };
+    let event = if missing_properties.contains(Property::SurvivesCrash) {
+        "A crash"
+    } else {
+        "A power failure"
+    };
     let says = format!(
         "{event} on the server loses the latest grants (innodb_flush_log_at_trx_commit is \
          {flush}, sync_binlog is {}). Two clients may then hold the same lock, and a job may run \
@@ -123,8 +127,8 @@ fn writers(settings: &Settings, member: Option<&str>, is_replica: Option<bool>) 
     if settings.is_read_only() {
         Finding::danger(TOPIC, "The server is read-only, like a replica, and locks need writes.")
             .change("Point the URL at the primary.")
-    } else if let Err(refusal) = settings.ensure_one_writer(member) {
-        Finding::danger(TOPIC, format!("No locks are granted here, because {refusal}."))
+    } else if let Err(rejection) = settings.ensure_one_writer(member) {
+        Finding::danger(TOPIC, format!("No locks are granted here, because {rejection}."))
     } else if member.is_some() {
         let says = "Only this member of the Galera cluster grants locks, so no locks are granted \
                     while it is down. All clients must use the same `galera_member`.";

@@ -6,20 +6,20 @@ use leasehold_store::failure::Failure;
 use leasehold_store::property::{Properties, Property};
 use leasehold_store::{ErrorKind, url};
 
-use crate::wire::{Trouble, Wire};
+use crate::wire::{SqlFailure, Wire};
 
 /// Unlike `SELECT`, this skips variables that the server does not have.
-const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', \
-    'innodb_read_only', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', 'wsrep_on', \
-    'wsrep_provider', 'wsrep_node_name', 'binlog_format', 'group_replication_group_name', \
-    'group_replication_single_primary_mode')";
+const SHOW_VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', \
+    'read_only', 'innodb_read_only', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', \
+    'wsrep_on', 'wsrep_provider', 'wsrep_node_name', 'binlog_format', \
+    'group_replication_group_name', 'group_replication_single_primary_mode')";
 
 pub(crate) struct Settings(pub(crate) HashMap<String, String>);
 
 impl Settings {
-    pub(crate) async fn read(wire: &Wire) -> Result<Self, Trouble> {
+    pub(crate) async fn read(wire: &Wire) -> Result<Self, SqlFailure> {
         let text = |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).into_owned();
-        let rows = wire.read(VARIABLES).await?;
+        let rows = wire.read(SHOW_VARIABLES).await?;
         let pairs = rows.iter().filter_map(|row| Some((text(row.first()?), text(row.get(1)?))));
         Ok(Self(pairs.collect()))
     }
@@ -46,14 +46,14 @@ impl Settings {
     /// Rejects a multi-writer cluster, unless the URL pins this Galera `member` as the only writer.
     /// Each writer would expire leases by its own clock and serve its own copy of the data.
     pub(crate) fn ensure_one_writer(&self, member: Option<&str>) -> Result<(), Failure> {
-        const TWO: &str = "two clients on different members may hold the same lock";
+        const RISK: &str = "two clients on different members may hold the same lock";
         let has_primaries = self.is_on("group_replication_group_name")
             && !self.is_on("group_replication_single_primary_mode");
         let (kind, detail) = match (self.galera_member().map(url::encode), member) {
             (Some(name), None) => (
                 ErrorKind::Unsupported,
                 format!(
-                    "the server is in a Galera cluster, where {TWO}. Choose one member, and use \
+                    "the server is in a Galera cluster, where {RISK}. Choose one member, and use \
                      it in every client's URL. For this member, add `galera_member={name}`"
                 ),
             ),
@@ -71,7 +71,7 @@ impl Settings {
             _ if has_primaries => (
                 ErrorKind::Unsupported,
                 format!(
-                    "the server is in a multi-primary group, where {TWO}. Use a different server, \
+                    "the server is in a multi-primary group, where {RISK}. Use a different server, \
                      or run SELECT group_replication_switch_to_single_primary_mode()"
                 ),
             ),
@@ -85,7 +85,7 @@ impl Settings {
         self.is_on("log_bin") && self.get("binlog_format") == "STATEMENT"
     }
 
-    pub(crate) fn lacking(&self) -> Properties {
+    pub(crate) fn missing_properties(&self) -> Properties {
         // Crash recovery rolls back any transaction that is missing from the binary log.
         let syncs_binlog = !self.is_on("log_bin") || self.get("sync_binlog") == "1";
         match self.get("innodb_flush_log_at_trx_commit") {

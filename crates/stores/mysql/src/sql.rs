@@ -19,27 +19,27 @@ pub(crate) struct RowPart {
 }
 
 /// Selects the time, version, value and name of the matching rows. If none matches, it returns one
-/// row with only the time. The time is NULL unless the condition `may` is true.
-pub(crate) fn select(table: &str, may: &str, condition: &str) -> String {
+/// row with only the time. The time is NULL unless the condition `writable` is true.
+pub(crate) fn select(table: &str, writable: &str, condition: &str) -> String {
     format!(
-        "SELECT IF({may}, {NOW}, NULL), LOWER(HEX(version)), value, name \
+        "SELECT IF({writable}, {NOW}, NULL), LOWER(HEX(version)), value, name \
          FROM (SELECT 1) AS one LEFT JOIN {table} ON {condition}"
     )
 }
 
-pub(crate) fn select_all(table: &str, may: &str, rows: &[RowPart]) -> String {
-    select(table, may, &format!("name IN ({})", list(rows, |row| literal(&row.key))))
+pub(crate) fn select_all(table: &str, writable: &str, rows: &[RowPart]) -> String {
+    select(table, writable, &format!("name IN ({})", list(rows, |row| literal(&row.key))))
 }
 
 /// Inserts the rows that do not exist yet. All clients insert in key order to avoid deadlocks.
-pub(crate) fn insert_all(table: &str, may: &str, rows: &[RowPart]) -> String {
+pub(crate) fn insert_all(table: &str, writable: &str, rows: &[RowPart]) -> String {
     let mut rows: Vec<_> = rows.iter().collect();
     rows.sort_by(|one, other| one.key.cmp(&other.key));
     let values = rows.iter().enumerate().map(|(at, row)| {
         let RowPart { key, version, value, needed_until, .. } = row;
         // A single NULL name fails the whole statement.
         let name =
-            if at == 0 { format!("IF({may}, {}, NULL)", literal(key)) } else { literal(key) };
+            if at == 0 { format!("IF({writable}, {}, NULL)", literal(key)) } else { literal(key) };
         format!("({name}, X'{version}', {value}, LAST_INSERT_ID({NOW}), {needed_until})")
     });
     format!(
@@ -49,10 +49,10 @@ pub(crate) fn insert_all(table: &str, may: &str, rows: &[RowPart]) -> String {
     )
 }
 
-pub(crate) fn update_all(table: &str, may: &str, rows: &[RowPart]) -> String {
+pub(crate) fn update_all(table: &str, writable: &str, rows: &[RowPart]) -> String {
     format!(
         "UPDATE {} SET version = ELT(nth, {}), value = ELT(nth, {}), \
-         written = LAST_INSERT_ID({NOW}), needed_until = ELT(nth, {}) WHERE {} AND {may}",
+         written = LAST_INSERT_ID({NOW}), needed_until = ELT(nth, {}) WHERE {} AND {writable}",
         unlocked(table, rows),
         list(rows, |row| format!("X'{}'", row.version)),
         list(rows, |row| row.value.clone()),
@@ -61,8 +61,12 @@ pub(crate) fn update_all(table: &str, may: &str, rows: &[RowPart]) -> String {
     )
 }
 
-pub(crate) fn delete_all(table: &str, may: &str, rows: &[RowPart]) -> String {
-    format!("DELETE {table} FROM {} WHERE {} AND {may}", unlocked(table, rows), conditions(rows))
+pub(crate) fn delete_all(table: &str, writable: &str, rows: &[RowPart]) -> String {
+    format!(
+        "DELETE {table} FROM {} WHERE {} AND {writable}",
+        unlocked(table, rows),
+        conditions(rows)
+    )
 }
 
 /// A join that selects the rows not locked by another transaction, each with its index `nth`.
@@ -70,14 +74,14 @@ pub(crate) fn delete_all(table: &str, may: &str, rows: &[RowPart]) -> String {
 /// With `name IN (…)`, the server would scan and lock all of a small table. `LIMIT` keeps it from
 /// merging the inner query into the outer one, which waits for locks.
 fn unlocked(table: &str, rows: &[RowPart]) -> String {
-    let asked = (1..).zip(rows).map(|(nth, row): (usize, _)| {
+    let requested = (1..).zip(rows).map(|(nth, row): (usize, _)| {
         format!("SELECT {nth} AS nth, {} AS wanted", literal(&row.key))
     });
     let join = format!("STRAIGHT_JOIN {table} FORCE INDEX (PRIMARY) ON name = wanted");
     format!(
         "(SELECT nth, wanted FROM ({}) AS `asked rows` {join} LIMIT {} FOR UPDATE SKIP LOCKED) \
          AS `free rows` {join}",
-        asked.collect::<Vec<_>>().join(" UNION ALL "),
+        requested.collect::<Vec<_>>().join(" UNION ALL "),
         rows.len()
     )
 }

@@ -17,7 +17,7 @@ use crate::batch::{Batcher, Verb};
 use crate::config::{Config, DEFAULT_DATABASE, DEFAULT_TABLE};
 use crate::settings::Settings;
 use crate::sql::{self, NOW, RowPart, hex, literal};
-use crate::wire::{Answer, Refusal, Row, Trouble, Wire};
+use crate::wire::{Rejection, Response, Row, SqlFailure, Wire};
 
 /// The store's properties on a server with default settings.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
@@ -45,7 +45,7 @@ pub struct Table {
     name: String,
     /// The SQL condition that the server may grant locks.
     writable: String,
-    lacking: Mutex<Properties>,
+    missing_properties: Mutex<Properties>,
     replicates_statements: AtomicBool,
     reads: Arc<Batcher>,
     insertions: Arc<Batcher>,
@@ -70,7 +70,7 @@ impl Table {
             Some(_) => format!("`{}`", config.table),
             None => format!("{DEFAULT_DATABASE}.`{}`", config.table),
         };
-        let (lacking, replicates_statements) = Default::default();
+        let (missing_properties, replicates_statements) = Default::default();
         // A proxy may route each statement to a different member.
         let writable = config.galera_member.as_deref().map_or(WRITABLE.to_owned(), |member| {
             let member = literal(member);
@@ -84,7 +84,7 @@ impl Table {
             wire,
             name,
             writable,
-            lacking,
+            missing_properties,
             replicates_statements,
             reads,
             insertions,
@@ -93,17 +93,17 @@ impl Table {
         }
     }
 
-    async fn time(&self) -> Result<ServerTime, Trouble> {
+    async fn time(&self) -> Result<ServerTime, SqlFailure> {
         let sql = format!("SELECT IF({}, {NOW}, NULL)", self.writable);
         let rows = self.wire.read_at_primary(&sql).await?;
         time(&rows[0][0])
     }
 
     /// Runs [`sql::select`] on the primary. A missing table is treated as empty.
-    async fn select(&self, condition: &str) -> Result<Vec<Row>, Trouble> {
+    async fn select(&self, condition: &str) -> Result<Vec<Row>, SqlFailure> {
         let sql = sql::select(&self.name, &self.writable, condition);
         match self.wire.read_at_primary(&sql).await {
-            Err(trouble) if trouble.sign == Refusal::NoTable => {
+            Err(failure) if failure.sign == Rejection::NoTable => {
                 let now = self.time().await?.0.to_string().into_bytes();
                 Ok(vec![vec![now, Vec::new(), Vec::new(), Vec::new()]])
             }
@@ -131,13 +131,13 @@ impl Table {
         if self.replicates_statements.load(Ordering::Relaxed) {
             return Ok(None);
         }
-        batcher.ask(part).await.map_err(plain)
+        batcher.submit(part).await.map_err(plain_failure)
     }
 
     /// Creates the table if it is missing.
-    async fn insert(&self, sql: &str) -> Result<Answer, Trouble> {
+    async fn insert(&self, sql: &str) -> Result<Response, SqlFailure> {
         match self.wire.write(sql).await {
-            Err(trouble) if trouble.sign == Refusal::NoTable => {}
+            Err(failure) if failure.sign == Rejection::NoTable => {}
             outcome => return outcome,
         }
         // CREATE cannot be conditional, so first run a read that fails on a read-only server.
@@ -147,18 +147,18 @@ impl Table {
         }
         self.wire.write(&include_str!("table.sql").replace(DEFAULT_TABLE, &self.name)).await?;
         // If the table is still missing, do not report a conflict, which would be retried.
-        self.wire.write(sql).await.map_err(|trouble| match trouble.sign {
-            Refusal::NoTable => trouble.with(Refusal::Other),
-            _ => trouble,
+        self.wire.write(sql).await.map_err(|failure| match failure.sign {
+            Rejection::NoTable => failure.with(Rejection::Other),
+            _ => failure,
         })
     }
 
     /// Returns the response if the statement changed a row, and `None` for a conflict.
-    fn changed(outcome: Result<Answer, Trouble>) -> Result<Option<Answer>, Failure> {
+    fn changed(outcome: Result<Response, SqlFailure>) -> Result<Option<Response>, Failure> {
         match outcome {
-            Ok(answer) => Ok(Some(answer).filter(|answer| answer.changed_rows > 0)),
-            Err(Failure { sign: Refusal::Conflict | Refusal::NoTable, .. }) => Ok(None),
-            Err(trouble) => Err(plain(trouble)),
+            Ok(response) => Ok(Some(response).filter(|response| response.changed_rows > 0)),
+            Err(Failure { sign: Rejection::Conflict | Rejection::NoTable, .. }) => Ok(None),
+            Err(failure) => Err(plain_failure(failure)),
         }
     }
 }
@@ -170,7 +170,7 @@ impl Register for Table {
 
     fn profile(&self) -> Profile {
         let skew = self.wire.config.skew;
-        let mut properties = PROPERTIES - *self.lacking.lock();
+        let mut properties = PROPERTIES - *self.missing_properties.lock();
         if !skew.is_zero() {
             // If the last fencing token is lost, the next one comes from a clock that may lag.
             properties =
@@ -188,16 +188,16 @@ impl Register for Table {
     }
 
     async fn prepare(&self) -> Result<(), Failure> {
-        let settings = Settings::read(&self.wire).await.map_err(plain)?;
+        let settings = Settings::read(&self.wire).await.map_err(plain_failure)?;
         settings.ensure_one_writer(self.wire.config.galera_member.as_deref())?;
-        *self.lacking.lock() = settings.lacking();
+        *self.missing_properties.lock() = settings.missing_properties();
         self.replicates_statements.store(settings.replicates_statements(), Ordering::Relaxed);
         Ok(())
     }
 
     async fn read(&self, key: &Key) -> Result<Loaded<String>, Failure> {
         let rows = self.select(&format!("name = {}", literal(key.as_str()))).await;
-        rows.and_then(|mut rows| loaded(rows.swap_remove(0))).map_err(plain)
+        rows.and_then(|mut rows| loaded(rows.swap_remove(0))).map_err(plain_failure)
     }
 
     async fn swap(
@@ -217,20 +217,23 @@ impl Register for Table {
         let outcome = if expected.is_some() {
             // On a read-only server this looks like a conflict, and the next read reports why.
             let unchanged = format!("name = {name} AND {condition}");
-            let update =
-                |may: &str| format!("UPDATE {table} SET {set} WHERE {unchanged} AND {may}");
+            let update = |is_writable: &str| {
+                format!("UPDATE {table} SET {set} WHERE {unchanged} AND {is_writable}")
+            };
             self.wire.write(&self.at_primary(update)).await
         } else {
-            let insert = |may: &str| {
-                format!("INSERT INTO {table} SET name = IF({may}, {name}, NULL), {set}")
+            let insert = |is_writable: &str| {
+                format!("INSERT INTO {table} SET name = IF({is_writable}, {name}, NULL), {set}")
             };
             self.insert(&self.at_primary(insert)).await
         };
-        let Some(answer) = Self::changed(outcome)? else { return Ok(Swapped::Conflict) };
-        let time = match answer.noted {
+        let Some(response) = Self::changed(outcome)? else { return Ok(Swapped::Conflict) };
+        let time = match response.last_insert_id {
             Some(micros) => ServerTime(micros),
             // A proxy may drop the number.
-            None => self.time().await.map_err(|trouble| plain(trouble).outcome_unknown())?,
+            None => {
+                self.time().await.map_err(|failure| plain_failure(failure).outcome_unknown())?
+            }
         };
         Ok(Swapped::Written { version, time })
     }
@@ -244,7 +247,7 @@ impl Register for Table {
             skew = self.wire.config.skew.as_micros(),
             no_claims = literal(r#""line":[]"#)
         );
-        let rows = self.select(&condition).await.map_err(plain)?;
+        let rows = self.select(&condition).await.map_err(plain_failure)?;
         // The store rereads a corrupt row, so that the error can name its key.
         let listed = |row: Row| Some(Listed { key: key(&row)?, loaded: loaded(row).ok() });
         Ok(rows.into_iter().filter_map(listed).collect())
@@ -254,7 +257,7 @@ impl Register for Table {
         let start = hex(prefix);
         let condition =
             format!("name >= X'{start}' AND name < X'{start}FF' AND needed_until >= {NOW}");
-        Ok(self.select(&condition).await.map_err(plain)?.iter().filter_map(key).collect())
+        Ok(self.select(&condition).await.map_err(plain_failure)?.iter().filter_map(key).collect())
     }
 
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
@@ -265,21 +268,23 @@ impl Register for Table {
             self.name
         );
         match self.wire.read(&sql).await {
-            Err(trouble) if trouble.sign == Refusal::NoTable => Ok(Vec::new()),
-            rows => Ok(rows.map_err(plain)?.iter().filter_map(key).collect()),
+            Err(failure) if failure.sign == Rejection::NoTable => Ok(Vec::new()),
+            rows => Ok(rows.map_err(plain_failure)?.iter().filter_map(key).collect()),
         }
     }
 
     async fn delete(&self, key: &Key, expected: &String) -> Result<bool, Failure> {
         let (table, name) = (&self.name, literal(key.as_str()));
         let unchanged = format!("name = {name} AND version = X'{expected}'");
-        let sql = self.at_primary(|may| format!("DELETE FROM {table} WHERE {unchanged} AND {may}"));
+        let sql = self.at_primary(|is_writable| {
+            format!("DELETE FROM {table} WHERE {unchanged} AND {is_writable}")
+        });
         Ok(Self::changed(self.wire.write(&sql).await)?.is_some())
     }
 
     async fn read_in_batch(&self, key: &Key) -> Result<Option<Loaded<String>>, Failure> {
-        let row = self.reads.ask(part(key, None)).await;
-        row.and_then(|row| row.map(loaded).transpose()).map_err(plain)
+        let row = self.reads.submit(part(key, None)).await;
+        row.and_then(|row| row.map(loaded).transpose()).map_err(plain_failure)
     }
 
     async fn swap_in_batch(
@@ -293,7 +298,7 @@ impl Register for Table {
         let batcher = if expected.is_some() { &self.updates } else { &self.insertions };
         let Some(row) = self.write_in_batch(batcher, part).await? else { return Ok(None) };
         if row[1] == version.as_bytes() {
-            let time = time(&row[0]).map_err(|trouble| plain(trouble).outcome_unknown())?;
+            let time = time(&row[0]).map_err(|failure| plain_failure(failure).outcome_unknown())?;
             return Ok(Some(Swapped::Written { version, time }));
         }
         // An unchanged row may have been skipped as locked. An individual write waits for it.
@@ -318,7 +323,7 @@ impl fmt::Debug for Table {
     }
 }
 
-pub(crate) fn plain(Failure { kind, effect, detail, source, .. }: Trouble) -> Failure {
+pub(crate) fn plain_failure(Failure { kind, effect, detail, source, .. }: SqlFailure) -> Failure {
     Failure { kind, effect, detail, source, sign: () }
 }
 
@@ -345,9 +350,9 @@ fn key(row: &Row) -> Option<Key> {
     Key::new(str::from_utf8(row.last()?).ok()?).ok()
 }
 
-fn loaded(row: Row) -> Result<Loaded<String>, Trouble> {
-    let [now, version, value, _] = <[Vec<u8>; 4]>::try_from(row).map_err(|_| damaged())?;
-    let text = |bytes| String::from_utf8(bytes).map_err(|_| damaged());
+fn loaded(row: Row) -> Result<Loaded<String>, SqlFailure> {
+    let [now, version, value, _] = <[Vec<u8>; 4]>::try_from(row).map_err(|_| corrupt_row())?;
+    let text = |bytes| String::from_utf8(bytes).map_err(|_| corrupt_row());
     let stored = match text(version)? {
         version if version.is_empty() => None,
         version => Some(Stored { text: text(value)?, version, shown: None }),
@@ -355,12 +360,12 @@ fn loaded(row: Row) -> Result<Loaded<String>, Trouble> {
     Ok(Loaded { stored, time: time(&now)? })
 }
 
-fn time(digits: &[u8]) -> Result<ServerTime, Trouble> {
+fn time(digits: &[u8]) -> Result<ServerTime, SqlFailure> {
     let micros = str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok());
-    micros.map(ServerTime).ok_or_else(damaged)
+    micros.map(ServerTime).ok_or_else(corrupt_row)
 }
 
-fn damaged() -> Trouble {
+fn corrupt_row() -> SqlFailure {
     let detail = "its row in the table was not written by leasehold. Delete the row";
     Failure::new(ErrorKind::Corrupt, detail)
 }

@@ -14,14 +14,15 @@ use crate::config::Cloud;
 use crate::wire::{Version, Wire};
 
 /// No key maps to this name.
-pub(crate) const PROBE: &str = "leasehold.probe";
-pub(crate) const UPGRADE: &str = "Upgrade it (MinIO to RELEASE.2025-09-07T16-13-09Z or later), or \
-                                  use a different store (for Google Cloud Storage, use gs://)";
-const REMEMBERED: usize = 4096;
+pub(crate) const PROBE_OBJECT: &str = "leasehold.probe";
+pub(crate) const UPGRADE_ADVICE: &str = "Upgrade it (MinIO to RELEASE.2025-09-07T16-13-09Z or \
+                                  later), or use a different store (for Google Cloud Storage, use \
+                                  gs://)";
+const MAX_REJECTED_VERSIONS: usize = 4096;
 
 /// A write whose condition is false.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum FalseWrite {
+enum ProbeWrite {
     SecondCreation,
     WrongVersion,
     MissingObject,
@@ -30,7 +31,7 @@ enum FalseWrite {
 #[derive(Default)]
 struct Probe {
     /// Rejected writes are not resent, so a probe finishes even at one write per second per object.
-    refused: Mutex<HashSet<FalseWrite>>,
+    rejected: Mutex<HashSet<ProbeWrite>>,
     /// Cached, because probing again could leave another object behind.
     fault: OnceLock<String>,
 }
@@ -38,24 +39,24 @@ struct Probe {
 impl Probe {
     /// Describes the first condition that the service ignored, if any.
     async fn run(&self, wire: &Wire, wrong: &Version) -> Result<Option<&str>, Failure> {
-        use FalseWrite::{MissingObject, SecondCreation, WrongVersion};
+        use ProbeWrite::{MissingObject, SecondCreation, WrongVersion};
         // A faulty service creates this object, so each probe needs a new name.
-        let missing = &format!("{PROBE}.{:016x}", random::seed());
+        let missing = &format!("{PROBE_OBJECT}.{:016x}", random::seed());
         let send = |write| async move {
-            let name = if write == MissingObject { missing } else { PROBE };
+            let name = if write == MissingObject { missing } else { PROBE_OBJECT };
             (write, wire.put(name, (write != SecondCreation).then_some(wrong), "{}").await)
         };
         let mut has_created = false;
         while self.fault.get().is_none() {
             let mut open = vec![SecondCreation, WrongVersion, MissingObject];
-            open.retain(|write| !self.refused.lock().contains(write));
+            open.retain(|write| !self.rejected.lock().contains(write));
             if open.is_empty() {
                 return Ok(None);
             }
             let (mut accepted, mut failed) = (Vec::new(), None);
-            for (write, answer) in join_all(open.into_iter().map(send)).await {
-                match answer {
-                    Ok(Swapped::Conflict) => _ = self.refused.lock().insert(write),
+            for (write, outcome) in join_all(open.into_iter().map(send)).await {
+                match outcome {
+                    Ok(Swapped::Conflict) => _ = self.rejected.lock().insert(write),
                     Ok(Swapped::Written { .. }) => accepted.push(write),
                     Err(failure) => failed = Some(failure),
                 }
@@ -77,7 +78,7 @@ impl Probe {
                 // The first create in a bucket is valid. Only then is there a version to test.
                 if creates {
                     has_created = true;
-                    self.refused.lock().remove(&WrongVersion);
+                    self.rejected.lock().remove(&WrongVersion);
                 }
                 failed.map_or(Ok(()), Err)?;
                 continue;
@@ -111,7 +112,10 @@ pub(crate) struct Conditions {
 
 impl Conditions {
     /// Sends three writes with false conditions, and describes the fault if one is accepted.
-    pub(crate) async fn ignored(&self, wire: &Wire) -> Result<Option<&str>, Failure> {
+    pub(crate) async fn find_ignored_condition(
+        &self,
+        wire: &Wire,
+    ) -> Result<Option<&str>, Failure> {
         self.quoted.run(wire, &wire.impossible_version()).await
     }
 
@@ -128,7 +132,7 @@ impl Conditions {
             return wire.put(name, expected, text).await;
         };
         let (is_bare, is_suspect) = match &mut *self.form.lock() {
-            EtagForm::Unknown(refused) => (false, refused.remove(version)),
+            EtagForm::Unknown(rejected) => (false, rejected.remove(version)),
             form => (matches!(form, EtagForm::Bare), false),
         };
         let is_bare = is_bare || (is_suspect && self.checks_bare_etags(wire).await?);
@@ -140,11 +144,11 @@ impl Conditions {
                 *form = if is_bare { EtagForm::Bare } else { EtagForm::Quoted };
             }
             // A 409 indicates a race, and says nothing about the condition.
-            (EtagForm::Unknown(refused), Swapped::Conflict) if !is_bare && status == 412 => {
-                if refused.len() >= REMEMBERED {
-                    refused.clear();
+            (EtagForm::Unknown(rejected), Swapped::Conflict) if !is_bare && status == 412 => {
+                if rejected.len() >= MAX_REJECTED_VERSIONS {
+                    rejected.clear();
                 }
-                refused.insert(version.clone());
+                rejected.insert(version.clone());
             }
             _ => {}
         }
@@ -153,7 +157,7 @@ impl Conditions {
 
     /// A service may ignore a malformed condition, so unquoted `ETag`s need their own probe.
     async fn checks_bare_etags(&self, wire: &Wire) -> Result<bool, Failure> {
-        self.bare.refused.lock().insert(FalseWrite::SecondCreation);
+        self.bare.rejected.lock().insert(ProbeWrite::SecondCreation);
         match self.bare.run(wire, &bare(&wire.impossible_version())).await {
             Ok(fault) => Ok(fault.is_none()),
             Err(failure) if failure.kind == ErrorKind::Invalid => Ok(false),
@@ -163,9 +167,9 @@ impl Conditions {
 
     /// Detects the `ETag` form on the probe object, because racing writes could not detect it.
     pub(crate) async fn wants_bare_etags(&self, wire: &Wire) -> bool {
-        let stored = wire.get(PROBE).await.ok().and_then(|loaded| loaded.stored);
+        let stored = wire.get(PROBE_OBJECT).await.ok().and_then(|loaded| loaded.stored);
         if let Some(stored) = stored.filter(|_| wire.config.cloud == Cloud::Aws) {
-            let update = || self.put(wire, PROBE, Some(&stored.version), "{}");
+            let update = || self.put(wire, PROBE_OBJECT, Some(&stored.version), "{}");
             if matches!(update().await, Ok(Swapped::Conflict)) {
                 // The test lock will report any failure.
                 let _ = update().await;

@@ -11,10 +11,10 @@ use leasehold_store::url::{self, Options, StoreUrl, invalid};
 
 use crate::endpoint::{self, Endpoint};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
-const SKEW: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
+const DEFAULT_SKEW: Duration = Duration::from_secs(5);
 /// Object names are limited to 1,024 bytes, and the key needs up to 255 of them.
-const LONGEST_FOLDER: usize = 512;
+const MAX_FOLDER_BYTES: usize = 512;
 
 pub(crate) const OPTIONS: &[&str] =
     &["endpoint", "region", "style", "skew", "timeout", "ca", "password_file"];
@@ -54,7 +54,7 @@ impl Access {
     pub fn read(login: Authenticator, options: &mut Options) -> Result<Self> {
         Ok(Self {
             login,
-            endpoint: options.read("endpoint", endpoint::FORM, Endpoint::parse)?,
+            endpoint: options.read("endpoint", endpoint::EXPECTED_FORMAT, Endpoint::parse)?,
             region: options.read("region", "a name such as eu-west-1", word)?,
             ca: options.text("ca")?.map(PathBuf::from),
         })
@@ -145,8 +145,8 @@ impl Config {
             account: options.read("account", "a storage account name", word)?,
             access: Access::read(login, &mut options)?,
             is_virtual: options.read("style", "`path` or `virtual`", style)?.unwrap_or_default(),
-            timeout: read_timeout(&mut options, TIMEOUT)?,
-            skew: read_skew(&mut options, SKEW)?,
+            timeout: read_timeout(&mut options, DEFAULT_TIMEOUT)?,
+            skew: read_skew(&mut options, DEFAULT_SKEW)?,
         })
     }
 }
@@ -156,9 +156,9 @@ fn folder(path: &str) -> Result<String> {
     let is_bad = |part: &str| {
         matches!(part, "" | "." | "..") || part.len() > 255 || part.contains(char::is_control)
     };
-    if path.len() > LONGEST_FOLDER || path.split_terminator('/').any(is_bad) {
+    if path.len() > MAX_FOLDER_BYTES || path.split_terminator('/').any(is_bad) {
         return Err(invalid(format!(
-            "the path after the bucket can be at most {LONGEST_FOLDER} bytes, with at most 255 \
+            "the path after the bucket can be at most {MAX_FOLDER_BYTES} bytes, with at most 255 \
              per segment, and cannot contain `//`, a `.` or `..` segment, or control characters"
         )));
     }

@@ -6,7 +6,8 @@ use std::net::IpAddr;
 use http::Uri;
 use leasehold_store::findings::Finding;
 
-pub(crate) const FORM: &str = "a URL such as https://HOST:PORT, without credentials or options";
+pub(crate) const EXPECTED_FORMAT: &str =
+    "a URL such as https://HOST:PORT, without credentials or options";
 
 /// Whether a region or account name is safe to use in a host name.
 pub(crate) fn is_word(text: &str) -> bool {
@@ -68,7 +69,7 @@ impl Endpoint {
     }
 
     /// Builds an S3 bucket's URL. Some providers already include the bucket in the endpoint.
-    pub(crate) fn of_bucket(&self, bucket: &str, is_virtual: bool) -> String {
+    pub(crate) fn bucket_url(&self, bucket: &str, is_virtual: bool) -> String {
         let rest = self.authority.strip_prefix(&format!("{bucket}."));
         let is_in_host = rest.is_some_and(|rest| {
             is_virtual
@@ -111,7 +112,7 @@ mod tests {
             ("http://b.internal:9000", false, "http://b.internal:9000/b", None),
         ] {
             let endpoint = Endpoint::parse(text).unwrap();
-            assert_eq!(endpoint.of_bucket("b", is_virtual), bucket);
+            assert_eq!(endpoint.bucket_url("b", is_virtual), bucket);
             assert_eq!(endpoint.region(), region, "{text}");
         }
     }

@@ -8,30 +8,37 @@ use leasehold_store::failure::Failure;
 use leasehold_store::findings::{Examination, Examine, Examined, Finding};
 
 use crate::Bucket;
-use crate::conditions::{PROBE, UPGRADE};
-use crate::store::{LISTED_FOR, WRITE_INTERVAL};
+use crate::conditions::{PROBE_OBJECT, UPGRADE_ADVICE};
+use crate::store::{MAX_LISTED_AGE, WRITE_INTERVAL};
 
 #[async_trait]
 impl Examine for Bucket {
     async fn examine(&self, _ttl: Duration) -> Result<Examination> {
-        self.judge().await.map_err(|failure| failure.during("check the store", self, None))
+        self.run_checks().await.map_err(|failure| failure.during("check the store", self, None))
     }
 }
 
 impl Bucket {
-    async fn judge(&self) -> Result<Examination, Failure> {
+    async fn run_checks(&self) -> Result<Examination, Failure> {
         let endpoint = self.0.endpoint()?;
         let server = Examined::new(&endpoint.authority);
         // The test lock would not detect a missing list permission.
-        self.0.list(PROBE, LISTED_FOR).await?;
-        if self.1.ignored(&self.0).await.is_err_and(|failure| failure.kind.is_transient()) {
+        self.0.list(PROBE_OBJECT, MAX_LISTED_AGE).await?;
+        if self
+            .1
+            .find_ignored_condition(&self.0)
+            .await
+            .is_err_and(|failure| failure.kind.is_transient())
+        {
             // The first probe in a bucket creates an object and rewrites it, which may be
             // throttled.
             tokio::time::sleep(WRITE_INTERVAL).await;
         }
-        let (server, mut findings) = if let Some(fault) = self.1.ignored(&self.0).await? {
+        let (server, mut findings) = if let Some(fault) =
+            self.1.find_ignored_condition(&self.0).await?
+        {
             let says = format!("The service {fault}, so leasehold will not take locks here.");
-            (server, vec![Finding::danger("conditions", says).change(UPGRADE)])
+            (server, vec![Finding::danger("conditions", says).change(UPGRADE_ADVICE)])
         } else {
             let is_bare = self.1.wants_bare_etags(&self.0).await;
             let (server, mut findings) = leasehold_register::examine(self, server).await?;

@@ -8,10 +8,10 @@ use sha2::{Digest as _, Sha256};
 
 const SUFFIX: &str = ".leasehold";
 /// With the hash and suffix, this makes 255 bytes, the limit on file-backed servers.
-const LONGEST_HEAD: usize = 180;
+const MAX_STEM_LEN: usize = 180;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Named {
+pub(crate) enum ParsedName {
     Key(Key),
     /// The name is truncated, so only the object contains the full key.
     Shortened,
@@ -33,14 +33,14 @@ fn escape(text: &str) -> String {
 /// The name prefix shared by all keys that start with `prefix`.
 pub(crate) fn head(prefix: &str) -> String {
     let mut head = escape(prefix);
-    head.truncate(LONGEST_HEAD);
+    head.truncate(MAX_STEM_LEN);
     head
 }
 
 pub(crate) fn of(key: &Key) -> String {
     let mut name = escape(key.as_str());
-    if name.len() > LONGEST_HEAD {
-        name.truncate(LONGEST_HEAD);
+    if name.len() > MAX_STEM_LEN {
+        name.truncate(MAX_STEM_LEN);
         name.push('.');
         for byte in Sha256::digest(key.as_str()) {
             let _ = write!(name, "{byte:02x}");
@@ -49,15 +49,18 @@ pub(crate) fn of(key: &Key) -> String {
     name + SUFFIX
 }
 
-pub(crate) fn read(name: &str) -> Named {
+pub(crate) fn read(name: &str) -> ParsedName {
     match name.strip_suffix(SUFFIX) {
-        Some(stem) if stem.find('.') == Some(LONGEST_HEAD) => Named::Shortened,
+        Some(stem) if stem.find('.') == Some(MAX_STEM_LEN) => ParsedName::Shortened,
         Some(stem) => {
             let text = stem.replace('=', "%");
             let text = percent_encoding::percent_decode_str(&text).decode_utf8_lossy();
-            Key::new(&text).ok().filter(|key| of(key) == name).map_or(Named::Other, Named::Key)
+            Key::new(&text)
+                .ok()
+                .filter(|key| of(key) == name)
+                .map_or(ParsedName::Other, ParsedName::Key)
         }
-        None => Named::Other,
+        None => ParsedName::Other,
     }
 }
 
@@ -76,7 +79,7 @@ mod tests {
         assert_eq!(name(&"k".repeat(181)), format!("{}.{hash}.leasehold", "k".repeat(180)));
         for other in ["leasehold.probe", "A.leasehold", "=61.leasehold", ".leasehold", "yarn.lock"]
         {
-            assert_eq!(read(other), Named::Other, "{other}");
+            assert_eq!(read(other), ParsedName::Other, "{other}");
         }
     }
 
@@ -88,7 +91,7 @@ mod tests {
             prop_assert!(name.len() <= 255 && name.starts_with(&head(&start)));
             prop_assert!(name == name.to_lowercase() && !name.contains(['/', '%']));
             prop_assert_ne!(&name, &of(&Key::new(&format!("{start}{end}a")).unwrap()));
-            prop_assert!([Named::Shortened, Named::Key(key)].contains(&read(&name)));
+            prop_assert!([ParsedName::Shortened, ParsedName::Key(key)].contains(&read(&name)));
         }
     }
 }

@@ -10,28 +10,30 @@ use leasehold_register::{
 use leasehold_store::ErrorKind;
 use leasehold_store::failure::Failure;
 
-use crate::conditions::UPGRADE;
+use crate::conditions::UPGRADE_ADVICE;
 use crate::config::Cloud;
-use crate::names::{self, Named};
+use crate::names::{self, ParsedName};
 use crate::wire::Version;
 use crate::{Bucket, PROPERTIES};
 
 /// Google Cloud Storage and R2 return 429 for more frequent writes to one object.
 pub(crate) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// Only a freeze lasts longer than this.
-pub(crate) const LISTED_FOR: Duration = Duration::from_hours(25);
+pub(crate) const MAX_LISTED_AGE: Duration = Duration::from_hours(25);
 
 impl Bucket {
     /// Reads the object to find the key if its name is truncated.
     async fn listed(&self, name: &str, size: u64) -> Result<Option<Listed<Version>>, Failure> {
         Ok(match names::read(name) {
-            Named::Key(key) => may_have_claims(&key, size).then_some(Listed { key, loaded: None }),
-            Named::Shortened => {
+            ParsedName::Key(key) => {
+                may_have_claims(&key, size).then_some(Listed { key, loaded: None })
+            }
+            ParsedName::Shortened => {
                 let loaded = self.0.get(name).await?;
                 let key = loaded.stored.as_ref().and_then(|stored| key_of(&stored.text));
                 key.map(|key| Listed { key, loaded: Some(loaded) })
             }
-            Named::Other => None,
+            ParsedName::Other => None,
         })
     }
 }
@@ -54,10 +56,10 @@ impl Register for Bucket {
     }
 
     async fn prepare(&self) -> Result<(), Failure> {
-        let Some(fault) = self.1.ignored(&self.0).await? else { return Ok(()) };
+        let Some(fault) = self.1.find_ignored_condition(&self.0).await? else { return Ok(()) };
         let detail = format!(
             "the service ignores write conditions, so two clients could hold a lock: it {fault}. \
-             {UPGRADE}"
+             {UPGRADE_ADVICE}"
         );
         Err(Failure::new(ErrorKind::Unsupported, detail))
     }
@@ -77,7 +79,7 @@ impl Register for Bucket {
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Version>>, Failure> {
         let mut found = Vec::new();
-        for (name, size) in self.0.list(&names::head(prefix), LISTED_FOR).await? {
+        for (name, size) in self.0.list(&names::head(prefix), MAX_LISTED_AGE).await? {
             let listed = self.listed(&name, size).await?;
             found.extend(listed.filter(|listed| listed.key.as_str().starts_with(prefix)));
         }

@@ -3,13 +3,13 @@
 mod answer;
 mod aws;
 mod client;
+mod connection_cache;
 mod connector;
 mod container;
+mod credential_cache;
 mod failure;
 mod hosts;
-mod link;
 mod login;
-mod role;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,7 +27,7 @@ use object_store::{
 
 pub use self::answer::Answer;
 pub use self::client::AwsClient;
-use self::link::Link;
+use self::connection_cache::ConnectionCache;
 pub(crate) use self::login::Variables;
 pub use self::login::environment;
 use self::login::{Connection, Driver};
@@ -40,15 +40,15 @@ pub(crate) type Version = String;
 pub(crate) struct Wire {
     pub(crate) config: Config,
     variables: Variables,
-    link: Link<dyn Driver>,
+    connections: ConnectionCache<dyn Driver>,
     /// Some services reject checksums, so they are only sent once the bucket has required one.
     sends_checksums: AtomicBool,
 }
 
 impl Wire {
     pub(crate) fn new(config: Config, variables: Variables) -> Self {
-        let link = Link::new(config.cloud, config.timeout);
-        Self { config, variables, link, sends_checksums: AtomicBool::new(false) }
+        let connections = ConnectionCache::new(config.cloud, config.timeout);
+        Self { config, variables, connections, sends_checksums: AtomicBool::new(false) }
     }
 
     pub(crate) fn sends_checksums(&self) -> bool {
@@ -61,9 +61,9 @@ impl Wire {
 
     /// Whether each object accepts only one write per second. Does no IO.
     pub(crate) fn is_rate_limited(&self) -> bool {
-        let kept = self.link.current();
+        let cached = self.connections.current();
         let endpoint =
-            kept.as_ref().map(|it| &it.endpoint).or(self.config.access.endpoint.as_ref());
+            cached.as_ref().map(|it| &it.endpoint).or(self.config.access.endpoint.as_ref());
         self.config.cloud == Cloud::Google || endpoint.is_some_and(Endpoint::is_r2)
     }
 
@@ -84,7 +84,7 @@ impl Wire {
             let version = self.version(object.meta.e_tag.clone(), object.meta.version.clone());
             Ok((object.bytes().await?, version))
         };
-        let (object, answer) = self.ask(&request).await.map_err(failure::of_a_read)?;
+        let (object, answer) = self.send(&request).await.map_err(failure::without_effect)?;
         let stored = match object {
             Some((bytes, Some(version))) => {
                 let text = String::from_utf8(bytes.into()).map_err(|_| {
@@ -95,7 +95,7 @@ impl Wire {
                 Some(Stored { text, version, shown: None })
             }
             _ if answer.is_missing_object() => None,
-            _ => return Err(failure::of_a_read(self.refusal(&answer, "read an object"))),
+            _ => return Err(failure::without_effect(self.rejection(&answer, "read an object"))),
         };
         Ok(Loaded { stored, time: answer.time()? })
     }
@@ -130,14 +130,14 @@ impl Wire {
             let options = PutOptions { mode, attributes, extensions, ..PutOptions::default() };
             connection.driver.put_opts(path, text.to_owned().into(), options).await
         };
-        let (written, answer) = self.ask(&request).await?;
+        let (written, answer) = self.send(&request).await?;
         if let Some(version) = written.and_then(|put| self.version(put.e_tag, put.version)) {
             let time = answer.time().map_err(Failure::outcome_unknown)?;
             Ok((Swapped::Written { version, time }, answer.status))
         } else if answer.is_conflict() || (expected.is_some() && answer.is_missing_object()) {
             Ok((Swapped::Conflict, answer.status))
         } else {
-            Err(self.refusal(&answer, "write an object"))
+            Err(self.rejection(&answer, "write an object"))
         }
     }
 
@@ -158,9 +158,9 @@ impl Wire {
                     PaginatedListOptions { delimiter, page_token, extensions, ..<_>::default() };
                 connection.driver.list_paginated(Some(prefix), options).await
             };
-            let (page, answer) = self.ask(&request).await.map_err(failure::of_a_read)?;
-            let refused = || failure::of_a_read(self.refusal(&answer, "list the objects"));
-            let page = page.ok_or_else(refused)?;
+            let (page, answer) = self.send(&request).await.map_err(failure::without_effect)?;
+            let rejected = || failure::without_effect(self.rejection(&answer, "list the objects"));
+            let page = page.ok_or_else(rejected)?;
             let ServerTime(now) = answer.time()?;
             let oldest = Duration::from_micros(now).saturating_sub(age).as_secs();
             let recent = page.result.objects.iter().filter(|object| {
@@ -186,7 +186,7 @@ impl Wire {
 
     /// Sends a request. It is only resent after a rejection that reconnecting may fix: the
     /// credential files may have been updated, or the bucket requires a checksum.
-    async fn ask<T, F>(
+    async fn send<T, F>(
         &self,
         request: &impl Fn(Arc<Connection>, Extensions) -> F,
     ) -> Result<(Option<T>, Answer), Failure>
@@ -194,25 +194,25 @@ impl Wire {
         F: Future<Output = object_store::Result<T>>,
     {
         let connection = self.connection()?;
-        let (outcome, answer) = self.link.send(&connection, request).await?;
+        let (outcome, answer) = self.connections.send(&connection, request).await?;
         let wants_checksum = self.config.cloud == Cloud::Aws && answer.wants_checksum();
         self.sends_checksums.fetch_or(wants_checksum, Ordering::Relaxed);
-        let may_be_cured = wants_checksum || answer.has_bad_credentials();
-        if may_be_cured || answer.status == 403 {
-            let next = self.link.reconnect(&connection, wants_checksum, || self.connect());
-            if let Some(next) = next.filter(|_| may_be_cured) {
-                return self.link.send(&next, request).await;
+        let should_retry = wants_checksum || answer.has_bad_credentials();
+        if should_retry || answer.status == 403 {
+            let next = self.connections.reconnect(&connection, wants_checksum, || self.connect());
+            if let Some(next) = next.filter(|_| should_retry) {
+                return self.connections.send(&next, request).await;
             }
         }
         Ok((outcome, answer))
     }
 
-    fn refusal(&self, answer: &Answer, attempt: &str) -> Failure {
-        self.link.explain(failure::of_answer(&self.config, answer, attempt))
+    fn rejection(&self, answer: &Answer, attempt: &str) -> Failure {
+        self.connections.explain(failure::from_response(&self.config, answer, attempt))
     }
 
     fn connection(&self) -> Result<Arc<Connection>, Failure> {
-        self.link.connection(|| self.connect())
+        self.connections.connection(|| self.connect())
     }
 
     fn connect(&self) -> Result<Arc<Connection>, Failure> {

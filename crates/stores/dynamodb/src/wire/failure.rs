@@ -8,7 +8,7 @@ use leasehold_store::failure::Failure;
 use crate::description::KEY;
 
 /// DynamoDB reports throttling with status 400, like most other errors.
-const THROTTLING: [&str; 4] = [
+const THROTTLING_CODES: [&str; 4] = [
     "ProvisionedThroughputExceededException",
     "ThrottlingException",
     "RequestLimitExceeded",
@@ -26,13 +26,18 @@ pub(super) fn is_contended(answer: &Answer) -> bool {
     (400..500).contains(&answer.status) && codes.contains(&answer.code.as_str())
 }
 
-pub(super) fn of_answer(answer: &Answer, operation: &str, table: &str, region: &str) -> Failure {
+pub(super) fn from_response(
+    answer: &Answer,
+    operation: &str,
+    table: &str,
+    region: &str,
+) -> Failure {
     let Answer { status, code, reason, .. } = answer;
     let busy =
         |advice| throttled(answer.failure(ErrorKind::Unavailable, advice), answer.retry_after);
     match (*status, code.as_str()) {
         (500.. | 408, _) => busy("it is overloaded or failing").outcome_unknown(),
-        (status, code) if status == 429 || THROTTLING.contains(&code) => busy(
+        (status, code) if status == 429 || THROTTLING_CODES.contains(&code) => busy(
             "requests are being throttled. Raise the table's capacity or switch it to on-demand, \
              or use a longer TTL",
         ),

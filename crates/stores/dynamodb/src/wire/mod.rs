@@ -100,13 +100,15 @@ impl Wire {
             return Err(Failure::new(ErrorKind::Invalid, advice));
         }
         match table.replication(&self.client.region()?) {
-            Replication::SingleRegion if table.may_be_legacy_replica() => self.legacy().await,
+            Replication::SingleRegion if table.may_be_legacy_replica() => {
+                self.legacy_replication().await
+            }
             replication => Ok(replication),
         }
     }
 
     /// Checks for a legacy global table (version 2017.11.29), which is never strongly consistent.
-    async fn legacy(&self) -> Result<Replication, Failure> {
+    async fn legacy_replication(&self) -> Result<Replication, Failure> {
         const OPERATION: &str = "DescribeGlobalTable";
         let (body, answer) = self.send_read(OPERATION, json!({})).await?;
         match self.parse::<IgnoredAny>(OPERATION, &body, &answer) {
@@ -275,7 +277,9 @@ impl Wire {
             Ok(output) if is_output => {
                 Ok((output, answer.time().map_err(Failure::outcome_unknown)?))
             }
-            _ => Err(failure::of_answer(answer, operation, &self.table, &self.client.region()?)),
+            _ => {
+                Err(failure::from_response(answer, operation, &self.table, &self.client.region()?))
+            }
         }
     }
 }

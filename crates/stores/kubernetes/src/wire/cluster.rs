@@ -26,9 +26,9 @@ impl Cluster {
     pub(super) fn find(url: &Config) -> Result<Self, Failure> {
         let (context, settings) = if is_for_pod(url) {
             // A pod without a token may still have a kubeconfig in its home directory.
-            of_pod().or_else(|no| of_kubeconfig(url, None).or(Err(no)))?
+            from_pod().or_else(|no| from_kubeconfig(url, None).or(Err(no)))?
         } else {
-            of_kubeconfig(url, url.context.as_deref())?
+            from_kubeconfig(url, url.context.as_deref())?
         };
         let namespace = url.namespace.as_deref().unwrap_or(settings.default_namespace.trim());
         let namespace = if namespace.is_empty() { "default" } else { namespace }.to_owned();
@@ -44,8 +44,9 @@ impl Cluster {
 
     /// Reloads the context's user if it still refers to the same cluster. The context's name does
     /// not prove that, since k3s names every context `default`.
-    pub(super) fn read_again(self, url: &Config) -> Self {
-        let found = self.context.as_deref().map_or_else(of_pod, |it| of_kubeconfig(url, Some(it)));
+    pub(super) fn reload(self, url: &Config) -> Self {
+        let found =
+            self.context.as_deref().map_or_else(from_pod, |it| from_kubeconfig(url, Some(it)));
         match found {
             Ok((_, settings)) if is_same_server(&self.settings, &settings) => {
                 Self { settings, is_outdated: false, ..self }
@@ -75,14 +76,14 @@ fn is_for_pod(url: &Config) -> bool {
     !names_kubeconfig && is_set("KUBERNETES_SERVICE_HOST")
 }
 
-fn of_pod() -> Result<(Option<String>, kube::Config), Failure> {
+fn from_pod() -> Result<(Option<String>, kube::Config), Failure> {
     let detail = "cannot read the pod's service account. Set `automountServiceAccountToken: true` \
                   on the pod, or specify a file with ?kubeconfig=";
     let unusable = |error| Failure::new(ErrorKind::Invalid, detail).because(error);
     Ok((None, kube::Config::incluster().map_err(unusable)?))
 }
 
-fn of_kubeconfig(
+fn from_kubeconfig(
     url: &Config,
     context: Option<&str>,
 ) -> Result<(Option<String>, kube::Config), Failure> {

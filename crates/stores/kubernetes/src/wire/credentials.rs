@@ -24,12 +24,12 @@ use secrecy::ExposeSecret;
 use serde_json::{Value as Json, json};
 
 /// How often a token file is reread, and how long before expiry a plugin is run again.
-const REFRESH: Duration = Duration::from_mins(1);
+const REFRESH_PERIOD: Duration = Duration::from_mins(1);
 
 pub(super) struct Credentials {
     pub(super) token: Option<Token>,
     pub(super) certificate: Option<CertifiedKey>,
-    pub(super) due: Option<Moment>,
+    pub(super) refresh_at: Option<Moment>,
 }
 
 pub(super) struct Token {
@@ -45,7 +45,7 @@ impl Credentials {
         let key = user.client_key_data.as_ref().map(ExposeSecret::expose_secret);
         let chain = pem(user.client_certificate_data.as_deref(), user.client_certificate.as_ref())?;
         let certificate = certified(chain, pem(key, user.client_key.as_ref())?)?;
-        let mut found = Self { token: None, certificate, due: None };
+        let mut found = Self { token: None, certificate, refresh_at: None };
         if user.auth_provider.is_some() || (user.username.is_some() && user.password.is_some()) {
             // The driver handles these.
             return Ok(found);
@@ -66,10 +66,10 @@ impl Credentials {
         let certificate = certified(bytes("clientCertificateData"), bytes("clientKeyData"))?;
         found.token = text("token").map(Token::new).transpose()?;
         if found.token.is_none() && certificate.is_none() {
-            return Err(no_login("the kubeconfig's plugin returned no token"));
+            return Err(login_failed("the kubeconfig's plugin returned no token"));
         }
         found.certificate = certificate.or(found.certificate);
-        found.due = text("expirationTimestamp").and_then(due);
+        found.refresh_at = text("expirationTimestamp").and_then(refresh_at);
         Ok(found)
     }
 }
@@ -78,7 +78,7 @@ impl Token {
     fn new(text: &str) -> Result<Self, Failure> {
         let header = HeaderValue::try_from(format!("Bearer {}", text.trim()));
         let mut header = header.map_err(|_| {
-            no_login("the token contains a line break or another invalid character")
+            login_failed("the token contains a line break or another invalid character")
         })?;
         header.set_sensitive(true);
         Ok(Self { file: None, last: Mutex::new((header, clock::now())) })
@@ -87,17 +87,19 @@ impl Token {
     fn read(file: &Path) -> Result<Self, Failure> {
         match input::read_file(file) {
             Ok(text) if text.trim().is_empty() => {
-                Err(no_login(&format!("{} is empty", shown(file))))
+                Err(login_failed(&format!("{} is empty", shown(file))))
             }
             Ok(text) => Ok(Self { file: Some(file.to_owned()), ..Self::new(&text)? }),
-            Err(error) => Err(no_login(&format!("{} is unreadable: {error}", shown(file)))),
+            Err(error) => Err(login_failed(&format!("{} is unreadable: {error}", shown(file)))),
         }
     }
 
     /// The `Authorization` header. If the file has become unreadable, the last token is kept.
     pub(super) fn header(&self) -> HeaderValue {
         let mut last = self.last.lock();
-        if let Some(file) = self.file.as_ref().filter(|_| clock::now().since(last.1) >= REFRESH) {
+        if let Some(file) =
+            self.file.as_ref().filter(|_| clock::now().since(last.1) >= REFRESH_PERIOD)
+        {
             let read = Self::read(file);
             *last = read.map_or_else(|_| (last.0.clone(), clock::now()), |it| it.last.into_inner());
         }
@@ -143,9 +145,10 @@ fn certified(
 /// Runs a credential plugin and returns the `status` from its output. Errors never include its
 /// arguments or output, which may contain a token.
 fn run(plugin: &ExecConfig, is_first: bool) -> Result<Json, Failure> {
-    let program = plugin.command.as_deref().ok_or_else(|| no_login("the plugin has no command"))?;
-    let may_ask = is_first && plugin.interactive_mode != Some(ExecInteractiveMode::Never);
-    let is_interactive = may_ask && io::stdin().is_terminal();
+    let program =
+        plugin.command.as_deref().ok_or_else(|| login_failed("the plugin has no command"))?;
+    let may_prompt = is_first && plugin.interactive_mode != Some(ExecInteractiveMode::Never);
+    let is_interactive = may_prompt && io::stdin().is_terminal();
     let mut info = json!({
         "apiVersion": plugin.api_version, "kind": "ExecCredential",
         "spec": { "interactive": is_interactive },
@@ -163,31 +166,34 @@ fn run(plugin: &ExecConfig, is_first: bool) -> Result<Json, Failure> {
         .output();
     let name = quoted(program);
     let output =
-        output.map_err(|why| no_login(&format!("the plugin {name} cannot be run: {why}")))?;
+        output.map_err(|why| login_failed(&format!("the plugin {name} cannot be run: {why}")))?;
     if !output.status.success() {
-        return Err(no_login(&format!("the plugin {name} failed ({})", output.status)));
+        return Err(login_failed(&format!("the plugin {name} failed ({})", output.status)));
     }
     // client-go also accepts YAML.
     Ok(serde_saphyr::from_slice::<Json>(&output.stdout).unwrap_or_default()["status"].clone())
 }
 
-fn due(expiry: &str) -> Option<Moment> {
+fn refresh_at(expiry: &str) -> Option<Moment> {
     let expiry = u64::try_from(expiry.parse::<Timestamp>().ok()?.as_second()).ok()?;
     let left = Duration::from_secs(expiry).saturating_sub(clock::wall());
-    Some(clock::now() + left.saturating_sub(REFRESH).max(left / 2).min(Duration::from_hours(24)))
+    Some(
+        clock::now()
+            + left.saturating_sub(REFRESH_PERIOD).max(left / 2).min(Duration::from_hours(24)),
+    )
 }
 
 /// Describes an `auth-provider` failure without the driver's error, which may quote a token.
-pub(super) fn of_provider(error: &AuthError) -> Failure {
+pub(super) fn provider_failure(error: &AuthError) -> Failure {
     match error {
         AuthError::AuthExecRun { cmd, out } => {
-            no_login(&format!("the provider {} failed ({})", quoted(cmd), out.status))
+            login_failed(&format!("the provider {} failed ({})", quoted(cmd), out.status))
         }
-        _ => no_login("the kubeconfig's auth provider returned no token"),
+        _ => login_failed("the kubeconfig's auth provider returned no token"),
     }
 }
 
-fn no_login(why: &str) -> Failure {
+fn login_failed(why: &str) -> Failure {
     let detail = format!("cannot log in because {why}. Check that `kubectl get leases` works here");
     Failure::new(ErrorKind::Denied, detail)
 }

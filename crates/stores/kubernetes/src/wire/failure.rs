@@ -14,7 +14,7 @@ use super::credentials;
 use super::login::Connection;
 use super::verb::Verb;
 
-pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
+pub(crate) fn role_commands(namespace: &str, user: Option<&str>) -> [String; 2] {
     // The command will be pasted into a shell.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "@:._-/".contains(c);
     let user = user.filter(|user| user.chars().all(is_plain)).unwrap_or("USER");
@@ -30,12 +30,12 @@ pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
     ]
 }
 
-pub(super) fn unsent(error: kube::Error, connection: &Connection) -> Failure {
+pub(super) fn from_driver(error: kube::Error, connection: &Connection) -> Failure {
     let (server, outdated) = (&connection.server, outdated(connection));
-    let kube::Error::Service(error) = error else { return broken(error) };
+    let kube::Error::Service(error) = error else { return connection_lost(error) };
     if let Some(error) = error.downcast_ref::<AuthError>() {
         // Transient, because the provider has worked before.
-        return Failure { kind: ErrorKind::Unavailable, ..credentials::of_provider(error) };
+        return Failure { kind: ErrorKind::Unavailable, ..credentials::provider_failure(error) };
     }
     if let Some(why) = tls::refused_certificate(&*error, "ca") {
         let why = why.replace("`?ca=`", "`certificate-authority` in the kubeconfig");
@@ -54,12 +54,12 @@ pub(super) fn unsent(error: kube::Error, connection: &Connection) -> Failure {
             );
             Failure::new(ErrorKind::Unavailable, detail).because(*error)
         }
-        Ok(error) => broken(*error),
-        Err(error) => broken(error),
+        Ok(error) => connection_lost(*error),
+        Err(error) => connection_lost(error),
     }
 }
 
-pub(super) fn broken(error: impl Into<Box<dyn StdError + Send + Sync>>) -> Failure {
+pub(super) fn connection_lost(error: impl Into<Box<dyn StdError + Send + Sync>>) -> Failure {
     let detail = "the connection to the API server was lost";
     Failure::new(ErrorKind::Unavailable, detail).because(error).outcome_unknown()
 }
@@ -72,7 +72,7 @@ fn outdated(connection: &Connection) -> &'static str {
     ". The kubeconfig no longer contains this cluster, so restart the process to use the new one"
 }
 
-pub(super) fn unanswered(verb: Verb, limit: Duration) -> Failure {
+pub(super) fn timed_out(verb: Verb, limit: Duration) -> Failure {
     let mut failure = Failure::unanswered(limit).outcome_unknown();
     if verb.writes() {
         failure.detail += ". An unresponsive admission webhook also delays every write, so raise \
@@ -90,27 +90,32 @@ pub(super) fn throttled(verb: Verb, pause: Duration) -> Failure {
     leasehold_register::throttled(Failure::new(ErrorKind::Unavailable, detail), Some(pause))
 }
 
-pub(crate) fn no_lease() -> Failure {
+pub(crate) fn not_a_lease() -> Failure {
     let detail = "the response is not a Lease. Check that the server in the kubeconfig is an API \
                   server";
     Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
 }
 
-pub(super) fn refused(verb: Verb, status: StatusCode, body: &Json, to: &Connection) -> Failure {
+pub(super) fn from_response(
+    verb: Verb,
+    status: StatusCode,
+    body: &Json,
+    to: &Connection,
+) -> Failure {
     let Connection { namespace, server, source, .. } = to;
     let message = body["message"].as_str().unwrap_or_default();
     let said = printable(&message.chars().take(400).collect::<String>());
     let user = message.split_once("User \"").and_then(|(_, rest)| rest.split_once("\" cannot "));
     let (kind, detail) = match (status.as_u16(), user) {
         (401, _) => {
-            let cure = if to.is_outdated { outdated(to) } else { ". Renew them" };
-            (ErrorKind::Denied, format!("{server} rejected the credentials from {source}{cure}"))
+            let advice = if to.is_outdated { outdated(to) } else { ". Renew them" };
+            (ErrorKind::Denied, format!("{server} rejected the credentials from {source}{advice}"))
         }
         (403, Some((user, _))) => {
-            let cure = role(namespace, Some(user)).join(" && ");
+            let advice = role_commands(namespace, Some(user)).join(" && ");
             let lacks = format!("{} lacks the verb `{}` on leases", quoted(user), verb.name());
             let detail =
-                format!("{lacks} in the namespace {namespace}. Grant it with this Role: {cure}");
+                format!("{lacks} in the namespace {namespace}. Grant it with this Role: {advice}");
             (ErrorKind::Denied, detail)
         }
         (403, None) if message.contains("exceeded quota") => {
@@ -118,10 +123,10 @@ pub(super) fn refused(verb: Verb, status: StatusCode, body: &Json, to: &Connecti
         }
         (403, None) => (ErrorKind::Denied, format!("{server} forbids the request: {said}")),
         (404, _) if body["details"]["kind"] == "namespaces" => {
-            let cure = format!("kubectl create namespace {namespace}");
+            let advice = format!("kubectl create namespace {namespace}");
             (
                 ErrorKind::Invalid,
-                format!("the namespace {namespace} does not exist. Create it: {cure}"),
+                format!("the namespace {namespace} does not exist. Create it: {advice}"),
             )
         }
         (400 | 413 | 422, _) if body["kind"] == "Status" => {

@@ -25,9 +25,9 @@ use super::credentials::{self, Credentials, Token};
 use crate::config::Config;
 
 /// A plugin may have to fetch a token from a cloud provider.
-const PATIENCE: Duration = Duration::from_mins(1);
+const LOGIN_TIMEOUT: Duration = Duration::from_mins(1);
 /// Only applies to background logins.
-const PAUSE: Duration = Duration::from_secs(10);
+const MIN_LOGIN_INTERVAL: Duration = Duration::from_secs(10);
 
 type Https = HttpsConnector<HttpConnector>;
 type Pool = hyper_util::client::legacy::Client<Https, Body>;
@@ -38,7 +38,7 @@ pub(crate) struct Connection {
     pool: Arc<Mutex<Pool>>,
     https: Https,
     token: Option<Token>,
-    due: Mutex<Option<Moment>>,
+    refresh_at: Mutex<Option<Moment>>,
     pub(crate) namespace: String,
     /// `HOST:PORT`
     pub(crate) server: String,
@@ -65,9 +65,13 @@ impl Connection {
     }
 
     /// Whether the caller should start a background login. If so, postpones the next one.
-    fn take_due(&self) -> bool {
-        let (mut due, now) = (self.due.lock(), clock::now());
-        due.as_mut().filter(|due| **due <= now).map(|due| *due = now + PAUSE).is_some()
+    fn start_refresh_if_due(&self) -> bool {
+        let (mut refresh_at, now) = (self.refresh_at.lock(), clock::now());
+        refresh_at
+            .as_mut()
+            .filter(|refresh_at| **refresh_at <= now)
+            .map(|refresh_at| *refresh_at = now + MIN_LOGIN_INTERVAL)
+            .is_some()
     }
 }
 
@@ -77,8 +81,8 @@ pub(super) struct Login(Arc<LoginState>);
 struct LoginState {
     config: Config,
     cluster: Arc<Mutex<Option<Cluster>>>,
-    present: Mutex<Option<Arc<Connection>>>,
-    has_worked: AtomicBool,
+    current: Mutex<Option<Arc<Connection>>>,
+    has_logged_in: AtomicBool,
     attempts: Flights<(), Arc<Connection>, Failure>,
 }
 
@@ -87,16 +91,16 @@ impl Login {
         Self(Arc::new(LoginState {
             config,
             cluster: Arc::default(),
-            present: Mutex::default(),
-            has_worked: AtomicBool::new(false),
+            current: Mutex::default(),
+            has_logged_in: AtomicBool::new(false),
             attempts: Flights::default(),
         }))
     }
 
     pub(super) async fn connection(&self) -> Result<Arc<Connection>, Failure> {
-        let present = self.0.present.lock().clone();
-        let Some(connection) = present else { return self.log_in().await };
-        if connection.take_due() {
+        let current = self.0.current.lock().clone();
+        let Some(connection) = current else { return self.log_in().await };
+        if connection.start_refresh_if_due() {
             // The old credentials are used until the server rejects them.
             let login = self.clone();
             tokio::spawn(async move { drop(login.log_in().await) });
@@ -106,13 +110,14 @@ impl Login {
 
     async fn log_in(&self) -> Result<Arc<Connection>, Failure> {
         let state = &*self.0;
-        let is_first = !state.has_worked.load(Ordering::Relaxed);
+        let is_first = !state.has_logged_in.load(Ordering::Relaxed);
         let attempt = || {
             let (config, cluster) = (state.config.clone(), Arc::clone(&state.cluster));
             async move {
                 let connecting =
                     tokio::task::spawn_blocking(move || connect(&config, &cluster, is_first));
-                let Ok(Ok(connected)) = tokio::time::timeout(PATIENCE, connecting).await else {
+                let Ok(Ok(connected)) = tokio::time::timeout(LOGIN_TIMEOUT, connecting).await
+                else {
                     let detail = "the login timed out. Check that `kubectl get leases` works here";
                     return Err(Failure::new(ErrorKind::Unavailable, detail));
                 };
@@ -126,14 +131,14 @@ impl Login {
             }
             failure
         })?;
-        state.has_worked.store(true, Ordering::Relaxed);
-        *state.present.lock() = Some(Arc::clone(&connection));
+        state.has_logged_in.store(true, Ordering::Relaxed);
+        *state.current.lock() = Some(Arc::clone(&connection));
         Ok(connection)
     }
 
-    /// Makes the next request reload the credentials, unless `refused` was already replaced.
-    pub(super) fn forget(&self, refused: &Arc<Connection>) {
-        self.0.present.lock().take_if(|present| Arc::ptr_eq(present, refused));
+    /// Makes the next request reload the credentials, unless `rejected` was already replaced.
+    pub(super) fn invalidate(&self, rejected: &Arc<Connection>) {
+        self.0.current.lock().take_if(|current| Arc::ptr_eq(current, rejected));
     }
 }
 
@@ -145,11 +150,11 @@ fn connect(
 ) -> Result<Connection, Failure> {
     let Cluster { context, namespace, mut settings, is_outdated } = {
         let mut chosen = chosen.lock();
-        let known = chosen.clone().map(|known| known.read_again(url));
+        let known = chosen.clone().map(|known| known.reload(url));
         chosen.insert(known.map_or_else(|| Cluster::find(url), Ok)?).clone()
     };
     let user = std::mem::take(&mut settings.auth_info);
-    let Credentials { token, certificate, due } = Credentials::of(&user, is_first)?;
+    let Credentials { token, certificate, refresh_at } = Credentials::of(&user, is_first)?;
     let https = https(&settings, certificate)?;
     settings.auth_info = AuthInfo { token: None, token_file: None, exec: None, ..user };
     let pool = Arc::new(Mutex::new(pool(&https)));
@@ -161,7 +166,9 @@ fn connect(
         pool,
         https,
         token,
-        due: Mutex::new(due.map(|due| due.max(clock::now() + PAUSE))),
+        refresh_at: Mutex::new(
+            refresh_at.map(|refresh_at| refresh_at.max(clock::now() + MIN_LOGIN_INTERVAL)),
+        ),
         namespace,
         server: authority.rsplit('@').next().unwrap_or_default().to_owned(),
         source: context.map_or_else(
@@ -215,7 +222,7 @@ fn client(settings: &kube::Config, pool: Arc<Mutex<Pool>>) -> Result<kube::Clien
 
 fn unusable(error: kube::Error) -> Failure {
     match error {
-        kube::Error::Auth(error) => credentials::of_provider(&error),
+        kube::Error::Auth(error) => credentials::provider_failure(&error),
         other => {
             let detail = format!("the credentials for the cluster cannot be used: {other}");
             Failure::new(ErrorKind::Invalid, detail)

@@ -17,12 +17,12 @@ use super::{Verb, Wire, failure};
 use crate::lease::Lease;
 
 /// Per handle. Each watch has its own connection.
-const MOST: usize = 256;
+const MAX_WATCHES: usize = 256;
 /// How long a watch stays open without a waiter.
-const LINGER: Duration = Duration::from_secs(2);
-const SECONDS: u32 = 600;
+const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
+const WATCH_TIMEOUT_SECS: u32 = 600;
 /// A watch that closes sooner delays waking its waiters, which would otherwise spin.
-const SHORTEST: Duration = Duration::from_secs(1);
+const MIN_WATCH_DURATION: Duration = Duration::from_secs(1);
 
 /// The latest revision that a watch has reported, or `u64::MAX` once it has closed.
 type Latest = watch::Sender<Result<u64, Failure>>;
@@ -40,13 +40,17 @@ impl Watches {
     ) -> Result<(), Failure> {
         let (latest, mut reports) = {
             let mut watches = self.0.lock();
-            if watches.len() >= MOST && !watches.contains_key(name) {
-                let detail = format!("a client can watch at most {MOST} Leases");
+            if watches.len() >= MAX_WATCHES && !watches.contains_key(name) {
+                let detail = format!("a client can watch at most {MAX_WATCHES} Leases");
                 return Err(Failure::new(ErrorKind::Full, detail));
             }
             let latest = watches.entry(name.to_owned()).or_insert_with(|| {
                 let latest = Latest::new(Ok(0));
-                tokio::spawn(self.clone().keep(Arc::clone(wire), name.to_owned(), latest.clone()));
+                tokio::spawn(self.clone().run_watch(
+                    Arc::clone(wire),
+                    name.to_owned(),
+                    latest.clone(),
+                ));
                 latest
             });
             (latest.clone(), latest.subscribe())
@@ -61,8 +65,10 @@ impl Watches {
         later.map_or(Ok(()), |later| later.clone().map(drop))
     }
 
-    async fn keep(self, wire: Arc<Wire>, name: String, latest: Latest) {
-        let followed = async { tokio::join!(follow(&wire, &name, &latest), sleep(SHORTEST)).0 };
+    async fn run_watch(self, wire: Arc<Wire>, name: String, latest: Latest) {
+        let followed = async {
+            tokio::join!(stream_revisions(&wire, &name, &latest), sleep(MIN_WATCH_DURATION)).0
+        };
         let ended = tokio::select! {
             ended = followed => ended,
             () = unused(&latest) => Ok(()),
@@ -73,7 +79,7 @@ impl Watches {
 
     fn remove(&self, name: &str, latest: &Latest) {
         let mut watches = self.0.lock();
-        if watches.get(name).is_some_and(|present| present.same_channel(latest)) {
+        if watches.get(name).is_some_and(|current| current.same_channel(latest)) {
             watches.remove(name);
         }
     }
@@ -82,7 +88,7 @@ impl Watches {
 async fn unused(latest: &Latest) {
     loop {
         latest.closed().await;
-        sleep(LINGER).await;
+        sleep(IDLE_TIMEOUT).await;
         if latest.is_closed() {
             return;
         }
@@ -91,19 +97,20 @@ async fn unused(latest: &Latest) {
 
 /// Reports each revision of the Lease, starting from the current state (version 0). The server may
 /// have discarded the version that the caller saw, and would then reject it every time.
-async fn follow(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure> {
+async fn stream_revisions(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure> {
     let query = format!(
-        "?watch=true&resourceVersion=0&timeoutSeconds={SECONDS}&fieldSelector=metadata.name%3D{name}"
+        "?watch=true&resourceVersion=0&timeoutSeconds={WATCH_TIMEOUT_SECS}\
+         &fieldSelector=metadata.name%3D{name}"
     );
     let path = wire.path_of_leases(&query).await?;
     let (response, connection) = wire.send(Verb::Watch, &path, None).await?;
     if !response.status().is_success() {
-        let answer = wire.read(Verb::Watch, response, &connection).await?;
-        return Err(wire.refusal(Verb::Watch, &answer).await);
+        let response = wire.read(Verb::Watch, response, &connection).await?;
+        return Err(wire.rejection(Verb::Watch, &response).await);
     }
     let (mut body, mut unread) = (response.into_body(), Vec::new());
     while let Some(frame) = body.frame().await {
-        unread.extend(frame.map_err(failure::broken)?.into_data().unwrap_or_default());
+        unread.extend(frame.map_err(failure::connection_lost)?.into_data().unwrap_or_default());
         while let Some(end) = unread.iter().position(|byte| *byte == b'\n') {
             let mut event: Json = serde_json::from_slice(&unread[..end]).unwrap_or_default();
             unread.drain(..=end);

@@ -40,84 +40,90 @@ impl ReplicaSet {
 pub(super) type KnownSet = Arc<Mutex<Option<ReplicaSet>>>;
 
 #[derive(Clone)]
-pub(super) struct Link {
+pub(super) struct Connection {
     pub(super) database: Database,
     pub(super) account: Arc<Account>,
     /// The server reported that it is not in a replica set.
-    pub(super) is_alone: Arc<AtomicBool>,
+    pub(super) is_standalone: Arc<AtomicBool>,
     /// The server reported that it is a member or router, and has been reachable since.
-    is_in_company: Arc<AtomicBool>,
+    is_clustered: Arc<AtomicBool>,
     /// A server selection error only includes this error as part of a long message.
-    failed: Arc<Mutex<Option<Error>>>,
+    heartbeat_failure: Arc<Mutex<Option<Error>>>,
 }
 
-impl Link {
+impl Connection {
     pub(super) async fn new(config: &Config, known: &KnownSet) -> Result<Self, Failure> {
         let attempt = |account| async move {
-            let link = Self::with(config, known, account).await?;
+            let connection = Self::with(config, known, account).await?;
             // The driver does not log in until its first request.
             if config.login.can_change() {
-                let answer = link.database.run_command(doc! { "ping": 1 }).await;
-                answer.map_err(|error| {
-                    failure::explain(&error, link.last_failure(), false, config)
+                let response = connection.database.run_command(doc! { "ping": 1 }).await;
+                response.map_err(|error| {
+                    failure::classify(&error, connection.last_failure(), false, config)
                 })?;
             }
-            Ok(link)
+            Ok(connection)
         };
         config.login.log_in(attempt).await
     }
 
     async fn with(config: &Config, known: &KnownSet, account: Account) -> Result<Self, Failure> {
-        let explain = |error| failure::explain(&error, None, false, config);
-        let mut described = described(config, known.lock().clone())?;
-        described.credential = credential(config, account.clone());
-        let mut options = ClientOptions::parse(described).await.map_err(explain)?;
-        let (failed, is_alone) = (Arc::new(Mutex::new(None)), Arc::<AtomicBool>::default());
-        let (noted, alone, known) = (Arc::clone(&failed), Arc::clone(&is_alone), Arc::clone(known));
-        let is_in_company = Arc::<AtomicBool>::default();
-        let (demanded, in_company) = (options.repl_set_name.clone(), Arc::clone(&is_in_company));
+        let classify = |error| failure::classify(&error, None, false, config);
+        let mut connection_string = connection_string(config, known.lock().clone())?;
+        connection_string.credential = credential(config, account.clone());
+        let mut options = ClientOptions::parse(connection_string).await.map_err(classify)?;
+        let (heartbeat_failure, is_standalone) =
+            (Arc::new(Mutex::new(None)), Arc::<AtomicBool>::default());
+        let (last_error, standalone, known) =
+            (Arc::clone(&heartbeat_failure), Arc::clone(&is_standalone), Arc::clone(known));
+        let is_clustered = Arc::<AtomicBool>::default();
+        let (required_name, clustered) = (options.repl_set_name.clone(), Arc::clone(&is_clustered));
         options.sdam_event_handler = Some(EventHandler::callback(move |event| match event {
             SdamEvent::ServerHeartbeatFailed(event) => {
-                *noted.lock() = Some(event.failure);
-                in_company.store(false, Ordering::Relaxed);
+                *last_error.lock() = Some(event.failure);
+                clustered.store(false, Ordering::Relaxed);
             }
             SdamEvent::ServerHeartbeatSucceeded(event) => {
-                *noted.lock() = None;
+                *last_error.lock() = None;
                 let Some(set) = ReplicaSet::of(&event.reply) else { return };
                 // A standalone server can become a member, and then a secondary.
-                alone.store(false, Ordering::Relaxed);
-                in_company.store(true, Ordering::Relaxed);
+                standalone.store(false, Ordering::Relaxed);
+                clustered.store(true, Ordering::Relaxed);
                 let mut known = known.lock();
-                let name = demanded.as_ref().or(known.as_ref().map(|known| &known.name));
+                let name = required_name.as_ref().or(known.as_ref().map(|known| &known.name));
                 if name.is_none_or(|name| *name == set.name) {
                     *known = Some(set);
                 }
             }
             _ => {}
         }));
-        let client = Client::with_options(options).map_err(explain)?;
+        let client = Client::with_options(options).map_err(classify)?;
         let (database, account) = (client.database(config.database()), Arc::new(account));
-        Ok(Self { database, account, is_alone, is_in_company, failed })
+        Ok(Self { database, account, is_standalone, is_clustered, heartbeat_failure })
     }
 
     /// Whether the server is neither a replica set member nor a router. Queries it if unknown.
     pub(super) async fn is_standalone(&self) -> Result<bool, Error> {
-        if !self.is_alone.load(Ordering::Relaxed) && !self.is_in_company.load(Ordering::Relaxed) {
+        if !self.is_standalone.load(Ordering::Relaxed) && !self.is_clustered.load(Ordering::Relaxed)
+        {
             let hello = self.database.run_command(doc! { "hello": 1 }).await?;
             let marks = ["setName", "isreplicaset", "msg"];
-            let is_alone = !marks.into_iter().any(|mark| hello.contains_key(mark));
-            let known = if is_alone { &self.is_alone } else { &self.is_in_company };
+            let is_standalone = !marks.into_iter().any(|mark| hello.contains_key(mark));
+            let known = if is_standalone { &self.is_standalone } else { &self.is_clustered };
             known.store(true, Ordering::Relaxed);
         }
-        Ok(self.is_alone.load(Ordering::Relaxed))
+        Ok(self.is_standalone.load(Ordering::Relaxed))
     }
 
     pub(super) fn last_failure(&self) -> Option<Error> {
-        self.failed.lock().clone()
+        self.heartbeat_failure.lock().clone()
     }
 }
 
-fn described(config: &Config, known: Option<ReplicaSet>) -> Result<ConnectionString, Failure> {
+fn connection_string(
+    config: &Config,
+    known: Option<ReplicaSet>,
+) -> Result<ConnectionString, Failure> {
     let mut all = ConnectionString::default();
     all.host_info = match config.servers.clone() {
         Servers::Srv(name) => HostInfo::DnsRecord(name),
@@ -129,7 +135,7 @@ fn described(config: &Config, known: Option<ReplicaSet>) -> Result<ConnectionStr
             HostInfo::HostIdentifiers(addresses.collect())
         }
     };
-    all.default_database.clone_from(&config.named);
+    all.default_database.clone_from(&config.url_database);
     all.replica_set.clone_from(&config.replica_set);
     if let (HostInfo::HostIdentifiers(seeds), Some(mut set)) = (&mut all.host_info, known)
         && config.direct != Some(true)

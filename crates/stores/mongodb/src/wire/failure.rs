@@ -13,15 +13,15 @@ pub(crate) const COLLECTION: &str = "leasehold_locks";
 
 /// A bad value, type, option or name; an unknown command, operator, field or variable; a validator;
 /// a view; or a missing feature. 303 is DocumentDB's.
-const WILL_REPEAT: [i32; 16] =
+const PERMANENT_ERROR_CODES: [i32; 16] =
     [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 
 pub(super) fn code(error: &Error) -> Option<i32> {
-    if let Kind::Command(said) = &*error.kind { Some(said.code) } else { None }
+    if let Kind::Command(server_error) = &*error.kind { Some(server_error.code) } else { None }
 }
 
 /// `last` is the error from the last connection to a member.
-pub(super) fn explain(
+pub(super) fn classify(
     error: &Error,
     last: Option<Error>,
     writes: bool,
@@ -31,7 +31,7 @@ pub(super) fn explain(
     let after_sending = |failure: Failure| if writes { failure.outcome_unknown() } else { failure };
     match &*error.kind {
         Kind::ServerSelection { .. } => match last {
-            Some(last) => explain(&last, None, false, config),
+            Some(last) => classify(&last, None, false, config),
             None => unavailable(
                 "no primary is responding. Check the hosts, `replicaSet`, that a majority of \
                  members is running, and that this machine can reach them by their names in \
@@ -48,17 +48,18 @@ pub(super) fn explain(
                     .because(cause.clone()),
             ),
         },
-        Kind::Authentication { message, .. } => refused_login(message),
-        Kind::Command(said) => match said.code {
-            11 | 18 => refused_login(&said.message),
+        Kind::Authentication { message, .. } => login_rejected(message),
+        Kind::Command(server_error) => match server_error.code {
+            11 | 18 => login_rejected(&server_error.message),
             // Omit the message, which echoes the command and with it the holds' secret tokens.
-            13 => Failure::new(ErrorKind::Denied, lacks_rights(config)),
+            13 => Failure::new(ErrorKind::Denied, permission_advice(config)),
             10107 | 13435 | 13436 => unavailable(
                 "the server is not a primary. Remove `directConnection`, or wait for the election",
             ),
             // MongoDB's own rate limit, and Cosmos DB's.
             462 | 16500 => {
-                let detail = format!("the server is throttling requests ({})", said.message);
+                let detail =
+                    format!("the server is throttling requests ({})", server_error.message);
                 throttled(after_sending(Failure::new(ErrorKind::Unavailable, detail)), None)
             }
             50 => after_sending(unavailable(
@@ -66,13 +67,17 @@ pub(super) fn explain(
                  transaction or `fsyncLock` may be blocking the document. See `db.currentOp()`",
             )),
             14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
-            code if WILL_REPEAT.contains(&code) || names_missing_feature(&said.message) => {
+            code if PERMANENT_ERROR_CODES.contains(&code)
+                || names_missing_feature(&server_error.message) =>
+            {
                 let detail = "the server rejected a command that leasehold needs. If it only \
                               emulates MongoDB, like FerretDB, use MongoDB or a different store";
                 after_sending(Failure::new(ErrorKind::Unsupported, detail))
-                    .because(said.message.clone())
+                    .because(server_error.message.clone())
             }
-            _ => after_sending(unavailable("the server failed").because(said.message.clone())),
+            _ => after_sending(
+                unavailable("the server failed").because(server_error.message.clone()),
+            ),
         },
         Kind::DnsResolve { message, .. } => {
             unavailable("the DNS lookup returned no servers. Check the host name")
@@ -92,13 +97,13 @@ pub(super) fn explain(
     }
 }
 
-fn refused_login(said: &str) -> Failure {
+fn login_rejected(server_error: &str) -> Failure {
     let detail = "the login was rejected. Check the user, the password, and `authSource`, which \
                   selects the user's database (often `admin`)";
-    Failure::new(ErrorKind::Denied, detail).because(said.to_owned())
+    Failure::new(ErrorKind::Denied, detail).because(server_error.to_owned())
 }
 
-fn lacks_rights(config: &Config) -> String {
+fn permission_advice(config: &Config) -> String {
     const LOGIN: &str = "the server requires a login. Put it before the host: USER:PASSWORD@HOST";
     let has_certificate = config.tls.as_ref().is_some_and(|files| files.identity.is_some());
     let (home, user) = match (config.login.user(), config.mechanism) {

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 use tokio::time::timeout;
 
-use self::connect::{KnownSet, Link};
+use self::connect::{Connection, KnownSet};
 pub(crate) use self::failure::COLLECTION;
 use crate::config::Config;
 
@@ -35,18 +35,19 @@ pub(crate) enum Concern {
 pub(crate) struct Wire {
     pub(crate) config: Config,
     /// Initialized by the first request, because the driver spawns tasks and queries DNS.
-    link: Mutex<Arc<OnceCell<Link>>>,
+    connection: Mutex<Arc<OnceCell<Connection>>>,
     known: KnownSet,
 }
 
 impl Wire {
     pub(crate) fn new(config: Config) -> Self {
-        Self { config, link: Mutex::default(), known: KnownSet::default() }
+        Self { config, connection: Mutex::default(), known: KnownSet::default() }
     }
 
     /// Runs a read-only command on the primary.
-    pub(crate) async fn ask(&self, command: Document) -> Result<Document, Failure> {
-        self.run(false, |link| async move { link.database.run_command(command).await }).await
+    pub(crate) async fn query(&self, command: Document) -> Result<Document, Failure> {
+        self.run(false, |connection| async move { connection.database.run_command(command).await })
+            .await
     }
 
     pub(crate) async fn find(
@@ -54,16 +55,18 @@ impl Wire {
         mut command: Document,
         concern: Concern,
     ) -> Result<Vec<Document>, Failure> {
-        command.insert("maxTimeMS", self.millis());
-        let find = |link: Link| async move {
+        command.insert("maxTimeMS", self.max_time_ms());
+        let find = |connection: Connection| async move {
             loop {
-                let is_alone = link.is_alone.load(Ordering::Relaxed);
-                let is_confirmed = concern == Concern::Latest && !is_alone;
-                let level = if is_confirmed { "linearizable" } else { "majority" };
+                let is_standalone = connection.is_standalone.load(Ordering::Relaxed);
+                let is_linearizable = concern == Concern::Latest && !is_standalone;
+                let level = if is_linearizable { "linearizable" } else { "majority" };
                 command.insert("readConcern", doc! { "level": level });
-                match link.database.run_cursor_command(command.clone()).await {
-                    Err(error) if is_confirmed && failure::code(&error) == Some(NO_REPLICA_SET) => {
-                        link.is_alone.store(true, Ordering::Relaxed);
+                match connection.database.run_cursor_command(command.clone()).await {
+                    Err(error)
+                        if is_linearizable && failure::code(&error) == Some(NO_REPLICA_SET) =>
+                    {
+                        connection.is_standalone.store(true, Ordering::Relaxed);
                     }
                     cursor => return cursor?.try_collect().await,
                 }
@@ -75,33 +78,34 @@ impl Wire {
     /// Sends a write without retrying it. `Ok` means that a majority has it on disk, and `None`
     /// that another document has the same `_id`.
     pub(crate) async fn write(&self, mut command: Document) -> Result<Option<Document>, Failure> {
-        command.insert("maxTimeMS", self.millis());
-        let write = |link: Link| async move {
+        command.insert("maxTimeMS", self.max_time_ms());
+        let write = |connection: Connection| async move {
             // With "majority", a standalone MongoDB 8.3 responds before syncing its journal.
-            let is_alone = link.is_standalone().await?;
-            let members = if is_alone { Bson::from(1) } else { Bson::from("majority") };
+            let is_standalone = connection.is_standalone().await?;
+            let members = if is_standalone { Bson::from(1) } else { Bson::from("majority") };
             command.insert("writeConcern", doc! { "w": members, "j": true });
-            match link.database.run_command(command).await {
+            match connection.database.run_command(command).await {
                 Err(error) if failure::code(&error) == Some(DUPLICATE_KEY) => Ok((None, false)),
                 Err(error) => Err(error),
-                Ok(answer) => {
+                Ok(response) => {
                     // Only a replica set's responses have this field.
-                    let has_joined = is_alone && answer.contains_key("operationTime");
+                    let has_joined = is_standalone && response.contains_key("operationTime");
                     if has_joined {
-                        link.is_alone.store(false, Ordering::Relaxed);
+                        connection.is_standalone.store(false, Ordering::Relaxed);
                     }
-                    Ok((Some(answer), has_joined))
+                    Ok((Some(response), has_joined))
                 }
             }
         };
-        let (answer, has_joined) = self.run(true, write).await?;
+        let (response, has_joined) = self.run(true, write).await?;
         if has_joined {
             let detail = "the server has joined a replica set, and no majority confirmed the write";
             return Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown());
         }
         // The server reports such a write as successful, although it may be rolled back.
-        match answer.as_ref().and_then(|answer| answer.get_document("writeConcernError").ok()) {
-            None => Ok(answer),
+        match response.as_ref().and_then(|response| response.get_document("writeConcernError").ok())
+        {
+            None => Ok(response),
             Some(error) => {
                 let detail = "no majority of the members confirmed the write. See `rs.status()`";
                 let cause = error.get_str("errmsg").unwrap_or_default().to_owned();
@@ -111,7 +115,7 @@ impl Wire {
     }
 
     /// Makes the server give up when the client does.
-    fn millis(&self) -> i64 {
+    fn max_time_ms(&self) -> i64 {
         i64::try_from(self.config.timeout.as_millis()).unwrap_or(i64::MAX)
     }
 
@@ -121,7 +125,7 @@ impl Wire {
     async fn run<T, F>(
         &self,
         writes: bool,
-        request: impl FnOnce(Link) -> F + Clone,
+        request: impl FnOnce(Connection) -> F + Clone,
     ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Error>>,
@@ -129,47 +133,49 @@ impl Wire {
         let login = &self.config.login;
         login.ready().await?;
         let again = (login.can_change() && !login.is_starting()).then(|| request.clone());
-        let cell = Arc::clone(&self.link.lock());
-        let refusal = match self.run_once(&cell, writes, request).await {
+        let cell = Arc::clone(&self.connection.lock());
+        let denial = match self.run_once(&cell, writes, request).await {
             Err(failure) if failure.kind == ErrorKind::Denied => failure,
             outcome => return outcome,
         };
-        let again = again.ok_or(refusal)?;
-        let cell = Arc::clone(&self.link.lock());
-        let (failure, link) = match (self.run_once(&cell, writes, again).await, cell.get()) {
-            (Err(failure), Some(link)) => (failure, link),
+        let again = again.ok_or(denial)?;
+        let cell = Arc::clone(&self.connection.lock());
+        let (failure, connection) = match (self.run_once(&cell, writes, again).await, cell.get()) {
+            (Err(failure), Some(connection)) => (failure, connection),
             (outcome, _) => return outcome,
         };
-        Err(login.after_denial(&link.account, failure).await)
+        Err(login.after_denial(&connection.account, failure).await)
     }
 
     async fn run_once<T, F>(
         &self,
-        cell: &Arc<OnceCell<Link>>,
+        cell: &Arc<OnceCell<Connection>>,
         writes: bool,
-        request: impl FnOnce(Link) -> F,
+        request: impl FnOnce(Connection) -> F,
     ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Error>>,
     {
         let config = &self.config;
         let attempt = async {
-            let link = cell.get_or_try_init(|| Link::new(config, &self.known)).await?;
-            let outcome = request(link.clone()).await;
-            outcome.map_err(|error| failure::explain(&error, link.last_failure(), writes, config))
+            let connection = cell.get_or_try_init(|| Connection::new(config, &self.known)).await?;
+            let outcome = request(connection.clone()).await;
+            outcome.map_err(|error| {
+                failure::classify(&error, connection.last_failure(), writes, config)
+            })
         };
-        let (failure, is_silent) = match timeout(config.timeout, Box::pin(attempt)).await {
-            Ok(Ok(answer)) => return Ok(answer),
+        let (failure, timed_out) = match timeout(config.timeout, Box::pin(attempt)).await {
+            Ok(Ok(response)) => return Ok(response),
             Ok(Err(failure)) => (failure, false),
             Err(_) if writes => (config.login.unanswered(config.timeout).outcome_unknown(), true),
             Err(_) => (config.login.unanswered(config.timeout), true),
         };
         // Replace the client, which would keep trying an unresponsive primary for over ten seconds.
         // A new client also rereads the password and certificate files.
-        if is_silent || failure.kind == ErrorKind::Denied {
-            let mut present = self.link.lock();
-            if Arc::ptr_eq(&present, cell) {
-                *present = Arc::default();
+        if timed_out || failure.kind == ErrorKind::Denied {
+            let mut current = self.connection.lock();
+            if Arc::ptr_eq(&current, cell) {
+                *current = Arc::default();
             }
         }
         Err(failure)

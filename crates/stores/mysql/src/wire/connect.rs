@@ -12,7 +12,7 @@ use mysql_async::{ClientIdentity, Conn, DriverError, Error, IoError, OptsBuilder
 use secrecy::ExposeSecret;
 
 use super::connection::Connection;
-use super::failure::{self, Trouble};
+use super::failure::{self, SqlFailure};
 use super::tunnel::Tunnel;
 use crate::config::{Address, Config, SslMode};
 
@@ -42,7 +42,7 @@ impl Encryption {
     }
 
     /// The fallback that may succeed where this choice failed with `error`, if any.
-    fn after(self, error: &Error, mode: SslMode) -> Option<Self> {
+    fn fallback(self, error: &Error, mode: SslMode) -> Option<Self> {
         if matches!(error, Error::Driver(DriverError::NoClientSslFlagFromServer)) {
             return (mode == SslMode::Preferred).then_some(Self::None);
         }
@@ -57,25 +57,25 @@ pub(super) async fn connect(
     config: &Config,
     account: Account,
     mut encryption: Encryption,
-) -> Result<(Connection, Account, Encryption), Trouble> {
+) -> Result<(Connection, Account, Encryption), SqlFailure> {
     loop {
         // The driver panics on an authentication method that it was built without.
         let outcome = AssertUnwindSafe(log_in(config, &account, encryption)).catch_unwind().await;
-        let panicked = |_| Trouble::new(ErrorKind::Denied, failure::LOGIN_METHOD);
+        let panicked = |_| SqlFailure::new(ErrorKind::Denied, failure::UNSUPPORTED_AUTH_METHOD);
         match outcome.map_err(panicked)?? {
             Ok(mut connection) => {
                 let set_up = set_up(&mut connection, config.timeout).await;
-                set_up.map_err(|error| failure::of_login(error, config))?;
+                set_up.map_err(|error| failure::from_login(error, config))?;
                 // With an expired password, MariaDB allows the login and `SET`, but nothing else.
                 if config.login.can_change() {
                     let probe = connection.query("SELECT 1").await;
-                    probe.map_err(|error| failure::of_login(error, config))?;
+                    probe.map_err(|error| failure::from_login(error, config))?;
                 }
                 return Ok((connection, account, encryption));
             }
-            Err(error) => match encryption.after(&error, config.ssl_mode) {
+            Err(error) => match encryption.fallback(&error, config.ssl_mode) {
                 Some(next) => encryption = next,
-                None => return Err(failure::of_login(error, config)),
+                None => return Err(failure::from_login(error, config)),
             },
         }
     }
@@ -113,14 +113,15 @@ async fn log_in(
             return Ok(opened.map(|(conn, tunnel)| Connection { conn, tunnel: Some(tunnel) }));
         }
         Address::Tcp(member) => {
-            let ssl = (encryption == Encryption::Driver).then(|| tls_of_driver(config, member));
+            let ssl =
+                (encryption == Encryption::Driver).then(|| driver_tls_options(config, member));
             options.ip_or_hostname(&member.host).tcp_port(member.port).ssl_opts(ssl.transpose()?)
         }
     };
     Ok(Conn::new(options).await.map(|conn| Connection { conn, tunnel: None }))
 }
 
-fn tls_of_driver(config: &Config, member: &Member) -> Result<SslOpts, Failure> {
+fn driver_tls_options(config: &Config, member: &Member) -> Result<SslOpts, Failure> {
     // The driver uses the process's default crypto provider, and panics if it cannot pick one.
     let _ = (*tls::provider()).clone().install_default();
     let mut ssl = SslOpts::default()
@@ -142,9 +143,9 @@ async fn set_up(connection: &mut Connection, timeout: Duration) -> Result<(), Er
     if version < (5, 7, 20) || ((10, 0, 0)..(11, 1, 0)).contains(&version) {
         names.reverse();
     }
-    match connection.query(&session(names[0], timeout)).await {
-        Err(Error::Server(said)) if said.code == UNKNOWN_VARIABLE => {
-            connection.query(&session(names[1], timeout)).await.map(drop)
+    match connection.query(&session_sql(names[0], timeout)).await {
+        Err(Error::Server(server_error)) if server_error.code == UNKNOWN_VARIABLE => {
+            connection.query(&session_sql(names[1], timeout)).await.map(drop)
         }
         outcome => outcome.map(drop),
     }
@@ -152,7 +153,7 @@ async fn set_up(connection: &mut Connection, timeout: Duration) -> Result<(), Er
 
 /// This is a single statement, because ProxySQL pins a client to one server if a `SET` is followed
 /// by a second statement.
-fn session(isolation: &str, timeout: Duration) -> String {
+fn session_sql(isolation: &str, timeout: Duration) -> String {
     // A statement that waits for a row keeps its connection after the client has gone, so the
     // server must time out first. It counts whole seconds, and may be one second late.
     let wait = (timeout.as_secs() / 2).max(1);

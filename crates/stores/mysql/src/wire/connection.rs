@@ -18,7 +18,7 @@ impl Connection {
     pub(super) async fn query(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
         let request = self.conn.query::<mysql_async::Row, _>(sql);
         let rows = match &mut self.tunnel {
-            Some(tunnel) => tunnel.carry(request).await?,
+            Some(tunnel) => tunnel.forward(request).await?,
             None => request.await?,
         };
         let column = |value| if let Value::Bytes(bytes) = value { bytes } else { Vec::new() };

@@ -20,13 +20,13 @@ use tokio::time::timeout;
 use self::connect::Encryption;
 use self::connection::Connection;
 pub(crate) use self::connection::Row;
-pub(crate) use self::failure::{Refusal, Trouble};
+pub(crate) use self::failure::{Rejection, SqlFailure};
 use crate::config::Config;
 
-const CONNECTIONS: usize = 8;
+const MAX_CONNECTIONS: usize = 8;
 
 /// A firewall may have dropped a connection that was idle for longer.
-const LONGEST_REST: Duration = Duration::from_mins(2);
+const IDLE_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Determines whether a statement may be retried.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,10 +37,10 @@ enum Access {
     Write,
 }
 
-pub(crate) struct Answer {
+pub(crate) struct Response {
     rows: Vec<Row>,
     pub(crate) changed_rows: u64,
-    pub(crate) noted: Option<u64>,
+    pub(crate) last_insert_id: Option<u64>,
 }
 
 pub(crate) struct Wire {
@@ -54,58 +54,63 @@ pub(crate) struct Wire {
 
 impl Wire {
     pub(crate) fn new(config: Config) -> Self {
-        let permits = Semaphore::new(CONNECTIONS);
+        let permits = Semaphore::new(MAX_CONNECTIONS);
         Self { config, idle: Mutex::default(), permits, encryption: Mutex::default() }
     }
 
-    pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, Trouble> {
+    pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, SqlFailure> {
         Ok(self.run(sql, Access::Read).await?.rows)
     }
 
     /// Like [`Self::read`], for a statement that returns at least one row, whose first column is
     /// NULL on a read-only server. That is an error, because such a server may have been replaced.
-    pub(crate) async fn read_at_primary(&self, sql: &str) -> Result<Vec<Row>, Trouble> {
+    pub(crate) async fn read_at_primary(&self, sql: &str) -> Result<Vec<Row>, SqlFailure> {
         Ok(self.run(sql, Access::ReadAtPrimary).await?.rows)
     }
 
     /// Executes a statement at most once. `Ok` means that it was committed.
-    pub(crate) async fn write(&self, sql: &str) -> Result<Answer, Trouble> {
+    pub(crate) async fn write(&self, sql: &str) -> Result<Response, SqlFailure> {
         self.run(sql, Access::Write).await
     }
 
-    async fn run(&self, sql: &str, access: Access) -> Result<Answer, Trouble> {
+    async fn run(&self, sql: &str, access: Access) -> Result<Response, SqlFailure> {
         Box::pin(self.config.login.ready()).await?;
         let limit = self.config.timeout;
         let mut is_sent = false;
         let outcome = timeout(limit, Box::pin(self.attempt(sql, access, &mut is_sent))).await;
         let outcome = outcome.unwrap_or_else(|_| {
             self.close_idle();
-            let mut silent: Trouble = self.config.login.unanswered(limit);
+            let mut timed_out: SqlFailure = self.config.login.unanswered(limit);
             // The driver waits for a greeting, which a server for another protocol never sends.
-            if !is_sent && silent.detail == Trouble::unanswered(limit).detail {
-                silent.detail += ", and that this is MySQL's port";
+            if !is_sent && timed_out.detail == SqlFailure::unanswered(limit).detail {
+                timed_out.detail += ", and that this is MySQL's port";
             }
-            Err(silent)
+            Err(timed_out)
         });
-        outcome.map_err(|trouble| match trouble.sign {
-            Refusal::None if is_sent && access == Access::Write => trouble.outcome_unknown(),
-            _ => trouble,
+        outcome.map_err(|failure| match failure.sign {
+            Rejection::None if is_sent && access == Access::Write => failure.outcome_unknown(),
+            _ => failure,
         })
     }
 
-    async fn attempt(&self, sql: &str, access: Access, sent: &mut bool) -> Result<Answer, Trouble> {
+    async fn attempt(
+        &self,
+        sql: &str,
+        access: Access,
+        sent: &mut bool,
+    ) -> Result<Response, SqlFailure> {
         let _permit = self.permits.acquire().await;
-        let rested = self.idle.lock().pop();
-        if let Some((conn, _)) = rested.filter(|(_, at)| clock::now().since(*at) < LONGEST_REST) {
+        let pooled = self.idle.lock().pop();
+        if let Some((conn, _)) = pooled.filter(|(_, at)| clock::now().since(*at) < IDLE_TIMEOUT) {
             *sent = true;
-            match self.ask(conn, sql, access).await {
+            match self.execute(conn, sql, access).await {
                 // The server may have closed the idle connection long ago.
-                Err(trouble) if access != Access::Write && trouble.sign == Refusal::None => {}
+                Err(failure) if access != Access::Write && failure.sign == Rejection::None => {}
                 // After a switchover, a new connection reaches the new primary.
-                Err(trouble) if trouble.sign == Refusal::ReadOnly => *sent = false,
+                Err(failure) if failure.sign == Rejection::ReadOnly => *sent = false,
                 // A connection stays open when a credential rotation drops its user.
-                Err(trouble)
-                    if trouble.kind == ErrorKind::Denied && self.config.login.can_change() =>
+                Err(failure)
+                    if failure.kind == ErrorKind::Denied && self.config.login.can_change() =>
                 {
                     self.close_idle();
                     *sent = false;
@@ -115,13 +120,13 @@ impl Wire {
         }
         let (conn, account) = self.connect().await?;
         *sent = true;
-        match self.ask(conn, sql, access).await {
-            Err(trouble) => Err(self.config.login.after_denial(&account, trouble).await),
-            answer => answer,
+        match self.execute(conn, sql, access).await {
+            Err(failure) => Err(self.config.login.after_denial(&account, failure).await),
+            response => response,
         }
     }
 
-    async fn connect(&self) -> Result<(Connection, Account), Trouble> {
+    async fn connect(&self) -> Result<(Connection, Account), SqlFailure> {
         let last = *self.encryption.lock();
         let first = last.unwrap_or_else(|| Encryption::first(&self.config));
         let connect = |account| Box::pin(connect::connect(&self.config, account, first));
@@ -131,25 +136,25 @@ impl Wire {
     }
 
     /// Dropping this future closes the connection, because the response may still arrive.
-    async fn ask(
+    async fn execute(
         &self,
         mut connection: Connection,
         sql: &str,
         access: Access,
-    ) -> Result<Answer, Trouble> {
+    ) -> Result<Response, SqlFailure> {
         let is_null =
             |rows: &[Row]| rows.first().and_then(|row| row.first()).is_none_or(Vec::is_empty);
         let outcome = match connection.query(sql).await {
             Ok(rows) if access == Access::ReadAtPrimary && is_null(&rows) => {
                 Err(failure::read_only(&self.config))
             }
-            Ok(rows) => answer(&connection.conn, rows),
-            Err(error) => Err(failure::of_statement(error, &mut connection, &self.config).await),
+            Ok(rows) => committed_response(&connection.conn, rows),
+            Err(error) => Err(failure::from_statement(error, &mut connection, &self.config).await),
         };
         match &outcome {
             // A new connection may reach a different server, such as the new primary.
-            Err(trouble) if trouble.sign == Refusal::None => self.close_idle(),
-            Err(trouble) if trouble.kind == ErrorKind::Full => {
+            Err(failure) if failure.sign == Rejection::None => self.close_idle(),
+            Err(failure) if failure.kind == ErrorKind::Full => {
                 connection.close();
                 self.close_idle();
             }
@@ -172,12 +177,12 @@ impl Drop for Wire {
     }
 }
 
-fn answer(conn: &Conn, rows: Vec<Row>) -> Result<Answer, Trouble> {
+fn committed_response(conn: &Conn, rows: Vec<Row>) -> Result<Response, SqlFailure> {
     let status = conn.last_ok_packet().map(mysql_async::OkPacket::status_flags);
     if status.is_some_and(|status| status.contains(StatusFlags::SERVER_STATUS_IN_TRANS)) {
         let detail = "the statement was not committed, because the server or a proxy keeps a \
                       transaction open. Remove it from `init_connect`, or connect directly";
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
-    Ok(Answer { rows, changed_rows: conn.affected_rows(), noted: conn.last_insert_id() })
+    Ok(Response { rows, changed_rows: conn.affected_rows(), last_insert_id: conn.last_insert_id() })
 }

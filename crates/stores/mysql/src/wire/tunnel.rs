@@ -25,16 +25,16 @@ use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 /// The flag's bit in the second capability byte.
-const HAS_TLS: u8 = 0x08;
+const CLIENT_SSL: u8 = 0x08;
 /// The TLS request consists of this many leading bytes of the login packet.
-const TLS_REQUEST: usize = 32;
+const TLS_REQUEST_LEN: usize = 32;
 /// The first byte of each packet that completes a login.
 const OK: u8 = 0x00;
 const ERR: u8 = 0xFF;
 /// Packets of `caching_sha2_password`.
-const SEND_PASSWORD: [u8; 2] = [1, 4];
-const AWAIT_VERDICT: [u8; 2] = [1, 3];
-const QUIT: [u8; 5] = [1, 0, 0, 0, 1];
+const PERFORM_FULL_AUTH: [u8; 2] = [1, 4];
+const FAST_AUTH_SUCCESS: [u8; 2] = [1, 3];
+const COM_QUIT: [u8; 5] = [1, 0, 0, 0, 1];
 
 pub(super) struct Tunnel {
     driver: LocalStream,
@@ -58,15 +58,15 @@ impl Tunnel {
                 options.ip_or_hostname(at.ip().to_string()).tcp_port(at.port())
             }
         });
-        let carrying = async {
-            let mut tunnel = Self::secure(&entrance, &secret, server, &member.host, tls).await?;
-            tunnel.carry_login(given.pass().unwrap_or_default()).await?;
+        let forwarding = async {
+            let mut tunnel = Self::start_tls(&entrance, &secret, server, &member.host, tls).await?;
+            tunnel.forward_login(given.pass().unwrap_or_default()).await?;
             Ok(tunnel)
         };
-        futures::future::try_join(connecting, carrying).await
+        futures::future::try_join(connecting, forwarding).await
     }
 
-    async fn secure(
+    async fn start_tls(
         entrance: &Entrance,
         secret: &str,
         mut server: TcpStream,
@@ -77,9 +77,9 @@ impl Tunnel {
         if greeting.first() != Some(&ERR) && !offers_tls(&greeting) {
             return Err(DriverError::NoClientSslFlagFromServer.into());
         }
-        let (driver, mut login) = admit(entrance, (number, &greeting), secret).await?;
-        let request = &mut login[..TLS_REQUEST];
-        request[1] |= HAS_TLS;
+        let (driver, mut login) = accept_driver(entrance, (number, &greeting), secret).await?;
+        let request = &mut login[..TLS_REQUEST_LEN];
+        request[1] |= CLIENT_SSL;
         write(&mut server, 1, request).await?;
         let name = ServerName::try_from(without_zone(host).to_owned()).map_err(io::Error::other)?;
         let mut server = TlsConnector::from(Arc::new(tls)).connect(name, server).await?;
@@ -91,18 +91,18 @@ impl Tunnel {
     ///
     /// If `caching_sha2_password` requests the password, the tunnel sends it itself. Over TCP, the
     /// driver would request an RSA key, which a server using TLS would mistake for the password.
-    async fn carry_login(&mut self, password: &str) -> io::Result<()> {
-        let Some(asked) = self.carry_packets().await? else { return Ok(()) };
+    async fn forward_login(&mut self, password: &str) -> io::Result<()> {
+        let Some(sequence) = self.forward_packets().await? else { return Ok(()) };
         let password = [password.as_bytes(), &[0]].concat();
-        write(&mut self.server, asked.wrapping_add(1), &password).await?;
-        let (_, verdict) = read(&mut self.server).await?;
-        write(&mut self.driver, asked.wrapping_sub(1), &AWAIT_VERDICT).await?;
-        write(&mut self.driver, asked, &verdict).await
+        write(&mut self.server, sequence.wrapping_add(1), &password).await?;
+        let (_, auth_result) = read(&mut self.server).await?;
+        write(&mut self.driver, sequence.wrapping_sub(1), &FAST_AUTH_SUCCESS).await?;
+        write(&mut self.driver, sequence, &auth_result).await
     }
 
     /// Forwards packets until the login completes, or returns the sequence number of a password
     /// request. The driver never saw the TLS request, so its numbers are one behind the server's.
-    async fn carry_packets(&mut self) -> io::Result<Option<u8>> {
+    async fn forward_packets(&mut self) -> io::Result<Option<u8>> {
         let (mut from_driver, mut to_driver) = self.driver.split();
         let (mut from_server, mut to_server) = tokio::io::split(&mut self.server);
         let requests = async {
@@ -111,10 +111,10 @@ impl Tunnel {
                 write(&mut to_server, number.wrapping_add(1), &packet).await?;
             }
         };
-        let answers = async {
+        let responses = async {
             loop {
                 let (number, packet) = read(&mut from_server).await?;
-                if packet == SEND_PASSWORD {
+                if packet == PERFORM_FULL_AUTH {
                     return Ok(Some(number));
                 }
                 write(&mut to_driver, number.wrapping_sub(1), &packet).await?;
@@ -125,16 +125,16 @@ impl Tunnel {
         };
         tokio::select! {
             broken = requests => broken,
-            ended = answers => ended,
+            ended = responses => ended,
         }
     }
 
     /// Forwards bytes in both directions until `request` completes.
-    pub(super) async fn carry<T>(&mut self, request: impl Future<Output = T>) -> T {
+    pub(super) async fn forward<T>(&mut self, request: impl Future<Output = T>) -> T {
         let mut request = pin!(request);
         tokio::select! {
             biased;
-            answer = &mut request => return answer,
+            response = &mut request => return response,
             _ = tokio::io::copy_bidirectional(&mut self.driver, &mut self.server) => {}
         }
         // The driver reads any final bytes from the server, and then sees the connection close.
@@ -144,14 +144,14 @@ impl Tunnel {
 
     /// Sends `COM_QUIT` if that does not block. No request may be in flight.
     pub(super) fn close(mut self) {
-        let _ = self.server.write_all(&QUIT).now_or_never();
+        let _ = self.server.write_all(&COM_QUIT).now_or_never();
     }
 }
 
 /// Greets local connections until one has the secret as a prefix of its user name, and returns it
 /// with its login minus the secret. Other processes must not get the server connection, which may
 /// carry the client certificate.
-async fn admit(
+async fn accept_driver(
     entrance: &Entrance,
     (number, greeting): (u8, &[u8]),
     secret: &str,
@@ -159,7 +159,7 @@ async fn admit(
     let greet = |mut caller: LocalStream| async move {
         write(&mut caller, number, greeting).await.ok()?;
         let (_, login) = read(&mut caller).await.ok()?;
-        let (request, user) = login.split_at_checked(TLS_REQUEST)?;
+        let (request, user) = login.split_at_checked(TLS_REQUEST_LEN)?;
         Some((caller, [request, user.strip_prefix(secret.as_bytes())?].concat()))
     };
     let mut callers = FuturesUnordered::new();
@@ -177,7 +177,7 @@ async fn admit(
 /// the challenge (8 bytes) and a filler byte.
 fn offers_tls(greeting: &[u8]) -> bool {
     let nul = greeting.iter().position(|byte| *byte == 0);
-    nul.and_then(|nul| greeting.get(nul + 15)).is_some_and(|byte| byte & HAS_TLS != 0)
+    nul.and_then(|nul| greeting.get(nul + 15)).is_some_and(|byte| byte & CLIENT_SSL != 0)
 }
 
 async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<(u8, Vec<u8>)> {
@@ -207,13 +207,13 @@ mod tests {
         for user in [None, Some("root"), Some("secreXroot"), Some("secretapp")] {
             let mut caller = leasehold_system::net::connect_unix(path.as_ref()).await.unwrap();
             if let Some(user) = user {
-                write(&mut caller, 1, &[&[0; TLS_REQUEST], user.as_bytes()].concat())
+                write(&mut caller, 1, &[&[0; TLS_REQUEST_LEN], user.as_bytes()].concat())
                     .await
                     .unwrap();
             }
             callers.push(caller);
         }
-        let (_, login) = admit(&entrance, (0, b"hello"), "secret").await.unwrap();
-        assert_eq!(&login[TLS_REQUEST..], b"app");
+        let (_, login) = accept_driver(&entrance, (0, b"hello"), "secret").await.unwrap();
+        assert_eq!(&login[TLS_REQUEST_LEN..], b"app");
     }
 }

@@ -11,13 +11,13 @@ use percent_encoding::percent_decode_str;
 use crate::config::Cloud;
 use crate::endpoint;
 
-const BAD_CREDENTIALS: &str = "InvalidAccessKeyId SignatureDoesNotMatch ExpiredToken InvalidToken \
-    TokenRefreshRequired InvalidSecurity AuthenticationFailed InvalidAuthenticationInfo \
-    UnrecognizedClientException InvalidSignatureException IncompleteSignatureException \
-    ExpiredTokenException MissingAuthenticationTokenException";
-const SKEWED: &str = "RequestTimeTooSkewed";
+const BAD_CREDENTIALS_CODES: &str = "InvalidAccessKeyId SignatureDoesNotMatch ExpiredToken \
+    InvalidToken TokenRefreshRequired InvalidSecurity AuthenticationFailed \
+    InvalidAuthenticationInfo UnrecognizedClientException InvalidSignatureException \
+    IncompleteSignatureException ExpiredTokenException MissingAuthenticationTokenException";
+const CLOCK_SKEW_CODE: &str = "RequestTimeTooSkewed";
 /// Long enough for AWS to name the user, permission and resource.
-const LONGEST_REASON: usize = 400;
+const MAX_REASON_CHARS: usize = 400;
 
 /// The parts of a response that are safe to show.
 #[derive(Debug, Clone)]
@@ -60,7 +60,7 @@ impl Answer {
         if !answer.has_bad_credentials() && !secrets.iter().any(|it| message.contains(it)) {
             let line = message.trim().lines().next().unwrap_or_default().trim_end_matches('.');
             answer.reason =
-                input::printable(&line.chars().take(LONGEST_REASON).collect::<String>());
+                input::printable(&line.chars().take(MAX_REASON_CHARS).collect::<String>());
         }
         answer
     }
@@ -84,7 +84,7 @@ impl Answer {
     }
 
     pub(super) fn login_advice(&self, cloud: Cloud) -> Option<String> {
-        if self.code == SKEWED {
+        if self.code == CLOCK_SKEW_CODE {
             return Some("this machine's clock is too far off to sign requests. Correct it".into());
         }
         self.has_bad_credentials().then(|| {
@@ -102,7 +102,7 @@ impl Answer {
     }
 
     pub(super) fn has_bad_credentials(&self) -> bool {
-        let is_named = BAD_CREDENTIALS.split(' ').any(|bad| bad == self.code);
+        let is_named = BAD_CREDENTIALS_CODES.split(' ').any(|bad| bad == self.code);
         self.status == 401 || (is_named && (400..500).contains(&self.status))
     }
 
@@ -132,7 +132,8 @@ fn json_error(text: &str) -> Option<(Option<String>, String)> {
     let message = error["message"].as_str().or(error["Message"].as_str()).unwrap_or_default();
     // This protocol reports a wrong clock with the same code as a wrong secret key.
     let signs = ["Signature expired", "Signature not yet current"];
-    let code = if signs.iter().any(|sign| message.starts_with(sign)) { SKEWED } else { code };
+    let code =
+        if signs.iter().any(|sign| message.starts_with(sign)) { CLOCK_SKEW_CODE } else { code };
     Some((Some(code.to_owned()), message.to_owned()))
 }
 

@@ -15,24 +15,24 @@ use object_store::aws::{
 
 use super::connector::Connector;
 use super::container::Container;
+use super::credential_cache;
 use super::hosts::{self, Variant};
-use super::login::{self, Connection, Source, Variables, checked, denied};
-use super::role;
+use super::login::{self, Connection, Source, Variables, denied, header_safe};
 use crate::config::{Access, Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 
 const CONTAINER_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
 /// The variables that each credential provider requires: web identity, ECS and EKS Pod Identity.
-const SERVICES: [&[&str]; 3] = [
+const PROVIDER_VARIABLES: [&[&str]; 3] = [
     &["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN"],
     &["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"],
     &[CONTAINER_URI, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"],
 ];
 /// Optional for a web identity.
-const STS: [&str; 2] = ["AWS_ROLE_SESSION_NAME", "AWS_ENDPOINT_URL_STS"];
-const ENCRYPTION: [&str; 2] = ["AWS_SERVER_SIDE_ENCRYPTION", "AWS_SSE_KMS_KEY_ID"];
+const STS_VARIABLES: [&str; 2] = ["AWS_ROLE_SESSION_NAME", "AWS_ENDPOINT_URL_STS"];
+const ENCRYPTION_VARIABLES: [&str; 2] = ["AWS_SERVER_SIDE_ENCRYPTION", "AWS_SSE_KMS_KEY_ID"];
 /// These keys select login methods that need the AWS CLI or an SDK.
-const UNSUPPORTED: [&str; 5] =
+const UNSUPPORTED_PROFILE_KEYS: [&str; 5] =
     ["sso_session", "sso_start_url", "role_arn", "credential_process", "login_session"];
 
 type Profile = BTreeMap<String, String>;
@@ -120,34 +120,41 @@ impl<'a> Settings<'a> {
     pub(super) fn connect<D>(
         &self,
         to: Endpoint,
-        fault: &str,
+        error_message: &str,
         driver: impl FnOnce(AwsCredentialProvider, Connector, RetryConfig) -> object_store::Result<D>,
     ) -> Result<Arc<Connection<D>>, Failure> {
         // The driver only exposes its credential providers through a bucket, so build a
         // placeholder.
         let builder = AmazonS3Builder::new().with_bucket_name("none").with_region(&self.region);
         let sts = format!("https://{}", self.variant.host("sts", &self.region));
-        let builder = pass_on(builder.with_config(Setting::StsEndpoint, sts), self.variables, &STS);
+        let builder = with_variables(
+            builder.with_config(Setting::StsEndpoint, sts),
+            self.variables,
+            &STS_VARIABLES,
+        );
         let (provider, source) = credentials(builder, self, &to)?;
         let bundle = self.profile.get("ca_bundle").map(String::as_str);
         let bundle = self.variables.get(&["AWS_CA_BUNDLE"]).or(bundle).map(Path::new);
         login::build(
             (to, source),
             self.access.ca.as_deref().or(bundle),
-            fault,
-            |connector, once| {
+            error_message,
+            |connector, no_retries| {
                 let provider: AwsCredentialProvider = match provider {
                     Provider::Driver(builder) => {
                         let builder = builder.with_http_connector(connector.clone());
-                        Arc::clone(builder.with_retry(once.clone()).build()?.credentials())
+                        Arc::clone(builder.with_retry(no_retries.clone()).build()?.credentials())
                     }
                     Provider::Container { uri, token } => {
                         Arc::new(Container::new(uri, token, connector.clone()))
                     }
                 };
-                let provider =
-                    if source == Source::Given { provider } else { role::lasting(&provider) };
-                driver(provider, connector, once)
+                let provider = if source == Source::Static {
+                    provider
+                } else {
+                    credential_cache::with_fallback(&provider)
+                };
+                driver(provider, connector, no_retries)
             },
         )
     }
@@ -170,7 +177,7 @@ pub(super) fn connect(
     with_checksums: bool,
 ) -> Result<Arc<Connection>, Failure> {
     let settings = Settings::find("s3", Some(&config.bucket), &config.access, variables)?;
-    let bucket = settings.endpoint.of_bucket(&config.bucket, config.is_virtual);
+    let bucket = settings.endpoint.bucket_url(&config.bucket, config.is_virtual);
     let endpoint = Endpoint::parse(&bucket).ok_or_else(|| {
         Failure::new(ErrorKind::Invalid, "style=virtual requires an endpoint with a host name")
     })?;
@@ -184,15 +191,16 @@ pub(super) fn connect(
     if with_checksums {
         builder = builder.with_checksum_algorithm(Checksum::SHA256);
     }
-    let builder = pass_on(builder, variables, &ENCRYPTION);
-    let fault = "AWS_SERVER_SIDE_ENCRYPTION must be AES256, aws:kms or aws:kms:dsse";
-    let connection = settings.connect(endpoint, fault, |credentials, connector, once| {
-        builder
-            .with_credentials(credentials)
-            .with_http_connector(connector)
-            .with_retry(once)
-            .build()
-    })?;
+    let builder = with_variables(builder, variables, &ENCRYPTION_VARIABLES);
+    let error_message = "AWS_SERVER_SIDE_ENCRYPTION must be AES256, aws:kms or aws:kms:dsse";
+    let connection =
+        settings.connect(endpoint, error_message, |credentials, connector, no_retries| {
+            builder
+                .with_credentials(credentials)
+                .with_http_connector(connector)
+                .with_retry(no_retries)
+                .build()
+        })?;
     Ok(connection)
 }
 
@@ -210,10 +218,10 @@ fn credentials<'a>(
         return with_keys(builder, KEYS.map(|name| variables.get(&[name])));
     }
     let is_set = |names: &&[&str]| names.iter().all(|name| variables.get(&[name]).is_some());
-    let service = SERVICES.into_iter().find(is_set);
+    let service = PROVIDER_VARIABLES.into_iter().find(is_set);
     // A web identity takes precedence over a profile, and a profile over a container.
-    if service != Some(SERVICES[0]) {
-        if let Some(key) = UNSUPPORTED.iter().find(|key| profile.contains_key(**key)) {
+    if service != Some(PROVIDER_VARIABLES[0]) {
+        if let Some(key) = UNSUPPORTED_PROFILE_KEYS.iter().find(|key| profile.contains_key(**key)) {
             return Err(denied(format!(
                 "a profile with `{key}` is not supported. Export its keys instead: eval \"$(aws \
                  configure export-credentials --format env)\""
@@ -225,26 +233,26 @@ fn credentials<'a>(
         }
     }
     if let Some(names) = service {
-        return Ok((pass_on(builder, variables, names).into(), Source::Service));
+        return Ok((with_variables(builder, variables, names).into(), Source::Service));
     }
     if let Some(uri) = variables.get(&[CONTAINER_URI]) {
-        let token = variables.get(&["AWS_CONTAINER_AUTHORIZATION_TOKEN"]).map(checked);
+        let token = variables.get(&["AWS_CONTAINER_AUTHORIZATION_TOKEN"]).map(header_safe);
         return Ok((Provider::Container { uri, token: token.transpose()? }, Source::Service));
     }
-    let cure = Cloud::Aws.login_hint();
+    let advice = Cloud::Aws.login_hint();
     if variables.get(&["AWS_PROFILE"]).is_some() && profile.is_empty() {
         return Err(denied(format!(
-            "AWS_PROFILE does not match any profile in ~/.aws. To log in, {cure}"
+            "AWS_PROFILE does not match any profile in ~/.aws. To log in, {advice}"
         )));
     }
-    if variables.get(&SERVICES[0][..1]).is_some() {
-        return Err(denied(format!("a role needs both {}", SERVICES[0].join(" and "))));
+    if variables.get(&PROVIDER_VARIABLES[0][..1]).is_some() {
+        return Err(denied(format!("a role needs both {}", PROVIDER_VARIABLES[0].join(" and "))));
     }
     let disabled = variables.get(&["AWS_EC2_METADATA_DISABLED"]);
     if disabled.is_some_and(|value| value.eq_ignore_ascii_case("true")) {
         let detail = "no credentials were found, and AWS_EC2_METADATA_DISABLED rules out instance \
                       metadata";
-        return Err(denied(format!("{detail}. To log in, {cure}")));
+        return Err(denied(format!("{detail}. To log in, {advice}")));
     }
     match variables.get(&["AWS_EC2_METADATA_SERVICE_ENDPOINT"]).map(Endpoint::parse) {
         Some(Some(at)) => {
@@ -262,14 +270,18 @@ fn with_keys(
     let [Some(id), Some(secret), token] = keys else {
         return Err(denied("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"));
     };
-    let mut builder = builder.with_access_key_id(checked(id)?).with_secret_access_key(secret);
+    let mut builder = builder.with_access_key_id(header_safe(id)?).with_secret_access_key(secret);
     if let Some(token) = token {
-        builder = builder.with_token(checked(token)?);
+        builder = builder.with_token(header_safe(token)?);
     }
-    Ok((builder.into(), Source::Given))
+    Ok((builder.into(), Source::Static))
 }
 
-fn pass_on(builder: AmazonS3Builder, variables: &Variables, names: &[&str]) -> AmazonS3Builder {
+fn with_variables(
+    builder: AmazonS3Builder,
+    variables: &Variables,
+    names: &[&str],
+) -> AmazonS3Builder {
     names.iter().fold(builder, |builder, name| {
         match (name.to_lowercase().parse::<Setting>(), variables.get(&[name])) {
             (Ok(setting), Some(value)) => builder.with_config(setting, value),

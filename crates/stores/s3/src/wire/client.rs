@@ -14,10 +14,10 @@ use object_store::client::{HttpRequestBody, HttpService as _};
 
 use super::answer::Answer;
 use super::aws::Settings;
+use super::connection_cache::ConnectionCache;
 use super::connector::Connector;
-use super::link::Link;
+use super::credential_cache::driver_error;
 use super::login::{Connection, Variables};
-use super::role::failed;
 use crate::config::{Access, Cloud};
 
 /// A client for a service that uses AWS's JSON protocol.
@@ -25,7 +25,7 @@ pub struct AwsClient {
     service: &'static str,
     access: Access,
     variables: Variables,
-    link: Link<Signer>,
+    connections: ConnectionCache<Signer>,
 }
 
 struct Signer {
@@ -42,8 +42,9 @@ impl AwsClient {
         timeout: Duration,
         variables: impl IntoIterator<Item = (String, String)>,
     ) -> Self {
-        let (variables, link) = (Variables::new(variables), Link::new(Cloud::Aws, timeout));
-        Self { service, access, variables, link }
+        let (variables, connections) =
+            (Variables::new(variables), ConnectionCache::new(Cloud::Aws, timeout));
+        Self { service, access, variables, connections }
     }
 
     /// The region that requests are signed for.
@@ -64,14 +65,16 @@ impl AwsClient {
     pub async fn call(&self, target: &str, body: &str) -> Result<(Vec<u8>, Answer), Failure> {
         let request = |connection, extensions| self.post(connection, extensions, target, body);
         let connection = self.connection()?;
-        let (mut reply, mut answer) = self.link.send(&connection, &request).await?;
+        let (mut reply, mut answer) = self.connections.send(&connection, &request).await?;
         if answer.login_advice(Cloud::Aws).is_some()
-            && let Some(next) = self.link.reconnect(&connection, false, || self.connect())
+            && let Some(next) = self.connections.reconnect(&connection, false, || self.connect())
         {
-            (reply, answer) = self.link.send(&next, &request).await?;
+            (reply, answer) = self.connections.send(&next, &request).await?;
         }
         match answer.login_advice(Cloud::Aws) {
-            Some(advice) => Err(self.link.explain(answer.failure(ErrorKind::Denied, &advice))),
+            Some(advice) => {
+                Err(self.connections.explain(answer.failure(ErrorKind::Denied, &advice)))
+            }
             None => Ok((reply.unwrap_or_default(), answer)),
         }
     }
@@ -89,15 +92,15 @@ impl AwsClient {
             .header(CONTENT_TYPE, "application/x-amz-json-1.0")
             .header("x-amz-target", target)
             .body(HttpRequestBody::from(body.to_owned()))
-            .map_err(failed)?;
+            .map_err(driver_error)?;
         *request.extensions_mut() = extensions;
         AwsAuthorizer::new(&credential, self.service, region).try_authorize(&mut request, None)?;
-        let response = connector.call(request).await.map_err(failed)?;
-        Ok(response.into_body().bytes().await.map_err(failed)?.into())
+        let response = connector.call(request).await.map_err(driver_error)?;
+        Ok(response.into_body().bytes().await.map_err(driver_error)?.into())
     }
 
     fn connection(&self) -> Result<Arc<Connection<Signer>>, Failure> {
-        self.link.connection(|| self.connect())
+        self.connections.connection(|| self.connect())
     }
 
     fn connect(&self) -> Result<Arc<Connection<Signer>>, Failure> {

@@ -21,11 +21,11 @@ use super::answer::{Answer, secrets_of};
 use crate::endpoint::Endpoint;
 
 /// Far larger than any value or listing page.
-const LONGEST_BODY: usize = 16 << 20;
+const MAX_BODY_BYTES: usize = 16 << 20;
 /// S3 closes connections after about 20 s of inactivity, and a write that races the close is lost.
-const IDLE: Duration = Duration::from_secs(15);
+const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a read continues after its caller cancels it.
-const DRAIN: Duration = Duration::from_secs(2);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// The transient errors that STS reports with status 400.
 const STS_RETRYABLE: [&str; 4] =
     ["Throttling", "ThrottlingException", "RequestLimitExceeded", "IDPCommunicationError"];
@@ -77,16 +77,20 @@ impl std::error::Error for NoCredentials {}
 #[derive(Debug, Clone)]
 pub(super) struct Connector {
     /// For TLS to a remote host. Honors `HTTPS_PROXY` and `NO_PROXY`.
-    far: reqwest::Client,
+    proxied: reqwest::Client,
     /// For all other requests. Instance metadata responses must never pass through a proxy.
-    near: reqwest::Client,
+    direct: reqwest::Client,
     /// `None` if fetching credentials may need another host.
-    only: Option<String>,
+    allowed_host: Option<String>,
 }
 
 impl Connector {
-    pub(super) fn new(to: &Endpoint, ca: Option<&Path>, is_alone: bool) -> Result<Self, Failure> {
-        let tls = if to.is_tls || !is_alone {
+    pub(super) fn new(
+        to: &Endpoint,
+        ca: Option<&Path>,
+        endpoint_only: bool,
+    ) -> Result<Self, Failure> {
+        let tls = if to.is_tls || !endpoint_only {
             let provider = tls::provider();
             let verifier = tls::verifier(ca, "ca", &provider)?;
             Some(tls::client(provider, verifier, None)?)
@@ -99,7 +103,7 @@ impl Connector {
                 .http1_only()
                 .redirect(reqwest::redirect::Policy::none())
                 .retry(reqwest::retry::never())
-                .pool_idle_timeout(IDLE);
+                .pool_idle_timeout(POOL_IDLE_TIMEOUT);
             match &tls {
                 Some(tls) => builder.tls_backend_preconfigured(tls.clone()),
                 None => builder.tls_certs_only([]),
@@ -108,11 +112,11 @@ impl Connector {
         let unusable = |error: reqwest::Error| -> Failure {
             Failure::new(ErrorKind::Invalid, "could not create an HTTP client").because(error)
         };
-        let near = builder().no_proxy().connect_timeout(Duration::from_secs(2));
+        let direct = builder().no_proxy().connect_timeout(Duration::from_secs(2));
         Ok(Self {
-            far: builder().build().map_err(unusable)?,
-            near: near.build().map_err(unusable)?,
-            only: is_alone.then(|| to.authority.clone()),
+            proxied: builder().build().map_err(unusable)?,
+            direct: direct.build().map_err(unusable)?,
+            allowed_host: endpoint_only.then(|| to.authority.clone()),
         })
     }
 
@@ -123,7 +127,7 @@ impl Connector {
         tokio::spawn(async move {
             let abandoned = async {
                 reply.closed().await;
-                tokio::time::sleep(DRAIN).await;
+                tokio::time::sleep(DRAIN_TIMEOUT).await;
             };
             tokio::select! {
                 outcome = connector.send(request) => drop(reply.send(outcome)),
@@ -138,17 +142,19 @@ impl Connector {
     /// Buffers the whole response, so that a truncated body is treated as no response.
     async fn send(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
         let (scheme, host) = (request.uri().scheme_str().unwrap_or_default(), host_of(&request));
-        let allowed = |to: &Endpoint| self.only.as_ref().is_none_or(|only| *only == to.authority);
+        let allowed = |to: &Endpoint| {
+            self.allowed_host.as_ref().is_none_or(|allowed_host| *allowed_host == to.authority)
+        };
         let Some(to) = Endpoint::parse(&format!("{scheme}://{host}")).filter(allowed) else {
             return Err(Failure::new(ErrorKind::Invalid, format!("{host} is not the endpoint")));
         };
-        let client = if to.is_tls && !to.is_loopback() { &self.far } else { &self.near };
+        let client = if to.is_tls && !to.is_loopback() { &self.proxied } else { &self.direct };
         let secrets = secrets_of(&request);
-        let (mut head, body) = client.call(request).await.map_err(broken)?.into_parts();
+        let (mut head, body) = client.call(request).await.map_err(transport_failure)?.into_parts();
         let (mut parts, mut body) = (body.bytes_stream(), Vec::new());
-        while let Some(part) = parts.try_next().await.map_err(broken)? {
+        while let Some(part) = parts.try_next().await.map_err(transport_failure)? {
             body.extend_from_slice(&part);
-            if body.len() > LONGEST_BODY {
+            if body.len() > MAX_BODY_BYTES {
                 let detail = "the response is larger than anything leasehold writes. Use a \
                               different prefix";
                 return Err(Failure::new(ErrorKind::Corrupt, detail).outcome_unknown());
@@ -165,7 +171,7 @@ fn host_of(request: &HttpRequest) -> String {
 }
 
 /// These errors do not contain the URL.
-fn broken(error: HttpError) -> Failure {
+fn transport_failure(error: HttpError) -> Failure {
     if let Some(detail) = tls::refused_certificate(&error, "ca") {
         Failure::new(ErrorKind::Denied, detail)
     } else if in_full(&error).ends_with("InvalidContentType") {
@@ -256,6 +262,6 @@ mod tests {
         caller.abort();
         let closing = connection.read_to_end(&mut rest);
         tokio::time::timeout(Duration::from_mins(1), closing).await.unwrap().unwrap();
-        assert!(clock::now().since(abandoned) >= DRAIN);
+        assert!(clock::now().since(abandoned) >= DRAIN_TIMEOUT);
     }
 }

@@ -16,11 +16,11 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::connector::Connector;
-use super::login::checked;
-use super::role::failed;
+use super::credential_cache::driver_error;
+use super::login::header_safe;
 
 /// The endpoint is local, and rotates the credentials well before they expire.
-const CACHED: Duration = Duration::from_mins(1);
+const CACHE_TTL: Duration = Duration::from_mins(1);
 
 pub(super) struct Container {
     uri: String,
@@ -42,7 +42,7 @@ impl CredentialProvider for Container {
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         let now = clock::now();
-        let cached = self.cached.lock().clone().filter(|(_, fetched)| now < *fetched + CACHED);
+        let cached = self.cached.lock().clone().filter(|(_, fetched)| now < *fetched + CACHE_TTL);
         if let Some((credential, _)) = cached {
             return Ok(credential);
         }
@@ -50,10 +50,10 @@ impl CredentialProvider for Container {
         if let Some(token) = &self.token {
             request = request.header(AUTHORIZATION, token);
         }
-        let request = request.body(HttpRequestBody::empty()).map_err(failed)?;
-        let response = self.connector.call(request).await.map_err(failed)?;
-        let body = response.into_body().bytes().await.map_err(failed)?;
-        let invalid = || failed(io::Error::from(io::ErrorKind::InvalidData));
+        let request = request.body(HttpRequestBody::empty()).map_err(driver_error)?;
+        let response = self.connector.call(request).await.map_err(driver_error)?;
+        let body = response.into_body().bytes().await.map_err(driver_error)?;
+        let invalid = || driver_error(io::Error::from(io::ErrorKind::InvalidData));
         let credential = Arc::new(parse(&body).ok_or_else(invalid)?);
         *self.cached.lock() = Some((Arc::clone(&credential), now));
         Ok(credential)
@@ -62,7 +62,7 @@ impl CredentialProvider for Container {
 
 fn parse(body: &[u8]) -> Option<AwsCredential> {
     let json: Value = serde_json::from_slice(body).ok()?;
-    let field = |name: &str| Some(checked(json[name].as_str()?).ok()?.to_owned());
+    let field = |name: &str| Some(header_safe(json[name].as_str()?).ok()?.to_owned());
     let (key_id, secret_key) = (field("AccessKeyId")?, field("SecretAccessKey")?);
     Some(AwsCredential { key_id, secret_key, token: field("Token") })
 }

@@ -11,7 +11,7 @@ use super::connector::NoCredentials;
 use crate::config::{Cloud, Config};
 
 /// From Google, Azure and R2.
-const RETAINED: [&str; 5] = [
+const IMMUTABLE_OBJECT_CODES: [&str; 5] = [
     "RetentionPolicyNotMet",
     "ObjectUnderActiveHold",
     "BlobImmutableDueToPolicy",
@@ -19,55 +19,60 @@ const RETAINED: [&str; 5] = [
     "ObjectLockedByBucketPolicy",
 ];
 
-pub(super) fn of_a_read(failure: Failure) -> Failure {
+pub(super) fn without_effect(failure: Failure) -> Failure {
     Failure { effect: Effect::None, ..failure }
 }
 
 const NO_CONDITIONS: &str = "it does not support conditional writes. Use a different store";
 
 /// `attempt` is a verb phrase, such as "write an object".
-pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Failure {
+pub(super) fn from_response(config: &Config, answer: &Answer, attempt: &str) -> Failure {
     let Answer { status, code, reason, region, .. } = answer;
     if let Some(advice) = answer.login_advice(config.cloud) {
         return answer.failure(ErrorKind::Denied, &advice);
     }
-    let failure = |kind, cure: &str| answer.failure(kind, cure);
-    let busy = |cure| throttled(failure(ErrorKind::Unavailable, cure), answer.retry_after);
+    let failure = |kind, advice: &str| answer.failure(kind, advice);
+    let busy = |advice| throttled(failure(ErrorKind::Unavailable, advice), answer.retry_after);
     let is_about_kms = code.starts_with("KMS.") || reason.contains("kms:");
     match (*status, code.as_str()) {
-        (_, "NoSuchBucket" | "ContainerNotFound") => failure(ErrorKind::Invalid, &creation(config)),
+        (_, "NoSuchBucket" | "ContainerNotFound") => {
+            failure(ErrorKind::Invalid, &missing_bucket_advice(config))
+        }
         (301 | 307, _) | (400, "AuthorizationHeaderMalformed" | "InvalidRegionName") => {
             let region = region.as_deref().unwrap_or("REGION");
-            let cure = format!(
+            let advice = format!(
                 "the bucket is in a different region. Add ?region={region}, or its ?endpoint="
             );
-            failure(ErrorKind::Invalid, &cure)
+            failure(ErrorKind::Invalid, &advice)
         }
         (429, _) => busy("too many clients are using this key or bucket"),
         (400, "ThrottlingException" | "KMS.ThrottlingException") => {
             busy("the account is sending too many requests to KMS")
         }
         (400 | 403, _) if is_about_kms => {
-            let is_right = *status == 403 || code.contains("AccessDenied");
-            let cure = "the KMS key cannot be used. The bucket's key, or the one in \
+            let is_denied = *status == 403 || code.contains("AccessDenied");
+            let advice = "the KMS key cannot be used. The bucket's key, or the one in \
                         AWS_SSE_KMS_KEY_ID, must be enabled and in the bucket's region, and the \
                         credentials need kms:GenerateDataKey and kms:Decrypt on it";
-            failure(if is_right { ErrorKind::Denied } else { ErrorKind::Invalid }, cure)
+            failure(if is_denied { ErrorKind::Denied } else { ErrorKind::Invalid }, advice)
         }
-        (_, code) if RETAINED.contains(&code) => failure(
+        (_, code) if IMMUTABLE_OBJECT_CODES.contains(&code) => failure(
             ErrorKind::Unsupported,
             "the bucket does not allow replacing objects. Use a bucket without a retention policy",
         ),
         (403, _) if reason.contains("explicit deny") => {
-            let cure = format!(
+            let advice = format!(
                 "a policy denies these credentials permission to {attempt}. Change the policy, or \
                  if it requires encryption, set AWS_SERVER_SIDE_ENCRYPTION and AWS_SSE_KMS_KEY_ID"
             );
-            failure(ErrorKind::Denied, &cure)
+            failure(ErrorKind::Denied, &advice)
         }
         (403, _) => {
-            let cure = format!("the credentials are not allowed to {attempt}. {}", rights(config));
-            failure(ErrorKind::Denied, &cure)
+            let advice = format!(
+                "the credentials are not allowed to {attempt}. {}",
+                permission_advice(config)
+            );
+            failure(ErrorKind::Denied, &advice)
         }
         (501, _) => failure(ErrorKind::Unsupported, NO_CONDITIONS),
         (507, _) => failure(ErrorKind::Full, "it has no space left").outcome_unknown(),
@@ -87,7 +92,7 @@ pub(super) fn of_answer(config: &Config, answer: &Answer, attempt: &str) -> Fail
     }
 }
 
-fn creation(Config { cloud, bucket, .. }: &Config) -> String {
+fn missing_bucket_advice(Config { cloud, bucket, .. }: &Config) -> String {
     let command = match cloud {
         Cloud::Aws => "aws s3 mb s3://",
         Cloud::Google => "gcloud storage buckets create gs://",
@@ -97,7 +102,7 @@ fn creation(Config { cloud, bucket, .. }: &Config) -> String {
 }
 
 /// The minimum permissions that cover every subcommand.
-fn rights(Config { cloud, bucket, folder, .. }: &Config) -> String {
+fn permission_advice(Config { cloud, bucket, folder, .. }: &Config) -> String {
     match cloud {
         Cloud::Aws => format!(
             "Attach this policy: \
@@ -109,11 +114,11 @@ fn rights(Config { cloud, bucket, folder, .. }: &Config) -> String {
 }
 
 /// The failure for a request that was never sent for lack of credentials. `None` means a timeout.
-pub(super) fn of_credentials(error: Option<&object_store::Error>) -> Failure {
+pub(super) fn from_credentials(error: Option<&object_store::Error>) -> Failure {
     let first = error.map(|error| error as &(dyn StdError + 'static));
     let mut causes = std::iter::successors(first, |error| (*error).source());
     match (causes.find_map(|cause| cause.downcast_ref()), error) {
-        (Some(NoCredentials(failure)), _) => of_a_read(failure.clone()),
+        (Some(NoCredentials(failure)), _) => without_effect(failure.clone()),
         (None, None) => NoCredentials::late().0,
         (None, Some(_)) => {
             let detail =

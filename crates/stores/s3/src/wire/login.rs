@@ -14,7 +14,7 @@ use object_store::list::PaginatedListStore;
 use object_store::{ObjectStore, RetryConfig};
 
 use super::connector::Connector;
-use super::{hosts, role};
+use super::{credential_cache, hosts};
 use crate::config::{Access, Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 
@@ -51,7 +51,7 @@ impl Variables {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Source {
     /// Provided directly, so no request is needed.
-    Given,
+    Static,
     /// From a service configured in the environment.
     Service,
     /// From the instance metadata, as a last resort.
@@ -94,48 +94,53 @@ pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
 
 pub(super) fn endpoint(access: &Access, otherwise: &str) -> Result<Endpoint, Failure> {
     access.endpoint.clone().or_else(|| Endpoint::parse(otherwise)).ok_or_else(|| {
-        let detail = format!("the endpoint in the environment is not {}", endpoint::FORM);
+        let detail =
+            format!("the endpoint in the environment is not {}", endpoint::EXPECTED_FORMAT);
         Failure::new(ErrorKind::Invalid, detail)
     })
 }
 
 /// Rejects a secret that is not a valid header value, because the driver would panic on it.
-pub(super) fn checked(secret: &str) -> Result<&str, Failure> {
+pub(super) fn header_safe(secret: &str) -> Result<&str, Failure> {
     let is_plain = secret.bytes().all(|byte| matches!(byte, b' '..=b'~'));
     let detail = "a key or token contains a line break or another invalid character";
     if is_plain { Ok(secret) } else { Err(denied(detail)) }
 }
 
-/// Builds a driver with retries disabled. `fault` replaces the driver's error, which may quote a
-/// secret.
+/// Builds a driver with retries disabled. `error_message` replaces the driver's error, which may
+/// quote a secret.
 pub(super) fn build<D>(
     (endpoint, source): (Endpoint, Source),
     ca: Option<&Path>,
-    fault: &str,
+    error_message: &str,
     driver: impl FnOnce(Connector, RetryConfig) -> object_store::Result<D>,
 ) -> Result<Arc<Connection<D>>, Failure> {
-    let connector = Connector::new(&endpoint, ca, source == Source::Given)?;
-    let once = RetryConfig { max_retries: 0, ..RetryConfig::default() };
-    let driver = driver(connector, once).map_err(|_| denied(fault))?;
+    let connector = Connector::new(&endpoint, ca, source == Source::Static)?;
+    let no_retries = RetryConfig { max_retries: 0, ..RetryConfig::default() };
+    let driver = driver(connector, no_retries).map_err(|_| denied(error_message))?;
     Ok(Arc::new(Connection { endpoint, source, driver }))
 }
 
 pub(super) fn google(config: &Config, variables: &Variables) -> Result<Arc<Connection>, Failure> {
-    const NAMED: &str = "GOOGLE_APPLICATION_CREDENTIALS";
+    const CREDENTIALS_VARIABLE: &str = "GOOGLE_APPLICATION_CREDENTIALS";
     let endpoint = endpoint(&config.access, "https://storage.googleapis.com")?;
     let builder = GoogleCloudStorageBuilder::new()
         .with_bucket_name(&config.bucket)
         .with_base_url(&endpoint.to_string());
     // The order follows Google's "How Application Default Credentials works".
     let file = match variables.get(&[folders::CONFIG_VARIABLE]) {
-        Some(folder) if BACKEND == Backend::Windows && variables.get(&[NAMED]).is_none() => {
+        Some(folder)
+            if BACKEND == Backend::Windows && variables.get(&[CREDENTIALS_VARIABLE]).is_none() =>
+        {
             Some(Path::new(folder).join(r"gcloud\application_default_credentials.json"))
         }
-        _ => variables.file(NAMED, ".config/gcloud/application_default_credentials.json"),
+        _ => variables
+            .file(CREDENTIALS_VARIABLE, ".config/gcloud/application_default_credentials.json"),
     };
-    let file = file.filter(|file| variables.get(&[NAMED]).is_some() || file.exists());
+    let file =
+        file.filter(|file| variables.get(&[CREDENTIALS_VARIABLE]).is_some() || file.exists());
     let (builder, source) = if let Some(token) = variables.get(&["GOOGLE_OAUTH_ACCESS_TOKEN"]) {
-        (builder.with_bearer_token(checked(token)?), Source::Given)
+        (builder.with_bearer_token(header_safe(token)?), Source::Static)
     } else if let Some(key) = variables.get(&["GOOGLE_SERVICE_ACCOUNT_KEY"]) {
         (builder.with_service_account_key(key), Source::Service)
     } else if let Some(file) = file {
@@ -143,18 +148,22 @@ pub(super) fn google(config: &Config, variables: &Variables) -> Result<Arc<Conne
     } else {
         (builder, instance(Cloud::Google, &endpoint)?)
     };
-    let fault = "cannot read the Google credentials. GOOGLE_APPLICATION_CREDENTIALS must point to \
-                 a file of type service_account or authorized_user. For other types, set \
+    let error_message = "cannot read the Google credentials. GOOGLE_APPLICATION_CREDENTIALS must \
+                 point to a file of type service_account or authorized_user. For other types, set \
                  GOOGLE_OAUTH_ACCESS_TOKEN=$(gcloud auth print-access-token)";
-    let connection =
-        build((endpoint, source), config.access.ca.as_deref(), fault, |connector, once| {
-            let builder = builder.with_http_connector(connector).with_retry(once);
-            if source == Source::Given {
+    let connection = build(
+        (endpoint, source),
+        config.access.ca.as_deref(),
+        error_message,
+        |connector, no_retries| {
+            let builder = builder.with_http_connector(connector).with_retry(no_retries);
+            if source == Source::Static {
                 return builder.build();
             }
-            let role = role::lasting(builder.clone().build()?.credentials());
-            builder.with_credentials(role).build()
-        })?;
+            let provider = credential_cache::with_fallback(builder.clone().build()?.credentials());
+            builder.with_credentials(provider).build()
+        },
+    )?;
     Ok(connection)
 }
 
@@ -180,8 +189,8 @@ pub(super) fn azure(config: &Config, variables: &Variables) -> Result<Arc<Connec
     let secret = variables.get(&["AZURE_CLIENT_SECRET"]);
     let identity = variables.get(&["IDENTITY_ENDPOINT"]);
     let sources = [
-        (key, "access_key", Source::Given),
-        (sas, "sas_token", Source::Given),
+        (key, "access_key", Source::Static),
+        (sas, "sas_token", Source::Static),
         (token_file, "workload_identity", Source::Service),
         (secret, "client_secret", Source::Service),
         (identity, "managed_identity", Source::Service),
@@ -209,17 +218,21 @@ pub(super) fn azure(config: &Config, variables: &Variables) -> Result<Arc<Connec
             builder = builder.with_config(setting, value);
         }
     }
-    let fault = "the Azure credentials are invalid. A key must be base64, and an application also \
-                 needs AZURE_CLIENT_ID and AZURE_TENANT_ID";
-    let connection =
-        build((endpoint, source), config.access.ca.as_deref(), fault, |connector, once| {
-            let builder = builder.with_http_connector(connector).with_retry(once);
-            if source == Source::Given {
+    let error_message = "the Azure credentials are invalid. A key must be base64, and an \
+                 application also needs AZURE_CLIENT_ID and AZURE_TENANT_ID";
+    let connection = build(
+        (endpoint, source),
+        config.access.ca.as_deref(),
+        error_message,
+        |connector, no_retries| {
+            let builder = builder.with_http_connector(connector).with_retry(no_retries);
+            if source == Source::Static {
                 return builder.build();
             }
-            let role = role::lasting(builder.clone().build()?.credentials());
-            builder.with_credentials(role).build()
-        })?;
+            let provider = credential_cache::with_fallback(builder.clone().build()?.credentials());
+            builder.with_credentials(provider).build()
+        },
+    )?;
     Ok(connection)
 }
 

@@ -17,57 +17,59 @@ use tokio::time::timeout;
 use super::connector::NoCredentials;
 
 /// The driver starts refreshing credentials at least this long before they expire.
-const MARGIN: Duration = Duration::from_mins(4);
+const REFRESH_MARGIN: Duration = Duration::from_mins(4);
 /// How long a request waits for new credentials while the old ones are still valid.
-const SHORT: Duration = Duration::from_millis(200);
-const PATIENCE: Duration = Duration::from_secs(10);
+const MAX_REFRESH_WAIT: Duration = Duration::from_millis(200);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Provider<T> = Arc<dyn CredentialProvider<Credential = T>>;
 /// Credentials, and when the driver returned them.
-type Given<T> = (Arc<T>, Moment);
+type Fetched<T> = (Arc<T>, Moment);
 
-struct Lasting<T> {
+struct CachedProvider<T> {
     service: Provider<T>,
     attempts: Flights<(), Arc<T>, Arc<Error>>,
-    last: Arc<Mutex<Option<Given<T>>>>,
+    last: Arc<Mutex<Option<Fetched<T>>>>,
 }
 
-/// Wraps `service` to fall back to its last credentials while it fails, for up to [`MARGIN`].
-pub(super) fn lasting<T: Send + Sync + 'static>(service: &Provider<T>) -> Provider<T> {
+/// Wraps `service` to fall back to its last credentials while it fails, for up to
+/// [`REFRESH_MARGIN`].
+pub(super) fn with_fallback<T: Send + Sync + 'static>(service: &Provider<T>) -> Provider<T> {
     let service = Arc::clone(service);
-    Arc::new(Lasting { service, attempts: Flights::default(), last: Arc::default() })
+    Arc::new(CachedProvider { service, attempts: Flights::default(), last: Arc::default() })
 }
 
 #[async_trait]
-impl<T: Send + Sync + 'static> CredentialProvider for Lasting<T> {
+impl<T: Send + Sync + 'static> CredentialProvider for CachedProvider<T> {
     type Credential = T;
 
     async fn get_credential(&self) -> object_store::Result<Arc<T>> {
         let attempt = || {
             let (service, last) = (Arc::clone(&self.service), Arc::clone(&self.last));
             async move {
-                let asked = timeout(PATIENCE, service.get_credential()).await;
-                let given = asked.map_err(|_| failed(NoCredentials::late()))??;
-                *last.lock() = Some((Arc::clone(&given), clock::now()));
-                Ok(given)
+                let fetch = timeout(FETCH_TIMEOUT, service.get_credential()).await;
+                let credential = fetch.map_err(|_| driver_error(NoCredentials::late()))??;
+                *last.lock() = Some((Arc::clone(&credential), clock::now()));
+                Ok(credential)
             }
         };
-        let last = self.last.lock().clone().filter(|(_, at)| clock::now().since(*at) < MARGIN);
-        let asked = self.attempts.join(&(), attempt);
+        let last =
+            self.last.lock().clone().filter(|(_, at)| clock::now().since(*at) < REFRESH_MARGIN);
+        let fetch = self.attempts.join(&(), attempt);
         match last {
             Some((last, _)) => {
-                Ok(timeout(SHORT, asked).await.ok().and_then(Result::ok).unwrap_or(last))
+                Ok(timeout(MAX_REFRESH_WAIT, fetch).await.ok().and_then(Result::ok).unwrap_or(last))
             }
-            None => asked.await.map_err(failed),
+            None => fetch.await.map_err(driver_error),
         }
     }
 }
 
-pub(super) fn failed(cause: impl std::error::Error + Send + Sync + 'static) -> Error {
+pub(super) fn driver_error(cause: impl std::error::Error + Send + Sync + 'static) -> Error {
     Error::Generic { store: "credentials", source: Box::new(cause) }
 }
 
-impl<T> fmt::Debug for Lasting<T> {
+impl<T> fmt::Debug for CachedProvider<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Lasting")
     }

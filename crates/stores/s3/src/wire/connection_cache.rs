@@ -15,35 +15,35 @@ use super::failure;
 use super::login::{Connection, Source};
 use crate::config::Cloud;
 
-pub(super) struct Link<D: ?Sized> {
+pub(super) struct ConnectionCache<D: ?Sized> {
     cloud: Cloud,
     timeout: Duration,
-    kept: Mutex<Option<Arc<Connection<D>>>>,
+    cached: Mutex<Option<Arc<Connection<D>>>>,
     has_had_credentials: AtomicBool,
     /// Whether the configuration files now specify a different endpoint than the first
     /// connection's.
     is_outdated: AtomicBool,
 }
 
-impl<D: ?Sized> Link<D> {
+impl<D: ?Sized> ConnectionCache<D> {
     pub(super) fn new(cloud: Cloud, timeout: Duration) -> Self {
-        let (kept, has_had_credentials, is_outdated) = Default::default();
-        Self { cloud, timeout, kept, has_had_credentials, is_outdated }
+        let (cached, has_had_credentials, is_outdated) = Default::default();
+        Self { cloud, timeout, cached, has_had_credentials, is_outdated }
     }
 
     pub(super) fn current(&self) -> Option<Arc<Connection<D>>> {
-        self.kept.lock().clone()
+        self.cached.lock().clone()
     }
 
     pub(super) fn connection(
         &self,
         connect: impl FnOnce() -> Result<Arc<Connection<D>>, Failure>,
     ) -> Result<Arc<Connection<D>>, Failure> {
-        let mut kept = self.kept.lock();
-        if let Some(connection) = &*kept {
+        let mut cached = self.cached.lock();
+        if let Some(connection) = &*cached {
             return Ok(Arc::clone(connection));
         }
-        Ok(Arc::clone(kept.insert(connect()?)))
+        Ok(Arc::clone(cached.insert(connect()?)))
     }
 
     /// Reloads the configuration files. The handle never changes its endpoint, because a bucket or
@@ -51,21 +51,21 @@ impl<D: ?Sized> Link<D> {
     /// credentials are not used either, since they are meant for another service.
     pub(super) fn reconnect(
         &self,
-        refused: &Arc<Connection<D>>,
+        rejected: &Arc<Connection<D>>,
         is_needed: bool,
         connect: impl FnOnce() -> Result<Arc<Connection<D>>, Failure>,
     ) -> Option<Arc<Connection<D>>> {
-        let mut kept = self.kept.lock();
-        if is_needed || kept.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, refused)) {
+        let mut cached = self.cached.lock();
+        if is_needed || cached.as_ref().is_some_and(|cached| Arc::ptr_eq(cached, rejected)) {
             let next = connect().ok()?;
-            let is_outdated = next.endpoint != refused.endpoint;
+            let is_outdated = next.endpoint != rejected.endpoint;
             self.is_outdated.store(is_outdated, Ordering::Relaxed);
             if is_outdated {
                 return None;
             }
-            *kept = Some(next);
+            *cached = Some(next);
         }
-        kept.clone()
+        cached.clone()
     }
 
     /// Sends a request once. Driver errors are discarded, because they may contain a signed URL or
@@ -93,7 +93,7 @@ impl<D: ?Sized> Link<D> {
             (Progress::Sent, _) => Err(Failure::unanswered(self.timeout).outcome_unknown()),
             (Progress::Unsent, outcome) => {
                 let error = outcome.ok().and_then(Result::err);
-                let failure = failure::of_credentials(error.as_ref());
+                let failure = failure::from_credentials(error.as_ref());
                 // Most machines have no instance metadata service, so retrying would never end.
                 let is_first = !self.has_had_credentials.load(Ordering::Relaxed);
                 if connection.source == Source::Instance && is_first {
