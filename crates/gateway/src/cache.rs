@@ -21,42 +21,42 @@ use leasehold::{
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::cache::leaders::Leaders;
-use crate::cache::reading::{READING, is_office, read_in_time};
+use crate::cache::reading::{READ_BUDGET, is_election, read_within_budget};
 use crate::cache::scan::Scan;
 use crate::holds::sessions::Sessions;
-use crate::trouble::late;
+use crate::outage::timeout_error;
 
-const KEYS_COUNT: Duration = Duration::from_secs(1);
+const KEYS_MAX_AGE: Duration = Duration::from_secs(1);
 /// How long a prefix query waits for its turn before it falls back to the list of all keys.
-const TURN: Duration = Duration::from_secs(2);
-const ANSWER_COUNTS: Duration = Duration::from_secs(1);
-const LINES_COUNT: Duration = Duration::from_secs(2);
+const PREFIX_WAIT: Duration = Duration::from_secs(2);
+const PING_MAX_AGE: Duration = Duration::from_secs(1);
+const QUEUES_MAX_AGE: Duration = Duration::from_secs(2);
 /// How long a caller waits for a slow query before it gets the stale result.
-const SOON: Duration = Duration::from_secs(1);
-const STANDS_IN: Duration = Duration::from_mins(2);
+const FALLBACK_DELAY: Duration = Duration::from_secs(1);
+const MAX_STALE_AGE: Duration = Duration::from_mins(2);
 /// A query over all keys cannot be started again while it runs.
-const LONGEST: Duration = Duration::from_mins(1);
+const QUERY_TIMEOUT: Duration = Duration::from_mins(1);
 /// Building the election list reads every key's record.
-const OFFICES_COUNT: Duration = Duration::from_secs(5);
-const JOBS_COUNT: Duration = Duration::from_secs(1);
+const ELECTIONS_MAX_AGE: Duration = Duration::from_secs(5);
+const JOBS_MAX_AGE: Duration = Duration::from_secs(1);
 /// Each health check acquires a test lock.
-const HEALTH_COUNTS: Duration = Duration::from_secs(30);
+const HEALTH_MAX_AGE: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(crate) struct Cache {
     sessions: Arc<Sessions>,
-    all_keys: LastAnswer<KeyList>,
+    all_keys: CachedQuery<KeyList>,
     /// Separate from `all_keys`, so that prefix queries do not delay dashboards.
-    some_keys: LastAnswer<KeyList>,
-    health: LastAnswer<(Moment, Examination)>,
-    offices: LastAnswer<OfficeKeys>,
-    jobs: SlowAnswer<AllJobs>,
-    lines: LastAnswer<WaitGraph>,
-    contention: SlowAnswer<Contention>,
-    scan: SlowAnswer<Scan>,
-    leaders: SlowAnswer<Leaders>,
-    /// When the last successful [`Self::answers`] query started.
-    answered: Mutex<Option<Moment>>,
+    prefix_keys: CachedQuery<KeyList>,
+    health: CachedQuery<(Moment, Examination)>,
+    elections: CachedQuery<ElectionKeys>,
+    jobs: SlowCachedQuery<AllJobs>,
+    wait_graph: CachedQuery<WaitGraph>,
+    contention: SlowCachedQuery<Contention>,
+    scan: SlowCachedQuery<Scan>,
+    leaders: SlowCachedQuery<Leaders>,
+    /// When the last successful [`Self::ping`] query started.
+    last_ping: Mutex<Option<Moment>>,
 }
 
 /// The keys under `prefix` that have a holder or a waiter.
@@ -70,22 +70,22 @@ pub(crate) struct KeyList {
 pub(crate) struct AllJobs {
     pub(crate) list: Listing<JobStatus>,
     /// When the read started.
-    asked: Moment,
+    started_at: Moment,
 }
 
 impl AllJobs {
     pub(crate) async fn read(client: &leasehold::Client, prefix: &str) -> leasehold::Result<Self> {
-        let asked = clock::now();
-        Ok(Self { list: Box::pin(client.job_list(prefix)).await?, asked })
+        let started_at = clock::now();
+        Ok(Self { list: Box::pin(client.job_list(prefix)).await?, started_at })
     }
 
     pub(crate) fn age(&self) -> Duration {
-        clock::now().since(self.asked)
+        clock::now().since(self.started_at)
     }
 }
 
 #[derive(Debug)]
-pub(crate) struct OfficeKeys {
+pub(crate) struct ElectionKeys {
     pub(crate) keys: Vec<Key>,
     /// Whether every key's record was read in time.
     pub(crate) are_complete: bool,
@@ -95,41 +95,41 @@ impl Cache {
     pub(crate) fn new(sessions: Arc<Sessions>) -> Self {
         Self {
             sessions,
-            all_keys: LastAnswer::default(),
-            some_keys: LastAnswer::default(),
-            health: LastAnswer::default(),
-            offices: LastAnswer::default(),
-            jobs: SlowAnswer::default(),
-            lines: LastAnswer::default(),
-            contention: SlowAnswer::default(),
-            scan: SlowAnswer::default(),
-            leaders: SlowAnswer::default(),
-            answered: Mutex::default(),
+            all_keys: CachedQuery::default(),
+            prefix_keys: CachedQuery::default(),
+            health: CachedQuery::default(),
+            elections: CachedQuery::default(),
+            jobs: SlowCachedQuery::default(),
+            wait_graph: CachedQuery::default(),
+            contention: SlowCachedQuery::default(),
+            scan: SlowCachedQuery::default(),
+            leaders: SlowCachedQuery::default(),
+            last_ping: Mutex::default(),
         }
     }
 
     /// Checks that the store responds.
-    pub(crate) async fn answers(&self) -> leasehold::Result<()> {
-        let came = clock::now();
-        let mut answered = self.answered.lock().await;
-        if answered.is_some_and(|asked| came.since(asked) < ANSWER_COUNTS) {
+    pub(crate) async fn ping(&self) -> leasehold::Result<()> {
+        let called_at = clock::now();
+        let mut last_ping = self.last_ping.lock().await;
+        if last_ping.is_some_and(|started_at| called_at.since(started_at) < PING_MAX_AGE) {
             return Ok(());
         }
         let key = Key::new("leasehold-readyz").map_err(|error| {
             Error::new(ErrorKind::Invalid, "query the store", error.to_string())
         })?;
-        let asked = clock::now();
+        let started_at = clock::now();
         self.sessions.client.store().inspect(&key).await?;
-        *answered = Some(asked);
+        *last_ping = Some(started_at);
         Ok(())
     }
 
     /// Checks that the store is reachable. A permission error passes, because the store's user may
     /// only have access to some keys.
-    pub(crate) async fn is_there(&self) -> leasehold::Result<()> {
-        match self.answers().await {
+    pub(crate) async fn check_reachable(&self) -> leasehold::Result<()> {
+        match self.ping().await {
             Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
-            answer => answer,
+            result => result,
         }
     }
 
@@ -137,59 +137,59 @@ impl Cache {
     /// included, because the store's user may not be allowed to list the rest.
     pub(crate) async fn keys(&self, prefix: &str) -> leasehold::Result<Arc<KeyList>> {
         // Dashboards keep this list fresh, and it covers every prefix.
-        if let Some(all) = self.all_keys.present(KEYS_COUNT) {
+        if let Some(all) = self.all_keys.get_fresh(KEYS_MAX_AGE) {
             return Ok(all);
         }
         let store = self.sessions.client.store();
         let listing = list_keys(Arc::clone(store), String::new());
-        let all = self.all_keys.gather(KEYS_COUNT, listing);
+        let all = self.all_keys.get_or_query(KEYS_MAX_AGE, listing);
         if prefix.is_empty() {
             return all.await;
         }
-        let has_them = move |last: &KeyList| prefix.starts_with(&last.prefix);
-        let turn = tokio::select! {
+        let covers_prefix = move |last: &KeyList| prefix.starts_with(&last.prefix);
+        let lookup = tokio::select! {
             biased;
-            turn = self.some_keys.turn(KEYS_COUNT, has_them) => turn,
+            lookup = self.prefix_keys.lookup(KEYS_MAX_AGE, covers_prefix) => lookup,
             // If listing all keys fails, keep waiting for the turn.
-            Ok(all) = async { tokio::time::sleep(TURN).await; all.await } => return Ok(all),
+            Ok(all) = async { tokio::time::sleep(PREFIX_WAIT).await; all.await } => return Ok(all),
         };
-        turn.answer(list_keys(Arc::clone(store), prefix.to_owned())).await
+        lookup.resolve(list_keys(Arc::clone(store), prefix.to_owned())).await
     }
 
-    pub(crate) async fn lines(&self) -> leasehold::Result<Arc<WaitGraph>> {
+    pub(crate) async fn wait_graph(&self) -> leasehold::Result<Arc<WaitGraph>> {
         let store = Arc::clone(self.sessions.client.store());
-        let reading = async move { WaitGraph::read(store.as_ref(), "", READING).await };
-        self.lines.gather(LINES_COUNT, reading).await
+        let reading = async move { WaitGraph::read(store.as_ref(), "", READ_BUDGET).await };
+        self.wait_graph.get_or_query(QUEUES_MAX_AGE, reading).await
     }
 
     /// The callers that are queued inside their clients.
     pub(crate) async fn contention(&self) -> leasehold::Result<Arc<Contention>> {
         let store = Arc::clone(self.sessions.client.store());
         let reading = async move { Ok(Contention::read(store.as_ref()).await) };
-        self.contention.gather(LINES_COUNT, reading).await
+        self.contention.get_or_query(QUEUES_MAX_AGE, reading).await
     }
 
     pub(crate) async fn leaders(&self) -> leasehold::Result<Arc<Leaders>> {
         let (keys, client) = (self.keys("").await?, self.sessions.client.clone());
         let finding = async move { Leaders::find(client, keys.keys.clone()).await };
-        self.leaders.gather(LINES_COUNT, finding).await
+        self.leaders.get_or_query(QUEUES_MAX_AGE, finding).await
     }
 
     pub(crate) async fn scan(&self) -> leasehold::Result<Arc<Scan>> {
         let (keys, sessions) = (self.keys("").await?, Arc::clone(&self.sessions));
-        let before = self.scan.before();
-        let taking = async move { Scan::take(sessions, keys.keys.clone(), before).await };
-        self.scan.gather(LINES_COUNT, taking).await
+        let stale = self.scan.stale();
+        let taking = async move { Scan::take(sessions, keys.keys.clone(), stale).await };
+        self.scan.get_or_query(QUEUES_MAX_AGE, taking).await
     }
 
-    pub(crate) async fn offices(&self) -> leasehold::Result<Arc<OfficeKeys>> {
-        let finding = find_offices(Arc::clone(self.sessions.client.store()));
-        self.offices.gather(OFFICES_COUNT, finding).await
+    pub(crate) async fn elections(&self) -> leasehold::Result<Arc<ElectionKeys>> {
+        let finding = find_elections(Arc::clone(self.sessions.client.store()));
+        self.elections.get_or_query(ELECTIONS_MAX_AGE, finding).await
     }
 
     pub(crate) async fn jobs(&self) -> leasehold::Result<Arc<AllJobs>> {
         let client = self.sessions.client.clone();
-        self.jobs.gather(JOBS_COUNT, async move { AllJobs::read(&client, "").await }).await
+        self.jobs.get_or_query(JOBS_MAX_AGE, async move { AllJobs::read(&client, "").await }).await
     }
 
     /// Lists at least the jobs under `prefix`. Uses the cache only if `is_shared` is set or there
@@ -199,11 +199,11 @@ impl Cache {
         prefix: &str,
         is_shared: bool,
     ) -> leasehold::Result<Arc<AllJobs>> {
-        const FEW: usize = 2_000;
+        const MAX_UNCACHED_JOBS: usize = 2_000;
         let count = |jobs: Arc<AllJobs>| {
             jobs.list.found.iter().filter(|job| job.key.as_str().starts_with(prefix)).count()
         };
-        if is_shared || self.jobs.before().map_or(0, count) > FEW {
+        if is_shared || self.jobs.stale().map_or(0, count) > MAX_UNCACHED_JOBS {
             return self.jobs().await;
         }
         AllJobs::read(&self.sessions.client, prefix).await.map(Arc::new)
@@ -212,7 +212,7 @@ impl Cache {
     pub(crate) async fn health(&self) -> leasehold::Result<Arc<(Moment, Examination)>> {
         let client = self.sessions.client.clone();
         let examining = async move { Ok::<_, Error>((clock::now(), client.examine("").await?)) };
-        self.health.gather(HEALTH_COUNTS, examining).await
+        self.health.get_or_query(HEALTH_MAX_AGE, examining).await
     }
 }
 
@@ -222,65 +222,65 @@ async fn list_keys(store: Arc<dyn Store>, prefix: String) -> leasehold::Result<K
     Ok(KeyList { prefix, keys })
 }
 
-async fn find_offices(store: Arc<dyn Store>) -> leasehold::Result<OfficeKeys> {
+async fn find_elections(store: Arc<dyn Store>) -> leasehold::Result<ElectionKeys> {
     let keys = store.keys("").await?;
     let read = move |key: Key| {
         let store = Arc::clone(&store);
         async move {
-            let found = is_office(&store, &key).await?;
+            let found = is_election(&store, &key).await?;
             Ok::<_, Error>((key, found))
         }
     };
-    let (mut found, are_complete) = read_in_time(keys, read).await?;
-    found.retain(|_, is_office| *is_office);
-    Ok(OfficeKeys { keys: found.into_keys().collect(), are_complete })
+    let (mut found, are_complete) = read_within_budget(keys, read).await?;
+    found.retain(|_, is_election| *is_election);
+    Ok(ElectionKeys { keys: found.into_keys().collect(), are_complete })
 }
 
 type Timed<T> = (Arc<T>, Moment, Duration);
 
 #[derive(Debug)]
-struct LastAnswer<T>(Arc<Mutex<Option<Timed<T>>>>);
+struct CachedQuery<T>(Arc<Mutex<Option<Timed<T>>>>);
 
 /// Either a cached result or the exclusive right to run the query.
 #[derive(Debug)]
-enum Turn<T> {
-    Answered(Arc<T>),
-    Asks(OwnedMutexGuard<Option<Timed<T>>>),
+enum CacheLookup<T> {
+    Hit(Arc<T>),
+    Miss(OwnedMutexGuard<Option<Timed<T>>>),
 }
 
-impl<T> Default for LastAnswer<T> {
+impl<T> Default for CachedQuery<T> {
     fn default() -> Self {
         Self(Arc::new(Mutex::new(None)))
     }
 }
 
-impl<T: Send + Sync + 'static> LastAnswer<T> {
-    /// Runs `ask`, unless another caller's query started less than `fresh` before this call, or
+impl<T: Send + Sync + 'static> CachedQuery<T> {
+    /// Runs `query`, unless another caller's query started less than `max_age` before this call, or
     /// after it. A result stays cached for at least ten times its query's duration, and the store
     /// is not queried again before then.
-    async fn gather(
+    async fn get_or_query(
         &self,
-        fresh: Duration,
-        ask: impl Future<Output = leasehold::Result<T>> + Send + 'static,
+        max_age: Duration,
+        query: impl Future<Output = leasehold::Result<T>> + Send + 'static,
     ) -> leasehold::Result<Arc<T>> {
-        self.turn(fresh, |_| true).await.answer(ask).await
+        self.lookup(max_age, |_| true).await.resolve(query).await
     }
 
     /// Waits for a cached result that satisfies `fits`, or for the right to run the query.
-    async fn turn(&self, fresh: Duration, fits: impl Fn(&T) -> bool) -> Turn<T> {
-        let came = clock::now();
+    async fn lookup(&self, max_age: Duration, fits: impl Fn(&T) -> bool) -> CacheLookup<T> {
+        let called_at = clock::now();
         loop {
             let last = Arc::clone(&self.0).lock_owned().await;
             let mut rest = Duration::ZERO;
-            if let Some((answer, asked, took)) = &*last {
+            if let Some((result, started_at, took)) = &*last {
                 let pause = *took * 10;
-                if came.since(*asked) < fresh.max(pause) && fits(answer) {
-                    return Turn::Answered(Arc::clone(answer));
+                if called_at.since(*started_at) < max_age.max(pause) && fits(result) {
+                    return CacheLookup::Hit(Arc::clone(result));
                 }
-                rest = (*asked + pause).since(clock::now());
+                rest = (*started_at + pause).since(clock::now());
             }
             if rest.is_zero() {
-                return Turn::Asks(last);
+                return CacheLookup::Miss(last);
             }
             // Let other callers use the cached result during the wait.
             drop(last);
@@ -288,74 +288,74 @@ impl<T: Send + Sync + 'static> LastAnswer<T> {
         }
     }
 
-    fn present(&self, fresh: Duration) -> Option<Arc<T>> {
+    fn get_fresh(&self, max_age: Duration) -> Option<Arc<T>> {
         let last = self.0.try_lock().ok()?;
-        let (answer, asked, took) = last.as_ref()?;
-        let counts = clock::now().since(*asked) < fresh.max(*took * 10);
-        counts.then(|| Arc::clone(answer))
+        let (result, started_at, took) = last.as_ref()?;
+        let is_fresh = clock::now().since(*started_at) < max_age.max(*took * 10);
+        is_fresh.then(|| Arc::clone(result))
     }
 }
 
-impl<T: Send + Sync + 'static> Turn<T> {
-    /// Returns the cached result, or runs `ask`.
+impl<T: Send + Sync + 'static> CacheLookup<T> {
+    /// Returns the cached result, or runs `query`.
     ///
     /// The query continues if its caller cancels. Otherwise each caller would restart it, and it
     /// might never finish.
-    async fn answer(
+    async fn resolve(
         self,
-        ask: impl Future<Output = leasehold::Result<T>> + Send + 'static,
+        query: impl Future<Output = leasehold::Result<T>> + Send + 'static,
     ) -> leasehold::Result<Arc<T>> {
         let mut last = match self {
-            Self::Answered(answer) => return Ok(answer),
-            Self::Asks(last) => last,
+            Self::Hit(result) => return Ok(result),
+            Self::Miss(last) => last,
         };
-        let asking = tokio::spawn(async move {
-            let asked = clock::now();
-            let answer = tokio::time::timeout(LONGEST, ask).await;
-            let answer = Arc::new(answer.unwrap_or_else(|_| Err(late()))?);
-            *last = Some((Arc::clone(&answer), asked, clock::now().since(asked)));
-            Ok::<_, Error>(answer)
+        let task = tokio::spawn(async move {
+            let started_at = clock::now();
+            let result = tokio::time::timeout(QUERY_TIMEOUT, query).await;
+            let result = Arc::new(result.unwrap_or_else(|_| Err(timeout_error()))?);
+            *last = Some((Arc::clone(&result), started_at, clock::now().since(started_at)));
+            Ok::<_, Error>(result)
         });
         // The task is only aborted when the gateway shuts down.
-        asking.await.unwrap_or_else(|_| Err(late()))
+        task.await.unwrap_or_else(|_| Err(timeout_error()))
     }
 }
 
 /// A cached query that may take seconds, and serves its stale result while it runs.
 #[derive(Debug)]
-struct SlowAnswer<T> {
-    last: LastAnswer<T>,
+struct SlowCachedQuery<T> {
+    last: CachedQuery<T>,
     /// The last result returned, and when. Stored separately because a query locks `last`.
-    given: parking_lot::Mutex<Option<(Arc<T>, Moment)>>,
+    last_returned: parking_lot::Mutex<Option<(Arc<T>, Moment)>>,
 }
 
-impl<T> Default for SlowAnswer<T> {
+impl<T> Default for SlowCachedQuery<T> {
     fn default() -> Self {
-        Self { last: LastAnswer::default(), given: parking_lot::Mutex::new(None) }
+        Self { last: CachedQuery::default(), last_returned: parking_lot::Mutex::new(None) }
     }
 }
 
-impl<T: Send + Sync + 'static> SlowAnswer<T> {
-    fn before(&self) -> Option<Arc<T>> {
-        let (answer, given) = self.given.lock().clone()?;
-        (clock::now().since(given) < STANDS_IN).then_some(answer)
+impl<T: Send + Sync + 'static> SlowCachedQuery<T> {
+    fn stale(&self) -> Option<Arc<T>> {
+        let (result, last_returned) = self.last_returned.lock().clone()?;
+        (clock::now().since(last_returned) < MAX_STALE_AGE).then_some(result)
     }
 
-    /// Like [`LastAnswer::gather`], but returns the stale result if the query is slow.
-    async fn gather(
+    /// Like [`CachedQuery::get_or_query`], but returns the stale result if the query is slow.
+    async fn get_or_query(
         &self,
-        fresh: Duration,
-        ask: impl Future<Output = leasehold::Result<T>> + Send + 'static,
+        max_age: Duration,
+        query: impl Future<Output = leasehold::Result<T>> + Send + 'static,
     ) -> leasehold::Result<Arc<T>> {
-        let answer = tokio::select! {
+        let result = tokio::select! {
             biased;
-            answer = self.last.gather(fresh, ask) => answer?,
-            Some(before) = async { tokio::time::sleep(SOON).await; self.before() } => {
-                return Ok(before);
+            result = self.last.get_or_query(max_age, query) => result?,
+            Some(stale) = async { tokio::time::sleep(FALLBACK_DELAY).await; self.stale() } => {
+                return Ok(stale);
             }
         };
-        *self.given.lock() = Some((Arc::clone(&answer), clock::now()));
-        Ok(answer)
+        *self.last_returned.lock() = Some((Arc::clone(&result), clock::now()));
+        Ok(result)
     }
 }
 
@@ -388,13 +388,13 @@ mod tests {
             store.enter(&session, &claim, Enter::Wait).await.unwrap();
         }
         store.once(Call::Inspect, Fault::Freeze);
-        let found = gateway.cache.lines().await.unwrap();
+        let found = gateway.cache.wait_graph().await.unwrap();
         assert_eq!((found.lines.len(), found.are_complete), (1, false));
 
         // The next scan round continues with the key that this one skips.
         store.once(Call::Inspect, Fault::Freeze);
         let first = gateway.cache.scan().await.unwrap();
-        assert_eq!((first.sightings.len(), first.is_complete), (1, false));
+        assert_eq!((first.snapshots.len(), first.is_complete), (1, false));
         let reads = store.count(Call::Inspect);
         assert!(Arc::ptr_eq(&first, &gateway.cache.scan().await.unwrap()));
         assert_eq!(store.count(Call::Inspect), reads, "callers share it");
@@ -408,7 +408,7 @@ mod tests {
             assert!(store.write(&key, new, &election).await.unwrap());
         }
         store.once(Call::Read, Fault::Freeze);
-        let found = gateway.cache.offices().await.unwrap();
+        let found = gateway.cache.elections().await.unwrap();
         assert_eq!((found.keys.len(), found.are_complete), (1, false));
     }
 
@@ -421,7 +421,7 @@ mod tests {
         }
         assert_eq!(store.count(Call::Keys), 1);
         // sleep: the cached list expires.
-        tokio::time::sleep(KEYS_COUNT).await;
+        tokio::time::sleep(KEYS_MAX_AGE).await;
         gateway.cache.keys("a").await.unwrap();
         assert_eq!(store.count(Call::Keys), 2);
     }
@@ -431,9 +431,9 @@ mod tests {
     async fn a_slow_list_does_not_fail_requests_with_other_prefixes() {
         let (store, gateway) = start();
         store.always(Call::Keys, Fault::HoldReply);
-        let asking = async {
+        let task = async {
             for prefix in ["a", "b", "c"] {
-                gateway.ask(gateway.cache.keys(prefix)).await.unwrap();
+                gateway.call_store(gateway.cache.keys(prefix)).await.unwrap();
             }
         };
         let answering = async {
@@ -444,7 +444,7 @@ mod tests {
             }
         };
         tokio::select! {
-            () = asking => {}
+            () = task => {}
             () = answering => panic!("a request got no answer"),
         }
         assert_eq!(store.count(Call::Keys), 2, "the list of all keys is for the other prefixes");
@@ -453,15 +453,15 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn callers_share_an_answer_and_no_error() {
         let (store, gateway) = start();
-        let ask = || gateway.cache.answers();
+        let query = || gateway.cache.ping();
         store.once(Call::Inspect, Fault::Fail);
-        let (failed, answered) = futures::join!(ask(), ask());
+        let (failed, answered) = futures::join!(query(), query());
         assert!(failed.is_err() && answered.is_ok(), "{failed:?}, {answered:?}");
-        ask().await.unwrap();
+        query().await.unwrap();
         assert_eq!(store.count(Call::Inspect), 2);
         // sleep: the cached result expires.
-        tokio::time::sleep(ANSWER_COUNTS).await;
-        ask().await.unwrap();
+        tokio::time::sleep(PING_MAX_AGE).await;
+        query().await.unwrap();
         assert_eq!(store.count(Call::Inspect), 3);
     }
 
@@ -471,9 +471,9 @@ mod tests {
     async fn a_long_examination_goes_on_without_its_caller() {
         let (store, gateway) = start();
         store.always(Call::Examine, Fault::HoldReply);
-        gateway.ask(gateway.cache.health()).await.unwrap_err();
+        gateway.call_store(gateway.cache.health()).await.unwrap_err();
         store.let_go();
-        gateway.ask(gateway.cache.health()).await.unwrap();
+        gateway.call_store(gateway.cache.health()).await.unwrap();
         assert_eq!(store.count(Call::Examine), 1);
     }
 
@@ -481,22 +481,22 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn different_questions_take_a_tenth_of_the_time() {
         const SECOND: Duration = Duration::from_secs(1);
-        async fn ask(question: u32) -> leasehold::Result<u32> {
+        async fn query(question: u32) -> leasehold::Result<u32> {
             // sleep: the query takes a second.
             tokio::time::sleep(SECOND).await;
             Ok(question)
         }
         clock::simulate();
-        let (shared, began) = (LastAnswer::<u32>::default(), clock::now());
+        let (shared, began) = (CachedQuery::<u32>::default(), clock::now());
         let get = async |question: u32| {
-            let turn = shared.turn(SECOND, |last| *last == question).await;
-            turn.answer(ask(question)).await
+            let lookup = shared.lookup(SECOND, |last| *last == question).await;
+            lookup.resolve(query(question)).await
         };
         assert_eq!(*get(1).await.unwrap(), 1);
         tokio::select! {
             biased;
             _ = get(2) => panic!("the store was asked again at once"),
-            answer = get(1) => assert_eq!(*answer.unwrap(), 1),
+            result = get(1) => assert_eq!(*result.unwrap(), 1),
         }
         assert_eq!(*get(2).await.unwrap(), 2);
         assert_eq!(*get(1).await.unwrap(), 1);

@@ -9,22 +9,22 @@ const FILES: [(&str, &str, &str); 16] = [
     ("/", "text/html; charset=utf-8", include_str!("dashboard/index.html")),
     ("/dashboard/style.css", "text/css; charset=utf-8", include_str!("dashboard/style.css")),
     ("/dashboard/icon.svg", "image/svg+xml", include_str!("dashboard/icon.svg")),
-    ("/dashboard/main.js", SCRIPT, include_str!("dashboard/main.js")),
-    ("/dashboard/ask.js", SCRIPT, include_str!("dashboard/ask.js")),
-    ("/dashboard/draw.js", SCRIPT, include_str!("dashboard/draw.js")),
-    ("/dashboard/locks.js", SCRIPT, include_str!("dashboard/locks.js")),
-    ("/dashboard/controls.js", SCRIPT, include_str!("dashboard/controls.js")),
-    ("/dashboard/overview.js", SCRIPT, include_str!("dashboard/overview.js")),
-    ("/dashboard/jobs.js", SCRIPT, include_str!("dashboard/jobs.js")),
-    ("/dashboard/timeline.js", SCRIPT, include_str!("dashboard/timeline.js")),
-    ("/dashboard/incidents.js", SCRIPT, include_str!("dashboard/incidents.js")),
-    ("/dashboard/waits.js", SCRIPT, include_str!("dashboard/waits.js")),
-    ("/dashboard/actions.js", SCRIPT, include_str!("dashboard/actions.js")),
-    ("/dashboard/advice.js", SCRIPT, include_str!("dashboard/advice.js")),
-    ("/dashboard/lists.js", SCRIPT, include_str!("dashboard/lists.js")),
+    ("/dashboard/main.js", SCRIPT_TYPE, include_str!("dashboard/main.js")),
+    ("/dashboard/ask.js", SCRIPT_TYPE, include_str!("dashboard/ask.js")),
+    ("/dashboard/draw.js", SCRIPT_TYPE, include_str!("dashboard/draw.js")),
+    ("/dashboard/locks.js", SCRIPT_TYPE, include_str!("dashboard/locks.js")),
+    ("/dashboard/controls.js", SCRIPT_TYPE, include_str!("dashboard/controls.js")),
+    ("/dashboard/overview.js", SCRIPT_TYPE, include_str!("dashboard/overview.js")),
+    ("/dashboard/jobs.js", SCRIPT_TYPE, include_str!("dashboard/jobs.js")),
+    ("/dashboard/timeline.js", SCRIPT_TYPE, include_str!("dashboard/timeline.js")),
+    ("/dashboard/incidents.js", SCRIPT_TYPE, include_str!("dashboard/incidents.js")),
+    ("/dashboard/waits.js", SCRIPT_TYPE, include_str!("dashboard/waits.js")),
+    ("/dashboard/actions.js", SCRIPT_TYPE, include_str!("dashboard/actions.js")),
+    ("/dashboard/advice.js", SCRIPT_TYPE, include_str!("dashboard/advice.js")),
+    ("/dashboard/lists.js", SCRIPT_TYPE, include_str!("dashboard/lists.js")),
 ];
 
-const SCRIPT: &str = "text/javascript; charset=utf-8";
+const SCRIPT_TYPE: &str = "text/javascript; charset=utf-8";
 
 /// Keys, owners and notes are untrusted input. The browser may therefore only run the files above
 /// and contact the gateway, and other sites may not frame the dashboard.

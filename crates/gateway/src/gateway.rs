@@ -17,10 +17,10 @@ use crate::cache::limiters::RecentLimiters;
 use crate::cache::rate_waits::RateWaits;
 use crate::holds::clients::RecentClients;
 use crate::holds::sessions::Sessions;
+use crate::outage::{OutageLog, with_timeout};
 use crate::problem::Problem;
 use crate::request::access::{Access, Caller};
 use crate::request::admission::AdmissionLimit;
-use crate::trouble::{StoreTrouble, soon};
 
 /// Settings for a gateway.
 #[derive(Debug)]
@@ -89,7 +89,7 @@ pub(crate) struct Gateway {
     pub(crate) feeds: Arc<Feeds>,
     pub(crate) limiters: Mutex<RecentLimiters>,
     pub(crate) rate_waits: Arc<RateWaits>,
-    pub(crate) trouble: Arc<StoreTrouble>,
+    pub(crate) outage_log: Arc<OutageLog>,
 }
 
 impl Gateway {
@@ -97,7 +97,7 @@ impl Gateway {
         let admission = AdmissionLimit::new(settings.most_waiting, settings.most_waiting_each);
         let measured = DetachedMetrics::new(&settings.metric_keys);
         let sessions = Sessions::new(client.clone(), measured, capacity.most_holds);
-        let trouble = Arc::<StoreTrouble>::default();
+        let outage_log = Arc::<OutageLog>::default();
         Arc::new(Self {
             client,
             settings,
@@ -106,33 +106,33 @@ impl Gateway {
             cache: Cache::new(Arc::clone(&sessions)),
             sessions,
             clients: RecentClients::default(),
-            feeds: Arc::new(Feeds::new(Arc::clone(&trouble))),
+            feeds: Arc::new(Feeds::new(Arc::clone(&outage_log))),
             limiters: Mutex::default(),
             rate_waits: Arc::default(),
-            trouble,
+            outage_log,
         })
     }
 
     /// Awaits a store request with a timeout, and logs outages.
-    pub(crate) async fn ask<T>(
+    pub(crate) async fn call_store<T>(
         &self,
-        answer: impl Future<Output = leasehold::Result<T>>,
+        response: impl Future<Output = leasehold::Result<T>>,
     ) -> leasehold::Result<T> {
-        let answer = soon(answer).await;
-        self.trouble.note(&answer);
-        answer
+        let response = with_timeout(response).await;
+        self.outage_log.record(&response);
+        response
     }
 
     pub(crate) async fn try_claim(&self, client: &Client, lock: &Lock) -> Result<Claimed, Problem> {
         // Boxed, because every async function that takes a future stores its own copy.
-        self.sessions.claim(self.ask(Box::pin(client.try_claim(lock)))).await
+        self.sessions.claim(self.call_store(Box::pin(client.try_claim(lock)))).await
     }
 
     /// Checks that the store responds, and logs the cause if not.
     pub(crate) async fn reach_store(&self) -> leasehold::Result<()> {
-        let answer = soon(self.cache.answers()).await;
-        self.trouble.note_own(&answer);
-        answer
+        let response = with_timeout(self.cache.ping()).await;
+        self.outage_log.record_internal(&response);
+        response
     }
 
     /// Returns a client with the caller's TTL and owner name, which shares the store's connections.
@@ -165,6 +165,6 @@ impl FromRequestParts<Arc<Gateway>> for Caller {
         parts: &mut Parts,
         gateway: &Arc<Gateway>,
     ) -> Result<Self, Problem> {
-        Self::of(parts, gateway.settings.access.as_ref())
+        Self::authenticate(parts, gateway.settings.access.as_ref())
     }
 }

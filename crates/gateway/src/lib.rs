@@ -9,13 +9,13 @@ mod cache;
 mod dashboard;
 mod gateway;
 mod holds;
+mod outage;
 mod problem;
 mod request;
 mod routes;
 mod server;
 mod sidecar;
 mod transport;
-mod trouble;
 
 pub use gateway::{Capacity, Settings};
 pub use holds::log::{HoldEvent, HoldEvents};

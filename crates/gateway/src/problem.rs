@@ -13,7 +13,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa::openapi::{Content, HeaderBuilder, Object, OpenApi, Ref, RefOr, ResponseBuilder, Type};
 
-pub(crate) const PAGE: &str = "/problems";
+pub(crate) const PAGE_PATH: &str = "/problems";
 
 /// The body of every error response (`application/problem+json`).
 #[derive(Debug, Clone, Serialize, ToSchema)]
@@ -52,7 +52,8 @@ impl Problem {
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         let (status, page, title) = kind.parts();
         // These resolve themselves quickly.
-        let passes = [Kind::TooManyWaiting, Kind::Overloaded, Kind::Closing, Kind::StoreAway];
+        let transient_kinds =
+            [Kind::TooManyWaiting, Kind::Overloaded, Kind::Closing, Kind::StoreAway];
         Self {
             kind: page,
             title,
@@ -63,18 +64,18 @@ impl Problem {
             holder: None,
             place: None,
             decision: None,
-            retry_after: passes.contains(&kind).then_some(Duration::from_secs(1)),
+            retry_after: transient_kinds.contains(&kind).then_some(Duration::from_secs(1)),
         }
     }
 
     pub(crate) fn if_invalid(self, reason: &str) -> Self {
-        if !self.is(Kind::Invalid) {
+        if !self.has_kind(Kind::Invalid) {
             return self;
         }
         Self::new(Kind::Invalid, format!("{reason}: {}", self.detail))
     }
 
-    pub(crate) fn is(&self, kind: Kind) -> bool {
+    pub(crate) fn has_kind(&self, kind: Kind) -> bool {
         self.kind == kind.parts().1
     }
 

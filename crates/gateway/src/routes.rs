@@ -37,7 +37,7 @@ use utoipa_axum::routes;
 use crate::dashboard;
 use crate::gateway::Gateway;
 use crate::problem::{self, Kind, Problem};
-use crate::request::input::{self, LONGEST_BODY};
+use crate::request::input::{self, MAX_BODY_SIZE};
 
 /// The description of the interface, without the paths.
 #[derive(OpenApi)]
@@ -79,7 +79,7 @@ fn documented_routes() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(pauses::resume))
         .routes(routes!(retries::retry))
         // The routes below take query parameters, or ignore them as Dapr does.
-        .route_layer(middleware::from_fn(input::refuse_query))
+        .route_layer(middleware::from_fn(input::reject_query))
         .routes(routes!(operator::list))
         .routes(routes!(operator::inspect))
         .routes(routes!(history::show))
@@ -103,7 +103,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
     router
         .merge(dashboard::routes())
         .route("/openapi.json", get(async || Json(api)))
-        .route(problem::PAGE, get(problem::explain))
+        .route(problem::PAGE_PATH, get(problem::explain))
         .route("/healthz", get(async || "the gateway runs\n"))
         .route("/readyz", get(ready))
         .route("/metrics", get(metrics::show))
@@ -122,7 +122,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
                 format!("`{}` does not support {method}. See /openapi.json", shown(uri.path()));
             Problem::new(Kind::NotAllowed, detail)
         })
-        .layer(DefaultBodyLimit::max(LONGEST_BODY))
+        .layer(DefaultBodyLimit::max(MAX_BODY_SIZE))
         .layer(middleware::from_fn(|request, next| metrics::measure(request, next).map(uncached)))
         .with_state(Arc::clone(gateway))
 }
@@ -136,8 +136,8 @@ fn uncached(mut response: Response) -> Response {
 
 /// Reports whether the store responds. This route is public, so it does not name the store.
 async fn ready(State(gateway): State<Arc<Gateway>>) -> Result<&'static str, Problem> {
-    let answer = gateway.reach_store().await;
-    answer.map(|()| "the store answers\n").map_err(|_| {
+    let response = gateway.reach_store().await;
+    response.map(|()| "the store answers\n").map_err(|_| {
         Problem::new(
             Kind::StoreAway,
             "the store is not responding. See the gateway's log for the cause",

@@ -17,7 +17,7 @@ use crate::routes::{metrics, router};
 use crate::transport::connections;
 use crate::transport::tls::Tls;
 
-const FINISH: Duration = Duration::from_secs(10);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Additional options for [`serve_with`].
 #[derive(Debug, Default)]
@@ -75,9 +75,9 @@ pub async fn serve_with(
     if let Some(events) = hold_log {
         gateway.sessions.log.begin(events);
     }
-    let asking = Arc::clone(&gateway);
+    let for_ping = Arc::clone(&gateway);
     // Log problems such as a wrong password now, instead of on the first request.
-    tokio::spawn(async move { asking.reach_store().await });
+    tokio::spawn(async move { for_ping.reach_store().await });
     let closing = gateway.closing.clone();
     let stopping = async move {
         stop.await;
@@ -86,24 +86,27 @@ pub async fn serve_with(
     let connected =
         connections::serve(listener, router(&gateway), tls.as_ref(), gateway.closing.clone());
     let serving = async { tokio::join!(stopping, connected) };
-    let following = async {
-        let tokens = OptionFuture::from(gateway.settings.access.as_ref().map(Access::follow));
-        tokio::join!(tokens, OptionFuture::from(tls.as_ref().map(Tls::follow)));
+    let reloading = async {
+        let tokens =
+            OptionFuture::from(gateway.settings.access.as_ref().map(Access::reload_on_change));
+        tokio::join!(tokens, OptionFuture::from(tls.as_ref().map(Tls::reload_on_change)));
         std::future::pending::<()>().await;
     };
     let sweeping = reaper::sweep(&gateway.sessions);
-    let measuring = metrics::keep(gateway.settings.metrics.as_ref());
-    let late = async {
+    let measuring = metrics::upkeep_loop(gateway.settings.metrics.as_ref());
+    let shutdown_deadline = async {
         gateway.closing.cancelled().await;
-        tokio::time::sleep(FINISH).await;
+        tokio::time::sleep(DRAIN_TIMEOUT).await;
     };
     tokio::select! {
         _ = serving => {}
-        () = following => {}
+        () = reloading => {}
         () = sweeping => {}
         () = measuring => {}
-        () = late => {
-            tracing::warn!("some requests did not finish within {FINISH:?} and were aborted");
+        () = shutdown_deadline => {
+            tracing::warn!(
+                "some requests did not finish within {DRAIN_TIMEOUT:?} and were aborted"
+            );
         }
     }
     tokio::join!(gateway.client.flush_history(), gateway.client.refund_permits());

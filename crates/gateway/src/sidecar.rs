@@ -23,9 +23,9 @@ use tokio_util::sync::CancellationToken;
 use crate::transport::connections;
 
 /// A longer validity would also delay a resignation.
-const VALID_MS: u64 = 1_000;
+const DEFAULT_VALID_MS: u64 = 1_000;
 /// Both the timeout for looking up the leader, and how long the result is cached.
-const LOOK: Duration = Duration::from_millis(800);
+const LEADER_LOOKUP_WINDOW: Duration = Duration::from_millis(800);
 
 /// An election candidate that reports its status over HTTP, as `leasehold elect --listen` does.
 #[derive(Debug, Clone)]
@@ -35,15 +35,15 @@ pub struct Sidecar(Arc<Candidate>);
 struct Candidate {
     election: Election,
     owner: String,
-    office: Mutex<Option<HeldOffice>>,
+    leadership: Mutex<Option<HeldLeadership>>,
     seen: tokio::sync::Mutex<Option<(Moment, Option<Leadership>)>>,
 }
 
 #[derive(Debug)]
-struct HeldOffice {
+struct HeldLeadership {
     leader: Leader,
     note: String,
-    promised: Moment,
+    valid_until: Moment,
 }
 
 #[derive(Deserialize)]
@@ -51,7 +51,7 @@ struct Question {
     valid_ms: Option<u64>,
 }
 
-struct Promise {
+struct LeaderLease {
     fence: u64,
     valid_ms: u64,
     note: String,
@@ -63,7 +63,7 @@ impl Sidecar {
         Ok(Self(Arc::new(Candidate {
             election: client.election(name)?,
             owner: client.owner().to_owned(),
-            office: Mutex::default(),
+            leadership: Mutex::default(),
             seen: tokio::sync::Mutex::default(),
         })))
     }
@@ -72,13 +72,15 @@ impl Sidecar {
     pub async fn campaign(&self, note: &str) -> Result<Fence> {
         let leader = self.0.election.campaign(note).await?;
         let (fence, note) = (leader.term(), note.to_owned());
-        *self.0.office.lock() = Some(HeldOffice { leader, note, promised: Moment::ORIGIN });
+        *self.0.leadership.lock() =
+            Some(HeldLeadership { leader, note, valid_until: Moment::ORIGIN });
         Ok(fence)
     }
 
     /// Resolves when this candidate is no longer the leader. Cancel safe.
     pub async fn lost(&self) {
-        let loss = self.0.office.lock().as_ref().map(|office| office.leader.cancellation());
+        let loss =
+            self.0.leadership.lock().as_ref().map(|leadership| leadership.leader.cancellation());
         if let Some(loss) = loss {
             loss.cancelled().await;
         }
@@ -87,8 +89,11 @@ impl Sidecar {
     /// Stops reporting leadership, and resigns once all earlier responses have expired. Dropping
     /// the future resigns immediately.
     pub async fn resign(&self) {
-        let Some(HeldOffice { leader, promised, .. }) = self.0.office.lock().take() else { return };
-        tokio::time::sleep(promised.since(clock::now())).await;
+        let Some(HeldLeadership { leader, valid_until, .. }) = self.0.leadership.lock().take()
+        else {
+            return;
+        };
+        tokio::time::sleep(valid_until.since(clock::now())).await;
         if let Err(error) = leader.resign().await {
             tracing::warn!(%error, "could not resign. Leadership will expire after the TTL");
         }
@@ -115,20 +120,26 @@ impl Sidecar {
 impl Candidate {
     /// Builds a positive response if this is the leader. Checks the clock every time, because after
     /// a process pause a request may arrive before the loss signal.
-    fn promise(&self, question: &Question) -> Option<Promise> {
-        let mut office = self.office.lock();
-        let office = office.as_mut().filter(|office| office.leader.check().is_ok())?;
-        let left = leasehold_json::millis(office.leader.guard().remaining());
-        let valid_ms = left.min(question.valid_ms.unwrap_or(VALID_MS));
-        office.promised = office.promised.max(clock::now() + Duration::from_millis(valid_ms));
-        Some(Promise { fence: office.leader.term().get(), valid_ms, note: office.note.clone() })
+    fn issue_lease(&self, params: &Question) -> Option<LeaderLease> {
+        let mut leadership = self.leadership.lock();
+        let leadership =
+            leadership.as_mut().filter(|leadership| leadership.leader.check().is_ok())?;
+        let left = leasehold_json::millis(leadership.leader.guard().remaining());
+        let valid_ms = left.min(params.valid_ms.unwrap_or(DEFAULT_VALID_MS));
+        leadership.valid_until =
+            leadership.valid_until.max(clock::now() + Duration::from_millis(valid_ms));
+        Some(LeaderLease {
+            fence: leadership.leader.term().get(),
+            valid_ms,
+            note: leadership.note.clone(),
+        })
     }
 
     /// The leader, if it is another candidate and the store responds in time.
     async fn other_leader(&self) -> Option<Leadership> {
         let mut seen = self.seen.lock().await;
-        if seen.as_ref().is_none_or(|(at, _)| clock::now().since(*at) > LOOK) {
-            let leader = tokio::time::timeout(LOOK, self.election.leader()).await;
+        if seen.as_ref().is_none_or(|(at, _)| clock::now().since(*at) > LEADER_LOOKUP_WINDOW) {
+            let leader = tokio::time::timeout(LEADER_LOOKUP_WINDOW, self.election.leader()).await;
             *seen = Some((clock::now(), leader.ok().and_then(Result::ok).flatten()));
         }
         let leader = seen.as_ref().and_then(|(_, leader)| leader.clone());
@@ -136,10 +147,10 @@ impl Candidate {
     }
 }
 
-async fn status(State(candidate): State<Arc<Candidate>>, question: Query<Question>) -> Response {
-    let promise = candidate.promise(&question);
-    let leader = match &promise {
-        Some(Promise { fence, note, .. }) => {
+async fn status(State(candidate): State<Arc<Candidate>>, params: Query<Question>) -> Response {
+    let lease = candidate.issue_lease(&params);
+    let leader = match &lease {
+        Some(LeaderLease { fence, note, .. }) => {
             Some(json!({ "owner": candidate.owner, "address": note, "fence": fence }))
         }
         None => candidate.other_leader().await.map(|Leadership { owner, note, term, .. }| {
@@ -149,22 +160,22 @@ async fn status(State(candidate): State<Arc<Candidate>>, question: Query<Questio
     };
     let body = json!({
         "name": candidate.election.lock().key().as_str(),
-        "leads": promise.is_some(),
-        "fence": promise.as_ref().map(|promise| promise.fence),
-        "valid_ms": promise.as_ref().map_or(0, |promise| promise.valid_ms),
+        "leads": lease.is_some(),
+        "fence": lease.as_ref().map(|lease| lease.fence),
+        "valid_ms": lease.as_ref().map_or(0, |lease| lease.valid_ms),
         "leader": leader,
     });
-    answer(promise.is_some(), Json(body))
+    respond(lease.is_some(), Json(body))
 }
 
-async fn fence(State(candidate): State<Arc<Candidate>>, question: Query<Question>) -> Response {
-    match candidate.promise(&question) {
-        Some(Promise { fence, .. }) => answer(true, format!("{fence}\n")),
-        None => answer(false, "this node is not the leader\n"),
+async fn fence(State(candidate): State<Arc<Candidate>>, params: Query<Question>) -> Response {
+    match candidate.issue_lease(&params) {
+        Some(LeaderLease { fence, .. }) => respond(true, format!("{fence}\n")),
+        None => respond(false, "this node is not the leader\n"),
     }
 }
 
-fn answer(leads: bool, body: impl IntoResponse) -> Response {
+fn respond(leads: bool, body: impl IntoResponse) -> Response {
     let status = if leads { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, [(header::CACHE_CONTROL, "no-store")], body).into_response()
 }

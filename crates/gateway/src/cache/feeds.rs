@@ -13,27 +13,27 @@ use serde::Serialize;
 use serde_json::json;
 use tokio::sync::{Notify, broadcast};
 
+use crate::outage::OutageLog;
+use crate::outage::with_timeout;
 use crate::problem::Problem;
-use crate::trouble::StoreTrouble;
-use crate::trouble::soon;
 
 /// A subscriber that lags by more reports than this is disconnected.
-const BEHIND: usize = 256;
+const MAX_SUBSCRIBER_LAG: usize = 256;
 
 /// A key or election that clients can subscribe to.
-pub(crate) trait Followed: Send + 'static {
-    fn pause(&self) -> Duration;
+pub(crate) trait FeedSource: Send + 'static {
+    fn poll_interval(&self) -> Duration;
 
     fn key(&self) -> &Key;
 
     /// Polls the store for the events since the last poll. The future may be cancelled.
-    fn look(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send;
+    fn poll_events(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send;
 
     fn state(&self) -> Vec<Event>;
 }
 
-impl Followed for Watch {
-    fn pause(&self) -> Duration {
+impl FeedSource for Watch {
+    fn poll_interval(&self) -> Duration {
         Duration::from_millis(if self.is_office() { 500 } else { 1000 })
     }
 
@@ -41,7 +41,7 @@ impl Followed for Watch {
         &self.key
     }
 
-    fn look(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send {
+    fn poll_events(&mut self) -> impl Future<Output = leasehold::Result<Vec<Event>>> + Send {
         Self::look(self)
     }
 
@@ -55,28 +55,28 @@ type Text = Arc<str>;
 #[derive(Debug)]
 pub(crate) struct Feeds {
     feeds: Mutex<HashMap<String, Feed>>,
-    trouble: Arc<StoreTrouble>,
+    outage_log: Arc<OutageLog>,
 }
 
 #[derive(Debug)]
 struct Feed {
     reports: broadcast::Sender<Arc<FeedReport>>,
-    came: Arc<Notify>,
-    looks: u64,
+    subscribed: Arc<Notify>,
+    polls: u64,
     /// The poll that the newest subscriber is waiting for.
     awaited: u64,
 }
 
 #[derive(Debug)]
 struct FeedReport {
-    look: u64,
+    poll_number: u64,
     /// An error is a serialized error event.
-    told: Result<FeedEvents, Text>,
+    result: Result<FeedEvents, Text>,
 }
 
 #[derive(Debug)]
 struct FeedEvents {
-    news: Vec<Text>,
+    changes: Vec<Text>,
     state: Vec<Text>,
 }
 
@@ -86,109 +86,110 @@ fn text(event: &impl Serialize) -> Text {
 }
 
 #[derive(Debug)]
-struct Follower {
+struct Subscriber {
     reports: broadcast::Receiver<Arc<FeedReport>>,
     /// The first poll started after subscribing, or `None` once the initial state was sent. An
     /// earlier poll could be older than a response that the client has already seen.
     first: Option<u64>,
-    in_trouble: bool,
+    is_failing: bool,
 }
 
-impl Follower {
+impl Subscriber {
     /// Returns the next events, possibly none, or `None` if the client lagged too far.
     async fn next(&mut self) -> Option<Vec<Text>> {
         let report = self.reports.recv().await.ok()?;
-        Some(match (&report.told, self.first) {
-            (Err(_), _) if self.in_trouble => Vec::new(),
-            (Err(trouble), _) => {
-                self.in_trouble = true;
-                vec![Arc::clone(trouble)]
+        Some(match (&report.result, self.first) {
+            (Err(_), _) if self.is_failing => Vec::new(),
+            (Err(error), _) => {
+                self.is_failing = true;
+                vec![Arc::clone(error)]
             }
-            (Ok(_), Some(first)) if report.look < first => Vec::new(),
+            (Ok(_), Some(first)) if report.poll_number < first => Vec::new(),
             (Ok(events), first) => {
-                (self.first, self.in_trouble) = (None, false);
-                if first.is_some() { events.state.clone() } else { events.news.clone() }
+                (self.first, self.is_failing) = (None, false);
+                if first.is_some() { events.state.clone() } else { events.changes.clone() }
             }
         })
     }
 }
 
 impl Feeds {
-    pub(crate) fn new(trouble: Arc<StoreTrouble>) -> Self {
-        Self { feeds: Mutex::default(), trouble }
+    pub(crate) fn new(outage_log: Arc<OutageLog>) -> Self {
+        Self { feeds: Mutex::default(), outage_log }
     }
 
-    /// Streams a subject's state, no older than this call, and then its changes. `followed` is only
+    /// Streams a subject's state, no older than this call, and then its changes. `source` is only
     /// used if the subject has no feed yet. The stream closes if the client lags too far.
-    pub(crate) fn follow<F: Followed>(
+    pub(crate) fn subscribe<F: FeedSource>(
         self: &Arc<Self>,
         subject: String,
-        followed: F,
+        source: F,
     ) -> impl Stream<Item = Text> + Send + use<F> {
         let mut feeds = self.feeds.lock();
         let feed = feeds.entry(subject.clone()).or_insert_with(|| {
-            let (reports, came) = (broadcast::Sender::new(BEHIND), Arc::new(Notify::new()));
-            let (sender, coming) = (reports.clone(), Arc::clone(&came));
-            tokio::spawn(Arc::clone(self).keep(subject, sender, coming, followed));
-            Feed { reports, came, looks: 0, awaited: 0 }
+            let (reports, subscribed) =
+                (broadcast::Sender::new(MAX_SUBSCRIBER_LAG), Arc::new(Notify::new()));
+            let (sender, on_subscribe) = (reports.clone(), Arc::clone(&subscribed));
+            tokio::spawn(Arc::clone(self).run_feed(subject, sender, on_subscribe, source));
+            Feed { reports, subscribed, polls: 0, awaited: 0 }
         });
-        feed.awaited = feed.looks + 1;
-        feed.came.notify_one();
+        feed.awaited = feed.polls + 1;
+        feed.subscribed.notify_one();
         let (reports, first) = (feed.reports.subscribe(), Some(feed.awaited));
-        let reader = Follower { reports, first, in_trouble: false };
-        let next = async |mut reader: Follower| Some((reader.next().await?, reader));
+        let reader = Subscriber { reports, first, is_failing: false };
+        let next = async |mut reader: Subscriber| Some((reader.next().await?, reader));
         stream::unfold(reader, next).flat_map(stream::iter)
     }
 
-    async fn keep<F: Followed>(
+    async fn run_feed<F: FeedSource>(
         self: Arc<Self>,
         subject: String,
         reports: broadcast::Sender<Arc<FeedReport>>,
-        came: Arc<Notify>,
-        mut followed: F,
+        subscribed: Arc<Notify>,
+        mut source: F,
     ) {
         // The last poll that was broadcast. All earlier subscribers have the state.
-        let mut told = 0;
+        let mut last_broadcast = 0;
         loop {
             tokio::select! {
-                () = tokio::time::sleep(followed.pause()) => {}
-                () = came.notified() => {}
+                () = tokio::time::sleep(source.poll_interval()) => {}
+                () = subscribed.notified() => {}
                 () = reports.closed() => {}
             }
-            let (look, is_awaited) = {
+            let (poll_number, is_awaited) = {
                 let mut feeds = self.feeds.lock();
                 if reports.receiver_count() == 0 {
                     feeds.remove(&subject);
                     return;
                 }
                 let Some(feed) = feeds.get_mut(&subject) else { return };
-                feed.looks += 1;
-                (feed.looks, feed.awaited > told)
+                feed.polls += 1;
+                (feed.polls, feed.awaited > last_broadcast)
             };
-            let looked = tokio::select! {
-                looked = soon(followed.look()) => looked,
+            let polled = tokio::select! {
+                polled = with_timeout(source.poll_events()) => polled,
                 () = reports.closed() => continue,
             };
-            self.trouble.note(&looked);
-            let report = match looked {
-                Ok(news) if news.is_empty() && !is_awaited => continue,
-                Ok(news) => {
-                    told = look;
+            self.outage_log.record(&polled);
+            let report = match polled {
+                Ok(changes) if changes.is_empty() && !is_awaited => continue,
+                Ok(changes) => {
+                    last_broadcast = poll_number;
                     // Omit the state if possible. For a long queue it takes megabytes, and a slow
-                    // client retains up to `BEHIND` reports.
-                    let state = if is_awaited { followed.state() } else { Vec::new() };
-                    let events = [news, state];
-                    let [news, state] = events.map(|events| events.iter().map(text).collect());
-                    Ok(FeedEvents { news, state })
+                    // client retains up to `MAX_SUBSCRIBER_LAG` reports.
+                    let state = if is_awaited { source.state() } else { Vec::new() };
+                    let events = [changes, state];
+                    let [changes, state] = events.map(|events| events.iter().map(text).collect());
+                    Ok(FeedEvents { changes, state })
                 }
                 Err(error) => {
                     // Recent subscribers still need the state.
-                    told = 0;
-                    Err(text(&Event::trouble(followed.key(), json!(Problem::from(error)))))
+                    last_broadcast = 0;
+                    Err(text(&Event::trouble(source.key(), json!(Problem::from(error)))))
                 }
             };
             // Without subscribers, the next iteration exits.
-            let _ = reports.send(Arc::new(FeedReport { look, told: report }));
+            let _ = reports.send(Arc::new(FeedReport { poll_number, result: report }));
         }
     }
 }
@@ -212,8 +213,8 @@ mod tests {
         state: Vec<Event>,
     }
 
-    impl Followed for Script {
-        fn pause(&self) -> Duration {
+    impl FeedSource for Script {
+        fn poll_interval(&self) -> Duration {
             Duration::from_millis(1)
         }
 
@@ -221,17 +222,17 @@ mod tests {
             &self.key
         }
 
-        async fn look(&mut self) -> leasehold::Result<Vec<Event>> {
+        async fn poll_events(&mut self) -> leasehold::Result<Vec<Event>> {
             let _ = self.began.send(());
             let Some(answer) = self.answers.recv().await else {
                 return std::future::pending().await;
             };
-            let news = answer?.into_iter().map(|name| Event::new(name, &self.key));
-            let news: Vec<_> = news.collect();
-            if !news.is_empty() {
-                self.state.clone_from(&news);
+            let changes = answer?.into_iter().map(|name| Event::new(name, &self.key));
+            let changes: Vec<_> = changes.collect();
+            if !changes.is_empty() {
+                self.state.clone_from(&changes);
             }
-            Ok(news)
+            Ok(changes)
         }
 
         fn state(&self) -> Vec<Event> {
@@ -252,23 +253,23 @@ mod tests {
         Some(event["event"].as_str().unwrap().to_owned())
     }
 
-    fn follow(feeds: &Arc<Feeds>, script: Script) -> BoxStream<'static, Text> {
-        feeds.follow("k".to_owned(), script).boxed()
+    fn subscribe(feeds: &Arc<Feeds>, script: Script) -> BoxStream<'static, Text> {
+        feeds.subscribe("k".to_owned(), script).boxed()
     }
 
     /// A client that has seen a leader resign must not then be told that it still leads.
     #[tokio::test]
     async fn a_new_client_is_told_no_state_from_before_it_came() {
         let feeds = Arc::new(Feeds::new(Arc::default()));
-        let (mut began, answer, looks) = script();
-        let mut first = follow(&feeds, looks);
+        let (mut began, answer, polls) = script();
+        let mut first = subscribe(&feeds, polls);
         answer.send(Ok(Some("leads"))).unwrap();
         assert_eq!(name(&mut first).await.as_deref(), Some("leads"));
         for _ in 0..2 {
             began.recv().await.unwrap();
         }
         // The second poll has already started, so its result may be stale.
-        let mut second = follow(&feeds, script().2);
+        let mut second = subscribe(&feeds, script().2);
         for event in ["leads", "vacant"] {
             answer.send(Ok(Some(event))).unwrap();
             assert_eq!(name(&mut first).await.as_deref(), Some(event));
@@ -280,26 +281,26 @@ mod tests {
     #[tokio::test]
     async fn only_a_report_for_a_new_client_has_the_state() {
         let feeds = Arc::new(Feeds::new(Arc::default()));
-        let (_began, answer, looks) = script();
-        let mut client = follow(&feeds, looks);
+        let (_began, answer, polls) = script();
+        let mut client = subscribe(&feeds, polls);
         let mut reports = feeds.feeds.lock()["k"].reports.subscribe();
         for (event, has_state) in [("held", true), ("free", false)] {
             answer.send(Ok(Some(event))).unwrap();
             assert_eq!(name(&mut client).await.as_deref(), Some(event));
             let report = reports.recv().await.unwrap();
-            let events = report.told.as_ref().unwrap();
-            assert_eq!((events.news.len(), !events.state.is_empty()), (1, has_state), "{event}");
+            let events = report.result.as_ref().unwrap();
+            assert_eq!((events.changes.len(), !events.state.is_empty()), (1, has_state), "{event}");
         }
     }
 
     #[tokio::test]
     async fn clients_share_a_feed_through_trouble() {
         let feeds = Arc::new(Feeds::new(Arc::default()));
-        let (mut began, answer, looks) = script();
-        let mut first = follow(&feeds, looks);
+        let (mut began, answer, polls) = script();
+        let mut first = subscribe(&feeds, polls);
         answer.send(Ok(Some("held"))).unwrap();
         assert_eq!(name(&mut first).await.as_deref(), Some("held"));
-        let mut second = follow(&feeds, script().2);
+        let mut second = subscribe(&feeds, script().2);
         // One of these polls may have started before the second client subscribed.
         for _ in 0..2 {
             answer.send(Ok(None)).unwrap();

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use leasehold::{Key, Limiter, Moment, Quota, clock};
 
-const KEEP: Duration = Duration::from_secs(10);
-const COUNT: Duration = Duration::from_mins(10);
-const MOST: usize = 10_000;
+const LIMITER_RETENTION: Duration = Duration::from_secs(10);
+const COUNTS_RETENTION: Duration = Duration::from_mins(10);
+const MAX_GENERATION_SIZE: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct RecentLimiters {
@@ -26,8 +26,8 @@ pub(crate) struct PermitCounts {
 /// A two-generation cache, keyed by rate limit.
 #[derive(Debug)]
 struct RecentRates<T> {
-    present: HashMap<RateName, T>,
-    before: HashMap<RateName, T>,
+    current: HashMap<RateName, T>,
+    previous: HashMap<RateName, T>,
     since: Moment,
 }
 
@@ -36,41 +36,43 @@ pub(crate) type RateName = (Key, Quota);
 
 impl<T> Default for RecentRates<T> {
     fn default() -> Self {
-        Self { present: HashMap::new(), before: HashMap::new(), since: Moment::ORIGIN }
+        Self { current: HashMap::new(), previous: HashMap::new(), since: Moment::ORIGIN }
     }
 }
 
 impl<T> RecentRates<T> {
     /// Gets or inserts a value, and keeps it for at least `span` unless the cache overflows.
-    fn used(
+    fn get_or_insert(
         &mut self,
         rate: RateName,
         now: Moment,
         span: Duration,
         new: impl FnOnce() -> T,
     ) -> &mut T {
-        if now.since(self.since) >= span || self.present.len() >= MOST {
-            (self.before, self.since) = (std::mem::take(&mut self.present), now);
+        if now.since(self.since) >= span || self.current.len() >= MAX_GENERATION_SIZE {
+            (self.previous, self.since) = (std::mem::take(&mut self.current), now);
         }
-        let old = self.before.remove(&rate);
-        self.present.entry(rate).or_insert_with(|| old.unwrap_or_else(new))
+        let old = self.previous.remove(&rate);
+        self.current.entry(rate).or_insert_with(|| old.unwrap_or_else(new))
     }
 }
 
 impl RecentLimiters {
     pub(crate) fn keep(&mut self, limiter: &Limiter) {
-        self.limiters.used(name_of(limiter), clock::now(), KEEP, || limiter.clone());
+        self.limiters
+            .get_or_insert(name_of(limiter), clock::now(), LIMITER_RETENTION, || limiter.clone());
     }
 
     pub(crate) fn count(&mut self, limiter: &Limiter, permits: u32, are_taken: bool) {
         let rate = name_of(limiter);
-        let counts = self.permits.used(rate, clock::now(), COUNT, PermitCounts::default);
+        let counts =
+            self.permits.get_or_insert(rate, clock::now(), COUNTS_RETENTION, PermitCounts::default);
         let count = if are_taken { &mut counts.taken } else { &mut counts.refused };
         *count += u64::from(permits);
     }
 
     pub(crate) fn counted(&self) -> Vec<(RateName, PermitCounts)> {
-        let all = self.permits.before.iter().chain(&self.permits.present);
+        let all = self.permits.previous.iter().chain(&self.permits.current);
         all.map(|(rate, counts)| (rate.clone(), *counts)).collect()
     }
 }
@@ -89,7 +91,7 @@ mod tests {
         let mut uses = |key: &str, minutes: u32| {
             let quota = Quota::new("1/s".parse().unwrap(), 1).unwrap();
             let (rate, now) = ((Key::new(key).unwrap(), quota), Moment::ORIGIN + minutes * minute);
-            let uses = rates.used(rate, now, 10 * minute, || 0_u32);
+            let uses = rates.get_or_insert(rate, now, 10 * minute, || 0_u32);
             *uses += 1;
             *uses
         };
@@ -101,10 +103,10 @@ mod tests {
     fn very_many_rates_do_not_fill_the_memory() {
         let mut rates = RecentRates::default();
         let quota = Quota::new("1/s".parse().unwrap(), 1).unwrap();
-        for number in 0..3 * MOST {
+        for number in 0..3 * MAX_GENERATION_SIZE {
             let name = (Key::new(&number.to_string()).unwrap(), quota);
-            rates.used(name, Moment::ORIGIN, KEEP, || 0_u8);
+            rates.get_or_insert(name, Moment::ORIGIN, LIMITER_RETENTION, || 0_u8);
         }
-        assert!(rates.present.len() + rates.before.len() <= 2 * MOST);
+        assert!(rates.current.len() + rates.previous.len() <= 2 * MAX_GENERATION_SIZE);
     }
 }

@@ -10,7 +10,7 @@ use leasehold::{Decision, Key, Moment, Quota, clock};
 use parking_lot::Mutex;
 
 /// A parked wait expires quickly, because its permits must be used promptly.
-const KEEP: Duration = Duration::from_secs(1);
+const PARK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The caller, key, quota and permit count. Identical requests may resume each other's waits.
 pub(crate) type WaitName = (String, Key, Quota, u32);
@@ -31,11 +31,12 @@ pub(crate) struct RateWaits {
 
 impl RateWaits {
     pub(crate) fn park(self: &Arc<Self>, name: WaitName, wait: RateWait) {
-        let (id, until) = (self.last_id.fetch_add(1, Ordering::Relaxed), clock::now() + KEEP);
+        let (id, until) =
+            (self.last_id.fetch_add(1, Ordering::Relaxed), clock::now() + PARK_TIMEOUT);
         self.parked.lock().entry(name.clone()).or_default().push(ParkedWait { id, until, wait });
         let waits = Arc::clone(self);
         tokio::spawn(async move {
-            tokio::time::sleep(KEEP).await;
+            tokio::time::sleep(PARK_TIMEOUT).await;
             drop(waits.remove(&name, |parked| parked.id == id));
         });
     }

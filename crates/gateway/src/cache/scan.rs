@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use leasehold::{Key, Line, Moment, Party, clock};
 
-use crate::cache::reading::read_in_time;
+use crate::cache::reading::read_within_budget;
 use crate::holds::leases;
 use crate::holds::sessions::Sessions;
 
-const PARTIES: usize = 32;
+const MAX_PARTIES_PER_KEY: usize = 32;
 
 #[derive(Debug)]
-pub(crate) struct Sighting {
+pub(crate) struct QueueSnapshot {
     pub(crate) line: Line,
     /// The total number of holders, including those omitted from `line`.
     pub(crate) holders: usize,
@@ -27,7 +27,7 @@ pub(crate) struct Sighting {
 
 #[derive(Debug)]
 pub(crate) struct Scan {
-    pub(crate) sightings: BTreeMap<Key, Arc<Sighting>>,
+    pub(crate) snapshots: BTreeMap<Key, Arc<QueueSnapshot>>,
     /// Whether every key has a snapshot and no read failed in the last round.
     pub(crate) is_complete: bool,
 }
@@ -39,36 +39,36 @@ impl Scan {
         mut keys: Vec<Key>,
         before: Option<Arc<Self>>,
     ) -> leasehold::Result<Self> {
-        let old = |key: &Key| before.as_ref().and_then(|before| before.sightings.get(key)).cloned();
-        keys.sort_by_cached_key(|key| old(key).map(|sighting| sighting.at));
+        let old = |key: &Key| before.as_ref().and_then(|before| before.snapshots.get(key)).cloned();
+        keys.sort_by_cached_key(|key| old(key).map(|snapshot| snapshot.at));
         let read = move |key: Key| {
             let sessions = Arc::clone(&sessions);
             // An unreachable server must not hide the keys on other servers.
-            async move { Ok((key.clone(), sight(&sessions, &key).await.ok())) }
+            async move { Ok((key.clone(), take_snapshot(&sessions, &key).await.ok())) }
         };
-        let (mut new, _) = read_in_time(keys.clone(), read).await?;
+        let (mut new, _) = read_within_budget(keys.clone(), read).await?;
         let (count, has_failed) = (keys.len(), new.values().any(Option::is_none));
         let latest = keys.into_iter().filter_map(|key| {
-            let sighting = new.remove(&key).flatten().or_else(|| old(&key))?;
-            Some((key, sighting))
+            let snapshot = new.remove(&key).flatten().or_else(|| old(&key))?;
+            Some((key, snapshot))
         });
-        let sightings: BTreeMap<_, _> = latest.collect();
-        Ok(Self { is_complete: sightings.len() == count && !has_failed, sightings })
+        let snapshots: BTreeMap<_, _> = latest.collect();
+        Ok(Self { is_complete: snapshots.len() == count && !has_failed, snapshots })
     }
 
     pub(crate) fn age(&self) -> Duration {
-        let oldest = self.sightings.values().map(|sighting| sighting.at).min();
+        let oldest = self.snapshots.values().map(|snapshot| snapshot.at).min();
         oldest.map_or(Duration::ZERO, |oldest| clock::now().since(oldest))
     }
 }
 
-async fn sight(sessions: &Sessions, key: &Key) -> leasehold::Result<Arc<Sighting>> {
-    let head = sessions.client.store().head(key, PARTIES).await?;
+async fn take_snapshot(sessions: &Sessions, key: &Key) -> leasehold::Result<Arc<QueueSnapshot>> {
+    let head = sessions.client.store().head(key, MAX_PARTIES_PER_KEY).await?;
     let (holders, line) = (head.line.holders.len() + head.more_holders, head.line);
     let mut late = None;
     for holder in &line.holders {
         let lease = sessions.lease_of(holder).filter(|lease| leases::is_late(holder, *lease));
         late = late.or_else(|| Some((holder.clone(), lease?)));
     }
-    Ok(Arc::new(Sighting { line, holders, at: clock::now(), late }))
+    Ok(Arc::new(QueueSnapshot { line, holders, at: clock::now(), late }))
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use leasehold::Client;
 use parking_lot::Mutex;
 
-const MOST: usize = 256;
+const MAX_CLIENTS: usize = 256;
 
 #[derive(Debug, Default)]
 pub(crate) struct RecentClients(Mutex<HashMap<(String, Duration), Client>>);
@@ -23,7 +23,7 @@ impl RecentClients {
             return Ok(client.clone());
         }
         let client = build()?;
-        if clients.len() >= MOST {
+        if clients.len() >= MAX_CLIENTS {
             clients.clear();
         }
         clients.insert(terms, client.clone());

@@ -11,8 +11,8 @@ use leasehold::{Moment, Party, clock};
 use parking_lot::Mutex;
 
 /// Only holds with this note can be released by owner name.
-pub(crate) const DAPR: &str = "dapr";
-const FEW: usize = 1024;
+pub(crate) const DAPR_NOTE: &str = "dapr";
+const MIN_PRUNE_SIZE: usize = 1024;
 
 /// The estimated TTLs of holds that the gateway has granted, renewed or inspected.
 #[derive(Debug, Default)]
@@ -28,10 +28,10 @@ struct SeenLeases {
 impl Leases {
     /// Records a freshly read holder and returns its estimated TTL. `ttl` is the actual TTL, if the
     /// gateway has the hold's token.
-    pub(crate) fn note(&self, holder: &Party, ttl: Option<Duration>) -> Option<Duration> {
+    pub(crate) fn observe(&self, holder: &Party, ttl: Option<Duration>) -> Option<Duration> {
         let (claim, left) = (holder.claim?, holder.left?);
         let (mut seen, now) = (self.0.lock(), clock::now());
-        if seen.longest.len() > FEW.max(seen.kept * 2) {
+        if seen.longest.len() > MIN_PRUNE_SIZE.max(seen.kept * 2) {
             seen.longest.retain(|_, (_, until)| *until > now);
             seen.kept = seen.longest.len();
         }
@@ -45,11 +45,11 @@ impl Leases {
 /// Whether a holder's renewal is overdue. Clients renew with two thirds of the lease left. Dapr
 /// holds and freezes are never renewed.
 pub(crate) fn is_late(holder: &Party, lease: Duration) -> bool {
-    let is_renewed = holder.note.as_str() != DAPR && !holder.is_freeze();
+    let is_renewed = holder.note.as_str() != DAPR_NOTE && !holder.is_freeze();
     is_renewed && holder.left.is_some_and(|left| left < lease / 3)
 }
 
-pub(crate) fn shown(holder: &Party, lease: Option<Duration>) -> leasehold_json::Party {
+pub(crate) fn to_json(holder: &Party, lease: Option<Duration>) -> leasehold_json::Party {
     let party = leasehold_json::Party::shown(holder);
     match lease {
         Some(lease) => party.with_lease(lease, is_late(holder, lease)),
@@ -68,7 +68,7 @@ mod tests {
             let mut holder = Party::new(1, 1);
             holder.claim = Some(ClaimId::from_random([claim; 16]));
             holder.left = Some(Duration::from_secs(left));
-            is_late(&holder, leases.note(&holder, ttl.map(Duration::from_secs)).unwrap())
+            is_late(&holder, leases.observe(&holder, ttl.map(Duration::from_secs)).unwrap())
         };
         assert_eq!([29, 20, 9, 30].map(|left| look(1, left, None)), [false, false, true, false]);
         assert!(!look(2, 9, None), "its TTL may be 10 s");

@@ -14,7 +14,7 @@ use parking_lot::{Condvar, Mutex};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-const MOST: usize = 16_384;
+const MAX_QUEUED_EVENTS: usize = 16_384;
 
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -94,7 +94,7 @@ impl HoldEvents {
         let time = format!("{:.3}", jiff::Timestamp::from_microsecond(micros).unwrap_or_default());
         let (queue, changed) = &*self.0;
         let events = &mut queue.lock().events;
-        if events.len() < MOST {
+        if events.len() < MAX_QUEUED_EVENTS {
             events.push_back(HoldEvent { time, event: name, ..event });
         } else if let Some(dropped) = events.back_mut().and_then(|last| last.events.as_mut()) {
             *dropped += 1;
@@ -154,7 +154,7 @@ impl HoldLog {
     pub(crate) fn released(&self, kind: HoldKind, caller: &str, key: &Key, claim: &ClaimId) {
         let Some(events) = self.events.get() else { return };
         let unknown = || HoldEvent { kind: Some(kind), ..HoldEvent::about(key, claim) };
-        let event = self.ended(claim).unwrap_or_else(unknown);
+        let event = self.take_grant(claim).unwrap_or_else(unknown);
         events.push("release", HoldEvent { caller: Some(caller.to_owned()), ..event });
     }
 
@@ -166,20 +166,20 @@ impl HoldLog {
             caller: Some(caller.to_owned()),
             held_ms: holder.age.map(millis),
             reason: Some(reason.to_owned()),
-            ..self.ended(claim).unwrap_or_else(|| HoldEvent::about(key, claim))
+            ..self.take_grant(claim).unwrap_or_else(|| HoldEvent::about(key, claim))
         };
         events.push("break", event);
     }
 
     /// Logs the event `name` when one of this gateway's grants ends without a caller's request.
-    pub(crate) fn ended_alone(&self, name: &'static str, claim: &ClaimId) {
-        if let (Some(events), Some(event)) = (self.events.get(), self.ended(claim)) {
+    pub(crate) fn ended_without_request(&self, name: &'static str, claim: &ClaimId) {
+        if let (Some(events), Some(event)) = (self.events.get(), self.take_grant(claim)) {
             events.push(name, HoldEvent { caller: None, ..event });
         }
     }
 
     /// Forgets one of this gateway's grants, and returns its event with the hold's duration.
-    pub(crate) fn ended(&self, claim: &ClaimId) -> Option<HoldEvent> {
+    pub(crate) fn take_grant(&self, claim: &ClaimId) -> Option<HoldEvent> {
         let (grant, began) = self.grants.lock().remove(claim)?;
         Some(HoldEvent { held_ms: Some(millis(clock::now().since(began))), ..grant })
     }
@@ -194,12 +194,15 @@ mod tests {
         let (log, events) = (HoldLog::default(), HoldEvents::default());
         log.begin(events.clone());
         let (key, claim) = (Key::new("k").unwrap(), ClaimId::from_random([7; 16]));
-        for _ in 0..MOST + 5 {
+        for _ in 0..MAX_QUEUED_EVENTS + 5 {
             log.released(HoldKind::Lock, "a", &key, &claim);
         }
         log.end();
         let read: Vec<_> = std::iter::from_fn(|| events.wait()).collect();
-        assert_eq!(read.len(), MOST + 1);
-        assert_eq!((read[MOST].event, read[MOST].events), ("dropped", Some(5)));
+        assert_eq!(read.len(), MAX_QUEUED_EVENTS + 1);
+        assert_eq!(
+            (read[MAX_QUEUED_EVENTS].event, read[MAX_QUEUED_EVENTS].events),
+            ("dropped", Some(5))
+        );
     }
 }

@@ -16,15 +16,15 @@ use leasehold::{Grant, Key, Moment, Note, clock};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
-use crate::holds::sessions::{PATIENCE, Sessions};
-use crate::trouble::soon;
+use crate::holds::sessions::{SWEEP_TIMEOUT, Sessions};
+use crate::outage::with_timeout;
 
-const TICK: Duration = Duration::from_millis(50);
-const PULSE: Duration = Duration::from_millis(250);
+const TICK_INTERVAL: Duration = Duration::from_millis(50);
+const PAUSE_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 type DueClaims = HashMap<Key, Vec<Grant>>;
 
-struct WholeSweep {
+struct FullSweep {
     number: u64,
     began: Moment,
     claims: Vec<ClaimId>,
@@ -32,10 +32,10 @@ struct WholeSweep {
 
 /// Runs the reaper and its related background work. Never returns.
 pub(crate) async fn sweep(sessions: &Arc<Sessions>) {
-    tokio::join!(make_rounds(sessions), stay_connected(sessions), feel_pulse(sessions));
+    tokio::join!(run_rounds(sessions), stay_connected(sessions), monitor_pauses(sessions));
 }
 
-async fn make_rounds(sessions: &Arc<Sessions>) {
+async fn run_rounds(sessions: &Arc<Sessions>) {
     // A slow round keeps running alongside later ones.
     let mut rounds = JoinSet::new();
     loop {
@@ -46,69 +46,72 @@ async fn make_rounds(sessions: &Arc<Sessions>) {
         };
         tokio::select! {
             () = sessions.wake.notified() => {}
-            () = tokio::time::sleep(TICK), if !is_idle => {}
+            () = tokio::time::sleep(TICK_INTERVAL), if !is_idle => {}
         }
         while rounds.try_join_next().is_some() {}
-        let (due, whole) = choose(sessions);
+        let (due, full_sweep) = select_claims(sessions);
         let mut read = 0;
         if !due.is_empty() {
             let (sessions, (done, is_done)) = (Arc::clone(sessions), oneshot::channel());
-            rounds.spawn(async move { done.send(look_at_all(&sessions, due).await) });
-            if let Ok(Ok(parties)) = tokio::time::timeout(PATIENCE, is_done).await {
+            rounds.spawn(async move { done.send(check_claims(&sessions, due).await) });
+            if let Ok(Ok(parties)) = tokio::time::timeout(SWEEP_TIMEOUT, is_done).await {
                 read = parties;
             }
         }
-        if let Some(whole) = whole {
-            finish(sessions, &whole, read);
+        if let Some(full_sweep) = full_sweep {
+            finish(sessions, &full_sweep, read);
         }
     }
 }
 
-fn choose(sessions: &Sessions) -> (DueClaims, Option<WholeSweep>) {
+fn select_claims(sessions: &Sessions) -> (DueClaims, Option<FullSweep>) {
     let (mut state, now) = (sessions.state.lock(), clock::now());
-    let is_whole = std::mem::take(&mut state.is_sweep_wanted) || sessions.growth(&state) >= 1;
+    let is_full_sweep = std::mem::take(&mut state.is_sweep_wanted) || sessions.growth(&state) >= 1;
     let mut due = DueClaims::new();
-    for known in state.claims.values_mut() {
-        let is_wanted = is_whole && !known.has_failed;
-        if known.look.take_if(|look| is_wanted || *look <= now).is_some() {
-            due.entry(known.grant.key().clone()).or_default().push(known.grant.clone());
+    for tracked in state.claims.values_mut() {
+        let is_wanted = is_full_sweep && !tracked.has_failed;
+        if tracked.next_check.take_if(|next_check| is_wanted || *next_check <= now).is_some() {
+            due.entry(tracked.grant.key().clone()).or_default().push(tracked.grant.clone());
         }
     }
-    let whole = is_whole.then(|| {
+    let full_sweep = is_full_sweep.then(|| {
         state.sweeps += 1;
         let claims = state.claims.keys().copied().collect();
-        WholeSweep { number: state.sweeps, began: now, claims }
+        FullSweep { number: state.sweeps, began: now, claims }
     });
-    (due, whole)
+    (due, full_sweep)
 }
 
 /// Records a full sweep's result, and wakes the new claims that are waiting for it.
-fn finish(sessions: &Sessions, whole: &WholeSweep, read: usize) {
+fn finish(sessions: &Sessions, full_sweep: &FullSweep, read: usize) {
     let (mut state, now) = (sessions.state.lock(), clock::now());
-    let living = whole.claims.iter().filter(|claim| state.claims.contains_key(claim)).count();
-    (state.living, state.read) = (living, read);
+    let live_claims =
+        full_sweep.claims.iter().filter(|claim| state.claims.contains_key(claim)).count();
+    (state.live_claims, state.read) = (live_claims, read);
     // Rejected callers keep retrying, so limit their sweeps to a tenth of the time.
-    let rest = (now.since(whole.began) * 10).max(TICK);
-    state.full_until = sessions.is_full(&state, living).then_some(now + rest);
+    let rest = (now.since(full_sweep.began) * 10).max(TICK_INTERVAL);
+    state.full_until = sessions.is_full(&state, live_claims).then_some(now + rest);
     drop(state);
-    sessions.swept.send_replace(whole.number);
+    sessions.swept.send_replace(full_sweep.number);
 }
 
 /// Closes the sessions of the claims that are gone. Returns the number of queue entries read.
-async fn look_at_all(sessions: &Sessions, due: DueClaims) -> usize {
-    let looks = stream::iter(due).map(|(key, claims)| look(sessions, key, claims));
-    let looks: Vec<_> = looks.buffer_unordered(sessions.few).collect().await;
-    let read = looks.iter().map(|(read, _)| read).sum();
-    let gone: Vec<Grant> = looks.into_iter().flat_map(|(_, gone)| gone).collect();
-    stream::iter(gone).for_each_concurrent(sessions.few, |grant| end(sessions, grant)).await;
+async fn check_claims(sessions: &Sessions, due: DueClaims) -> usize {
+    let checks = stream::iter(due).map(|(key, claims)| check_key(sessions, key, claims));
+    let checks: Vec<_> = checks.buffer_unordered(sessions.batch_size).collect().await;
+    let read = checks.iter().map(|(read, _)| read).sum();
+    let gone: Vec<Grant> = checks.into_iter().flat_map(|(_, gone)| gone).collect();
+    stream::iter(gone)
+        .for_each_concurrent(sessions.batch_size, |grant| close_session(sessions, grant))
+        .await;
     read
 }
 
 /// Reads a key's queue once for all its claims, which may number thousands. Returns the queue's
 /// length and the claims that are gone.
-async fn look(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, Vec<Grant>) {
-    let (store, asked) = (sessions.client.store(), clock::now());
-    let mut line = soon(store.head(&key, sessions.few)).await;
+async fn check_key(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, Vec<Grant>) {
+    let (store, queried_at) = (sessions.client.store(), clock::now());
+    let mut line = with_timeout(store.head(&key, sessions.batch_size)).await;
     let is_missing = |head: &leasehold::LineHead, grant: &Grant| {
         let mut parties = head.line.holders.iter().chain(&head.line.waiters);
         !parties.any(|party| party.claim.as_ref() == Some(grant.claim_id()))
@@ -118,54 +121,54 @@ async fn look(sessions: &Sessions, key: Key, mut claims: Vec<Grant>) -> (usize, 
         head.more_holders + head.more_waiters > 0
             && claims.iter().any(|grant| is_missing(head, grant))
     }) {
-        line = soon(store.head(&key, usize::MAX)).await;
+        line = with_timeout(store.head(&key, usize::MAX)).await;
     }
     let is_complete = line.as_ref().is_ok_and(|head| head.line.quarantine.is_none());
-    let living = line.ok().map(|head| {
+    let live_claims = line.ok().map(|head| {
         let parties = head.line.holders.iter().chain(&head.line.waiters);
         parties.filter_map(|party| Some((party.claim?, party.left))).collect::<HashMap<_, _>>()
     });
     let lapse_delay = store.guarantees().lapse_delay;
     let (mut state, now) = (sessions.state.lock(), clock::now());
     claims.retain(|grant| {
-        let Some(known) = state.claims.get_mut(grant.claim_id()) else { return false };
-        let found = living.as_ref().and_then(|living| living.get(grant.claim_id()));
+        let Some(tracked) = state.claims.get_mut(grant.claim_id()) else { return false };
+        let found = live_claims.as_ref().and_then(|live_claims| live_claims.get(grant.claim_id()));
         match found {
-            Some(left) => known.lives(*left, asked, lapse_delay),
+            Some(left) => tracked.observe_alive(*left, queried_at, lapse_delay),
             None if is_complete => return true,
             None => {}
         }
-        known.has_failed = found.is_none();
-        known.plan(now);
+        tracked.has_failed = found.is_none();
+        tracked.schedule_check(now);
         false
     });
     drop(state);
     for grant in &claims {
-        sessions.gone(grant.claim_id(), asked);
+        sessions.mark_gone(grant.claim_id(), queried_at);
     }
-    (living.map_or(0, |living| living.len()), claims)
+    (live_claims.map_or(0, |live_claims| live_claims.len()), claims)
 }
 
 /// Removes a finished claim from the store handle, and closes its session.
-async fn end(sessions: &Sessions, grant: Grant) {
+async fn close_session(sessions: &Sessions, grant: Grant) {
     let (client, claim) = (&sessions.client, grant.claim_id());
-    let known = sessions.state.lock().claims.get(claim).map(|it| (it.may_end, it.has_waited));
-    let Some((may_end, has_waited)) = known else { return };
+    let tracked = sessions.state.lock().claims.get(claim).map(|it| (it.may_close, it.has_waited));
+    let Some((may_close, has_waited)) = tracked else { return };
     let ending = async {
         // The handle tracks a queue position until told otherwise. On stores with per-claim leases,
         // it also tracks holds.
-        if has_waited || sessions.has_mere_names() {
+        if has_waited || sessions.has_per_claim_leases() {
             let _ = client.forget_claim(&grant).await;
         }
-        if may_end { client.end(&grant).await } else { Ok(()) }
+        if may_close { client.end(&grant).await } else { Ok(()) }
     };
-    let has_ended = soon(ending).await.is_ok();
+    let has_ended = with_timeout(ending).await.is_ok();
     let mut state = sessions.state.lock();
     if has_ended {
         state.remove(claim);
-    } else if let Some(known) = state.claims.get_mut(claim) {
-        known.has_failed = true;
-        known.plan(clock::now());
+    } else if let Some(tracked) = state.claims.get_mut(claim) {
+        tracked.has_failed = true;
+        tracked.schedule_check(clock::now());
     }
 }
 
@@ -181,13 +184,13 @@ async fn stay_connected(sessions: &Sessions) {
     let ttl = || (store.guarantees().lapse_delay * 10).max(store.guarantees().min_ttl);
     loop {
         let terms = Terms { ttl: ttl(), owner: Note::default(), detached: false };
-        let Ok(session) = soon(store.open(&terms)).await else {
+        let Ok(session) = with_timeout(store.open(&terms)).await else {
             tokio::time::sleep(ttl() / 10).await;
             continue;
         };
         loop {
             tokio::time::sleep(terms.ttl / 3).await;
-            if matches!(soon(store.renew(&session, &[])).await, Ok(Renewed::Ended)) {
+            if matches!(with_timeout(store.renew(&session, &[])).await, Ok(Renewed::Ended)) {
                 break;
             }
         }
@@ -195,10 +198,10 @@ async fn stay_connected(sessions: &Sessions) {
 }
 
 /// Measures process pauses while the gateway has claims, since they delay renewals.
-async fn feel_pulse(sessions: &Sessions) {
+async fn monitor_pauses(sessions: &Sessions) {
     loop {
-        let due = clock::now() + PULSE;
-        tokio::time::sleep(PULSE).await;
+        let due = clock::now() + PAUSE_CHECK_INTERVAL;
+        tokio::time::sleep(PAUSE_CHECK_INTERVAL).await;
         if !sessions.state.lock().claims.is_empty() {
             sessions.metrics.woke(due);
         }

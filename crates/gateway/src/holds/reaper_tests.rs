@@ -64,7 +64,7 @@ async fn a_place_whose_caller_hung_up_is_forgotten() {
     let mutex = client.mutex("k").unwrap();
     let claimed = client.claim(&mutex, None, ready(())).await.unwrap();
     let Claimed::Waiting(place, ..) = claimed else { panic!("it is held") };
-    sessions.go_on(place);
+    sessions.track_resumed(place);
     let ttl = client.timing().ttl();
     tokio::time::timeout(ttl * 4, sweep(&sessions)).await.unwrap_err();
     assert!(sessions.state.lock().claims.is_empty());
@@ -119,8 +119,8 @@ async fn one_look_at_a_line_is_for_all_its_claims() {
     let ttl = client.timing().ttl();
     tokio::time::timeout(ttl * 3, sweep(&sessions)).await.unwrap_err();
     assert!(sessions.state.lock().claims.is_empty());
-    let looks = store.count(Call::Inspect);
-    assert!(looks < 20, "{looks} looks for 200 claims");
+    let checks = store.count(Call::Inspect);
+    assert!(checks < 20, "{checks} looks for 200 claims");
 }
 
 /// Acquires 3,000 locks per second and releases them as another gateway would. Returns the peak
@@ -163,7 +163,7 @@ async fn claims_that_end_elsewhere_are_few_at_any_rate() {
     for answer_takes in [2, 200].map(Duration::from_millis) {
         let (store, _, sessions) = start();
         let most = churn(&store, &sessions, answer_takes).await;
-        assert!(most <= 2 * sessions.few + 1, "{most} with {answer_takes:?} for a look");
+        assert!(most <= 2 * sessions.batch_size + 1, "{most} with {answer_takes:?} for a look");
         assert!(store.count(Call::Close) >= 6_000 - most);
         assert!(store.count(Call::Inspect) <= 6_000, "one look for each claim");
     }
@@ -196,11 +196,11 @@ async fn a_hold_that_a_quarantine_hides_has_not_ended() {
     server.cli(&["FLUSHALL"]);
     let sessions = sessions_of(client());
     sessions.renewed(&grant, clock::now() + grant.acts_for());
-    look_at_all(&sessions, [(grant.key().clone(), vec![grant.clone()])].into()).await;
+    check_claims(&sessions, [(grant.key().clone(), vec![grant.clone()])].into()).await;
     assert_eq!(sessions.state.lock().claims.len(), 1, "its holder may still act");
 
     // Even a mistaken check must not release the hold.
     server.cli(&["SET", "k", &grant.claim_id().to_hex()]);
-    end(&sessions, grant).await;
+    close_session(&sessions, grant).await;
     assert_eq!(server.cli(&["EXISTS", "k"]), "1");
 }

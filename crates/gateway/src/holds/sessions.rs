@@ -19,15 +19,15 @@ use tokio::sync::{Notify, watch};
 use crate::holds::leases::Leases;
 use crate::holds::log::HoldLog;
 use crate::holds::tracked::TrackedClaim;
+use crate::outage::with_timeout;
 use crate::problem::{Kind, Problem};
-use crate::trouble::soon;
 
 /// A hung server must not delay the keys on other servers.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
-const RECENT: usize = 4096;
+pub(crate) const SWEEP_TIMEOUT: Duration = Duration::from_secs(1);
+const MIN_REMEMBERED_CLAIMS: usize = 4096;
 
-const LAPSED: &str = "not renewed in time";
-const REFUSED: &str = "it had ended before its renewal";
+const LOSS_CAUSE_EXPIRED: &str = "not renewed in time";
+const LOSS_CAUSE_REJECTED: &str = "it had ended before its renewal";
 
 #[derive(Debug)]
 pub(crate) struct Sessions {
@@ -35,9 +35,9 @@ pub(crate) struct Sessions {
     pub(crate) metrics: DetachedMetrics,
     pub(crate) log: HoldLog,
     leases: Leases,
-    most: usize,
+    max_claims: usize,
     /// The minimum growth that triggers a sweep, and the reaper's concurrency.
-    pub(crate) few: usize,
+    pub(crate) batch_size: usize,
     pub(crate) state: Mutex<SessionsState>,
     pub(crate) wake: Notify,
     /// The number of full sweeps completed.
@@ -47,9 +47,9 @@ pub(crate) struct Sessions {
 #[derive(Debug, Default)]
 pub(crate) struct SessionsState {
     pub(crate) claims: HashMap<ClaimId, TrackedClaim>,
-    asking: usize,
+    in_flight: usize,
     /// The number of claims that survived the last full sweep, lowered as claims finish here.
-    pub(crate) living: usize,
+    pub(crate) live_claims: usize,
     /// The number of queue entries that this sweep read, including other clients' claims.
     pub(crate) read: usize,
     /// The number of full sweeps started.
@@ -66,18 +66,18 @@ pub(crate) struct SessionsState {
 
 impl SessionsState {
     /// Records that a claim has finished. Returns `false` if that was already recorded.
-    fn note_end(&mut self, claim: &ClaimId) -> bool {
+    fn mark_finished(&mut self, claim: &ClaimId) -> bool {
         let [newer, older] = &mut self.ended;
-        if newer.len() >= RECENT {
+        if newer.len() >= MIN_REMEMBERED_CLAIMS {
             *older = std::mem::take(newer);
         }
         !older.contains(claim) && newer.insert(*claim)
     }
 
     pub(crate) fn remove(&mut self, claim: &ClaimId) -> Option<TrackedClaim> {
-        let known = self.claims.remove(claim);
-        self.living = self.living.min(self.claims.len());
-        known
+        let tracked = self.claims.remove(claim);
+        self.live_claims = self.live_claims.min(self.claims.len());
+        tracked
     }
 }
 
@@ -85,28 +85,28 @@ pub(crate) struct Admission<'a>(&'a Sessions);
 
 impl Drop for Admission<'_> {
     fn drop(&mut self) {
-        self.0.state.lock().asking -= 1;
+        self.0.state.lock().in_flight -= 1;
     }
 }
 
 impl Sessions {
-    pub(crate) fn new(client: Client, metrics: DetachedMetrics, most: usize) -> Arc<Self> {
+    pub(crate) fn new(client: Client, metrics: DetachedMetrics, max_claims: usize) -> Arc<Self> {
         // By default, ZooKeeper allows 60 connections per address.
-        let few = if client.store().guarantees().connects_sessions { 6 } else { 256 };
+        let batch_size = if client.store().guarantees().connects_sessions { 6 } else { 256 };
         let (state, wake, swept) = (Mutex::default(), Notify::new(), watch::Sender::new(0));
         let (log, leases) = (HoldLog::default(), Leases::default());
-        Arc::new(Self { client, metrics, log, leases, most, few, state, wake, swept })
+        Arc::new(Self { client, metrics, log, leases, max_claims, batch_size, state, wake, swept })
     }
 
     /// The growth in claims since the last full sweep, in steps. A step is proportional to a
     /// sweep's cost, so the amortized cost per claim is constant.
     pub(crate) fn growth(&self, state: &SessionsState) -> usize {
-        let step = self.few.max(state.living.max(state.read) / 2);
-        state.claims.len().saturating_sub(state.living) / step
+        let step = self.batch_size.max(state.live_claims.max(state.read) / 2);
+        state.claims.len().saturating_sub(state.live_claims) / step
     }
 
-    pub(crate) const fn is_full(&self, state: &SessionsState, known: usize) -> bool {
-        known + state.asking >= self.most
+    pub(crate) const fn is_full(&self, state: &SessionsState, tracked: usize) -> bool {
+        tracked + state.in_flight >= self.max_claims
     }
 
     pub(crate) async fn claim(
@@ -115,7 +115,7 @@ impl Sessions {
     ) -> Result<Claimed, Problem> {
         let _admission = self.admit().await?;
         let claimed = claiming.await?;
-        self.remember(&claimed, true);
+        self.track(&claimed, true);
         Ok(claimed)
     }
 
@@ -124,18 +124,18 @@ impl Sessions {
         if let Some(sweep) = self.sweep_to_wait_for() {
             let mut swept = self.swept.subscribe();
             let waiting = swept.wait_for(|ended| *ended >= sweep);
-            let _ = tokio::time::timeout(PATIENCE * 2, waiting).await;
+            let _ = tokio::time::timeout(SWEEP_TIMEOUT * 2, waiting).await;
         }
         let mut state = self.state.lock();
         if self.is_full(&state, state.claims.len()) {
             let detail = format!(
                 "this gateway has reached its limit of {} holds and queue positions. Use another \
                  gateway, retry after a release, or raise --max-holds",
-                self.most
+                self.max_claims
             );
             return Err(Problem::new(Kind::Overloaded, detail));
         }
-        state.asking += 1;
+        state.in_flight += 1;
         Ok(Admission(self))
     }
 
@@ -151,15 +151,16 @@ impl Sessions {
         })
     }
 
-    fn change<T>(
+    fn update<T>(
         &self,
         grant: &Grant,
-        may_end: bool,
-        change: impl FnOnce(&mut TrackedClaim, Moment) -> T,
+        may_close: bool,
+        update: impl FnOnce(&mut TrackedClaim, Moment) -> T,
     ) -> T {
         let (mut state, now) = (self.state.lock(), clock::now());
-        let known = state.claims.entry(*grant.claim_id());
-        let changed = change(known.or_insert_with(|| TrackedClaim::new(grant, may_end, now)), now);
+        let tracked = state.claims.entry(*grant.claim_id());
+        let changed =
+            update(tracked.or_insert_with(|| TrackedClaim::new(grant, may_close, now)), now);
         if std::mem::take(&mut state.is_sweep_idle) || self.growth(&state) >= 1 {
             self.wake.notify_one();
         }
@@ -167,17 +168,17 @@ impl Sessions {
     }
 
     /// Records the result of a claim. `is_new` is true if this gateway opened its session.
-    pub(crate) fn remember(&self, claimed: &Claimed, is_new: bool) {
+    pub(crate) fn track(&self, claimed: &Claimed, is_new: bool) {
         let (Claimed::Held(grant, until) | Claimed::Waiting(grant, until, _)) = claimed else {
             return;
         };
-        self.change(grant, is_new || self.has_mere_names(), |known, now| {
-            known.grant = grant.clone();
+        self.update(grant, is_new || self.has_per_claim_leases(), |tracked, now| {
+            tracked.grant = grant.clone();
             if grant.is_place() {
-                known.has_waited = true;
+                tracked.has_waited = true;
             } else {
-                known.holds(*until, now);
-                known.measured.get_or_insert_with(|| self.metrics.held(grant.key()));
+                tracked.extend_lease(*until, now);
+                tracked.metrics.get_or_insert_with(|| self.metrics.held(grant.key()));
             }
         });
     }
@@ -187,29 +188,30 @@ impl Sessions {
     /// recorded.
     ///
     /// Returns the position, including the start of its wait if this gateway knows it.
-    pub(crate) fn go_on(&self, place: Grant) -> Grant {
-        let known = self.change(&place, self.has_mere_names(), |known, _| {
-            known.has_waited = true;
-            known.grant.clone()
+    pub(crate) fn track_resumed(&self, place: Grant) -> Grant {
+        let tracked = self.update(&place, self.has_per_claim_leases(), |tracked, _| {
+            tracked.has_waited = true;
+            tracked.grant.clone()
         });
-        if known.token() == place.token() { known } else { place }
+        if tracked.token() == place.token() { tracked } else { place }
     }
 
     /// Adds the note to a grant parsed from a token, if this gateway made the grant.
-    pub(crate) fn as_granted(&self, read: Grant) -> Grant {
-        let known = self.state.lock().claims.get(read.claim_id()).map(|known| known.grant.clone());
-        known
-            .filter(|known| known.key() == read.key() && known.token() == read.token())
+    pub(crate) fn restore_note(&self, read: Grant) -> Grant {
+        let tracked =
+            self.state.lock().claims.get(read.claim_id()).map(|tracked| tracked.grant.clone());
+        tracked
+            .filter(|tracked| tracked.key() == read.key() && tracked.token() == read.token())
             .unwrap_or(read)
     }
 
     pub(crate) fn lease_of(&self, holder: &leasehold::Party) -> Option<Duration> {
-        let ttl = self.state.lock().claims.get(&holder.claim?).map(|known| known.grant.ttl());
-        self.leases.note(holder, ttl)
+        let ttl = self.state.lock().claims.get(&holder.claim?).map(|tracked| tracked.grant.ttl());
+        self.leases.observe(holder, ttl)
     }
 
     /// With per-claim leases, closing a session cannot affect another process's claims.
-    pub(crate) fn has_mere_names(&self) -> bool {
+    pub(crate) fn has_per_claim_leases(&self) -> bool {
         self.client.store().guarantees().lease == LeaseScope::Claim
     }
 
@@ -218,9 +220,9 @@ impl Sessions {
         if grant.acts_for().is_zero() {
             return;
         }
-        let margin = self.change(grant, false, |known, now| {
-            let margin = known.margin(now);
-            known.holds(deadline, now);
+        let margin = self.update(grant, false, |tracked, now| {
+            let margin = tracked.margin(now);
+            tracked.extend_lease(deadline, now);
             margin
         });
         if let Some(margin) = margin {
@@ -228,46 +230,50 @@ impl Sessions {
         }
     }
 
-    pub(crate) fn refused(&self, grant: &Grant) {
+    pub(crate) fn renewal_rejected(&self, grant: &Grant) {
         let mut state = self.state.lock();
-        let known = state.claims.get(grant.claim_id());
-        let has_lapsed = known.is_some_and(|known| known.has_lapsed(clock::now()));
-        if state.note_end(grant.claim_id()) {
-            self.metrics.lost(grant.key(), if has_lapsed { LAPSED } else { REFUSED });
+        let tracked = state.claims.get(grant.claim_id());
+        let has_lapsed = tracked.is_some_and(|tracked| tracked.has_lapsed(clock::now()));
+        if state.mark_finished(grant.claim_id()) {
+            self.metrics.lost(
+                grant.key(),
+                if has_lapsed { LOSS_CAUSE_EXPIRED } else { LOSS_CAUSE_REJECTED },
+            );
         }
     }
 
-    /// Records that the store no longer had a claim at the time `asked`.
-    pub(crate) fn gone(&self, claim: &ClaimId, asked: Moment) {
+    /// Records that the store no longer had a claim at the time `queried_at`.
+    pub(crate) fn mark_gone(&self, claim: &ClaimId, queried_at: Moment) {
         let mut state = self.state.lock();
-        let Some(known) = state.claims.get_mut(claim) else { return };
-        let has_lapsed = known.measured.take().is_some() && known.has_lapsed(asked);
-        let key = known.grant.key().clone();
-        if !known.grant.is_place() {
-            let how = if known.has_lapsed(asked) { HoldState::Died } else { HoldState::Ended };
+        let Some(tracked) = state.claims.get_mut(claim) else { return };
+        let has_lapsed = tracked.metrics.take().is_some() && tracked.has_lapsed(queried_at);
+        let key = tracked.grant.key().clone();
+        if !tracked.grant.is_place() {
+            let how =
+                if tracked.has_lapsed(queried_at) { HoldState::Died } else { HoldState::Ended };
             self.client.note_end(&key, claim, how);
         }
         if has_lapsed {
-            self.log.ended_alone("lapse", claim);
+            self.log.ended_without_request("lapse", claim);
         }
-        self.log.ended(claim);
-        if has_lapsed && state.note_end(claim) {
-            self.metrics.lost(&key, LAPSED);
+        self.log.take_grant(claim);
+        if has_lapsed && state.mark_finished(claim) {
+            self.metrics.lost(&key, LOSS_CAUSE_EXPIRED);
         }
     }
 
     /// Closes the session of a claim that finished here, in the background.
     pub(crate) fn end(self: &Arc<Self>, claim: &ClaimId) {
         let mut state = self.state.lock();
-        state.note_end(claim);
-        self.log.ended_alone("release", claim);
-        if let Some(TrackedClaim { grant, may_end: true, .. }) = state.remove(claim) {
+        state.mark_finished(claim);
+        self.log.ended_without_request("release", claim);
+        if let Some(TrackedClaim { grant, may_close: true, .. }) = state.remove(claim) {
             let sessions = Arc::clone(self);
             tokio::spawn(async move {
-                if soon(sessions.client.end(&grant)).await.is_err() {
+                if with_timeout(sessions.client.end(&grant)).await.is_err() {
                     // The session will expire, but the store handle still tracks it. Let the reaper
                     // close it once the store recovers.
-                    sessions.change(&grant, true, |_, _| ());
+                    sessions.update(&grant, true, |_, _| ());
                 }
             });
         }
@@ -278,7 +284,7 @@ impl Sessions {
 async fn give_up_run(client: &Client, grant: &Grant) {
     if let (Ok(lock), Some(fence)) = (client.mutex(grant.key().clone()), grant.fence()) {
         let ending = Job::end_detached(&lock, grant, fence, None, None);
-        if let Err(error) = soon(ending).await {
+        if let Err(error) = with_timeout(ending).await {
             tracing::debug!(%error, "could not abandon a run that never started");
         }
     }
@@ -286,24 +292,24 @@ async fn give_up_run(client: &Client, grant: &Grant) {
 
 /// Guards a new claim whose token the caller has not received. If the caller disconnects or a later
 /// step fails, dropping this releases the claim, which no one else could do.
-pub(crate) struct Unanswered<'a> {
+pub(crate) struct UndeliveredGrant<'a> {
     sessions: &'a Arc<Sessions>,
     grant: Option<Grant>,
     /// Whether the claim may have started a job's run.
     pub(crate) has_run: bool,
 }
 
-impl<'a> Unanswered<'a> {
+impl<'a> UndeliveredGrant<'a> {
     pub(crate) fn new(sessions: &'a Arc<Sessions>, grant: &Grant) -> Self {
         Self { sessions, grant: Some(grant.clone()), has_run: false }
     }
 
-    pub(crate) fn answered(mut self) {
+    pub(crate) fn mark_delivered(mut self) {
         self.grant = None;
     }
 }
 
-impl Drop for Unanswered<'_> {
+impl Drop for UndeliveredGrant<'_> {
     fn drop(&mut self) {
         if let Some(grant) = self.grant.take() {
             let (sessions, has_run) = (Arc::clone(self.sessions), self.has_run);

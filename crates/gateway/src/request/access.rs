@@ -21,9 +21,9 @@ use toml::Spanned;
 
 use crate::problem::{Kind, Problem};
 
-const LOOK: Duration = Duration::from_secs(1);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
-const MOST_GAPS: usize = 5;
+const MAX_GAPS: usize = 5;
 
 /// The access tokens that a gateway accepts. They are loaded from a file, and reloaded when it
 /// changes.
@@ -92,13 +92,13 @@ impl TryFrom<String> for Hash {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
-        const WHAT: &str = "a SHA-256 hash must have 64 hexadecimal digits";
+        const INVALID_HASH: &str = "a SHA-256 hash must have 64 hexadecimal digits";
         let mut hash = [0; 32];
         if text.len() != 64 || !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            return Err(WHAT);
+            return Err(INVALID_HASH);
         }
         for (at, byte) in hash.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(&text[2 * at..2 * at + 2], 16).map_err(|_| WHAT)?;
+            *byte = u8::from_str_radix(&text[2 * at..2 * at + 2], 16).map_err(|_| INVALID_HASH)?;
         }
         // `printf %s "$TOKEN" | sha256sum` produces this hash if the variable is unset.
         if hash[..] == Sha256::digest("")[..] {
@@ -126,11 +126,11 @@ impl Access {
     }
 
     /// Keeps the current tokens and logs a warning if the file is unusable. Never returns.
-    pub(crate) async fn follow(&self) {
-        let mut complaint = None;
+    pub(crate) async fn reload_on_change(&self) {
+        let mut last_failure = None;
         loop {
-            tokio::time::sleep(LOOK).await;
-            let trouble = match TokenFile::read(&self.path) {
+            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let failure = match TokenFile::read(&self.path) {
                 Ok(file) => {
                     let mut current = self.file.write();
                     if file.text != current.text {
@@ -141,15 +141,15 @@ impl Access {
                 }
                 Err(error) => Some(error),
             };
-            if let Some(error) = trouble.as_ref().filter(|_| trouble != complaint) {
+            if let Some(error) = failure.as_ref().filter(|_| failure != last_failure) {
                 tracing::warn!("{error}. The previous tokens remain valid");
             }
-            complaint = trouble;
+            last_failure = failure;
         }
     }
 
     /// Looks up a token in constant time.
-    fn owner_of(&self, token: &str) -> Option<Arc<Token>> {
+    fn find_token(&self, token: &str) -> Option<Arc<Token>> {
         let hash = Sha256::digest(token.as_bytes());
         let file = self.file.read();
         let mut found = None;
@@ -231,33 +231,33 @@ impl Caller {
         let concerns =
             |key: &Key| key.as_str().starts_with(prefix) && self.can(Verb::Read, key.as_str());
         let gaps = gaps.iter().filter(|gap| gap.key.as_ref().is_none_or(concerns));
-        gaps.take(MOST_GAPS).map(|gap| leasehold::input::message(&gap.reason)).collect()
+        gaps.take(MAX_GAPS).map(|gap| leasehold::input::message(&gap.reason)).collect()
     }
 
-    pub(crate) fn must_everywhere(&self, verb: Verb) -> Result<(), Problem> {
-        if self.can(verb, "") { Ok(()) } else { Err(self.refusal(verb, "all keys")) }
+    pub(crate) fn require_on_all_keys(&self, verb: Verb) -> Result<(), Problem> {
+        if self.can(verb, "") { Ok(()) } else { Err(self.forbidden(verb, "all keys")) }
     }
 
-    pub(crate) fn must_somewhere(&self, verb: Verb) -> Result<(), Problem> {
+    pub(crate) fn require_on_any_key(&self, verb: Verb) -> Result<(), Problem> {
         let has_verb = |token: &Token| token.allow.iter().any(|scope| scope.verbs.contains(&verb));
         if self.token.as_deref().is_none_or(has_verb) {
             Ok(())
         } else {
-            Err(self.refusal(verb, "any key"))
+            Err(self.forbidden(verb, "any key"))
         }
     }
 
-    pub(crate) fn must(&self, verb: Verb, key: &Key) -> Result<(), Problem> {
+    pub(crate) fn require(&self, verb: Verb, key: &Key) -> Result<(), Problem> {
         if self.can(verb, key.as_str()) {
             return Ok(());
         }
-        Err(self.refusal(verb, &format!("{key:?}")))
+        Err(self.forbidden(verb, &format!("{key:?}")))
     }
 
     /// Rejects a rate limit on a key that is assigned to another token. A key has one record, so
     /// the rate limit would break that token's job or election. An all-keys scope is not enough
     /// here: the caller needs a scope with a prefix, or permission to lock the key.
-    pub(crate) fn must_spare_others(&self, access: &Access, key: &Key) -> Result<(), Problem> {
+    pub(crate) fn check_rate_limit_scope(&self, access: &Access, key: &Key) -> Result<(), Problem> {
         let names = |token: &Token, verb| {
             token.allow.iter().any(|it| !it.prefix.is_empty() && it.allows(verb, key.as_str()))
         };
@@ -269,10 +269,10 @@ impl Caller {
         let keys = format!(
             "{key:?}: another token uses this `prefix`, so this scope needs a `prefix` too"
         );
-        Err(self.refusal(Verb::Limit, &keys))
+        Err(self.forbidden(Verb::Limit, &keys))
     }
 
-    fn refusal(&self, verb: Verb, keys: &str) -> Problem {
+    fn forbidden(&self, verb: Verb, keys: &str) -> Problem {
         let verb = format!("{verb:?}").to_lowercase();
         tracing::warn!(
             caller = %shown(&self.name), %verb, %keys,
@@ -289,7 +289,7 @@ impl Caller {
 
 impl Caller {
     /// Authenticates a request. Without `access`, only local callers are accepted.
-    pub(crate) fn of(parts: &Parts, access: Option<&Access>) -> Result<Self, Problem> {
+    pub(crate) fn authenticate(parts: &Parts, access: Option<&Access>) -> Result<Self, Problem> {
         let address = parts.extensions.get::<ConnectInfo<SocketAddr>>();
         let address = address.map_or_else(String::new, |address| address.0.ip().to_string());
         let Some(access) = access else {
@@ -303,7 +303,7 @@ impl Caller {
         });
         // Dapr clients use their own header.
         let token = token.or_else(|| parts.headers.get("dapr-api-token")?.to_str().ok());
-        let Some(token) = token.and_then(|token| access.owner_of(token)) else {
+        let Some(token) = token.and_then(|token| access.find_token(token)) else {
             // Not a warning, because anyone can trigger it.
             tracing::info!(%address, "rejected a request without a valid token");
             let detail = match token {

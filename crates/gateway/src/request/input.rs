@@ -18,8 +18,8 @@ use utoipa::{IntoParams, ToSchema};
 use crate::problem::{Kind, Problem};
 
 /// The maximum body size, in bytes.
-pub(crate) const LONGEST_BODY: usize = 256 * 1024;
-const BODY: Duration = Duration::from_secs(30);
+pub(crate) const MAX_BODY_SIZE: usize = 256 * 1024;
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The key in the path. It is one percent-encoded segment: `jobs/42` is `jobs%2F42`.
 #[derive(IntoParams)]
@@ -82,13 +82,13 @@ pub(crate) enum JobOrder {
 }
 
 impl Parameters for Wanted {
-    const KNOWN: &str = "valid parameters are `prefix` and `text` (percent-encoded), `sort` (key \
+    const USAGE: &str = "valid parameters are `prefix` and `text` (percent-encoded), `sort` (key \
                          or health), and the numbers `skip` and `most`";
 }
 
 pub(crate) trait Parameters: DeserializeOwned {
     /// The error message for an invalid query, which lists the valid parameters.
-    const KNOWN: &str;
+    const USAGE: &str;
 }
 
 pub(crate) struct Params<T>(pub(crate) T);
@@ -98,13 +98,13 @@ impl<T: Parameters, S: Send + Sync> FromRequestParts<S> for Params<T> {
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         let query = Query::<T>::try_from_uri(&parts.uri);
-        query.map(|Query(query)| Self(query)).map_err(|_| Problem::new(Kind::Invalid, T::KNOWN))
+        query.map(|Query(query)| Self(query)).map_err(|_| Problem::new(Kind::Invalid, T::USAGE))
     }
 }
 
 /// Rejects a query string on routes that take none. Otherwise `acquire?ttl_ms=5` would silently use
 /// a different TTL.
-pub(crate) async fn refuse_query(request: Request, next: Next) -> Result<Response, Problem> {
+pub(crate) async fn reject_query(request: Request, next: Next) -> Result<Response, Problem> {
     if request.uri().query().is_none_or(str::is_empty) {
         return Ok(next.run(request).await);
     }
@@ -132,16 +132,16 @@ pub(crate) struct Lookup {
 }
 
 impl Lookup {
-    const PAGE: usize = 50;
-    const LONGEST_PAGE: usize = 200;
+    const DEFAULT_PAGE_SIZE: usize = 50;
+    const MAX_PAGE_SIZE: usize = 200;
 
     /// Returns the number of matching keys, and the requested page of them.
     pub(crate) fn page(&self, keys: &[&Key]) -> (usize, Vec<Key>) {
-        let found = self.found(keys);
-        (found.len(), self.shown(&found))
+        let found = self.matching(keys);
+        (found.len(), self.paginate(&found))
     }
 
-    pub(crate) fn found<'a>(&self, keys: &[&'a Key]) -> Vec<&'a Key> {
+    pub(crate) fn matching<'a>(&self, keys: &[&'a Key]) -> Vec<&'a Key> {
         let search = self.search.to_lowercase();
         let is_found = |key: &&&Key| {
             let key = key.as_str();
@@ -150,15 +150,15 @@ impl Lookup {
         keys.iter().filter(is_found).copied().collect()
     }
 
-    pub(crate) fn shown(&self, found: &[&Key]) -> Vec<Key> {
-        let most = self.most.unwrap_or(Self::PAGE).min(Self::LONGEST_PAGE);
+    pub(crate) fn paginate(&self, found: &[&Key]) -> Vec<Key> {
+        let most = self.most.unwrap_or(Self::DEFAULT_PAGE_SIZE).min(Self::MAX_PAGE_SIZE);
         // Cloned because rustc cannot yet prove that borrowed keys outlive the stream.
         found.iter().skip(self.skip).take(most).copied().cloned().collect()
     }
 }
 
 impl Parameters for Lookup {
-    const KNOWN: &str =
+    const USAGE: &str =
         "valid parameters are `prefix`, `search`, and the numbers `skip` and `most`";
 }
 
@@ -207,7 +207,7 @@ impl LinesWanted {
 }
 
 impl Parameters for LinesWanted {
-    const KNOWN: &str = "valid parameters are `prefix`, `search`, `text`, `sort` (key, waiters, \
+    const USAGE: &str = "valid parameters are `prefix`, `search`, `text`, `sort` (key, waiters, \
                          age or left), `waiting` and `reverse` (true or false), and the numbers \
                          `skip` and `most`";
 }
@@ -222,7 +222,7 @@ pub(crate) struct Extent {
 }
 
 impl Parameters for Extent {
-    const KNOWN: &str = "the only valid parameter is `most`, which must be a single number";
+    const USAGE: &str = "the only valid parameter is `most`, which must be a single number";
 }
 
 /// A JSON request body.
@@ -241,15 +241,16 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Input<T> {
             let detail = "send a JSON object with the header `Content-Type: application/json`";
             return Err(Problem::new(Kind::NotJson, detail));
         }
-        let body = tokio::time::timeout(BODY, Bytes::from_request(request, state)).await;
+        let body = tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, state)).await;
         let body = body.map_err(|_| {
-            let detail =
-                format!("the request body did not arrive within {BODY:?}. Send the request again");
+            let detail = format!(
+                "the request body did not arrive within {BODY_TIMEOUT:?}. Send the request again"
+            );
             Problem::new(Kind::Invalid, detail)
         })?;
         let body = body.map_err(|rejection| {
             if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE {
-                let detail = format!("the request body exceeds {LONGEST_BODY} bytes");
+                let detail = format!("the request body exceeds {MAX_BODY_SIZE} bytes");
                 return Problem::new(Kind::TooLarge, detail);
             }
             Problem::new(Kind::Invalid, "the request body was truncated. Send the request again")

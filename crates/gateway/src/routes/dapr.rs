@@ -14,14 +14,14 @@ use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
-use crate::holds::leases::DAPR;
+use crate::holds::leases::DAPR_NOTE;
 use crate::holds::log::HoldKind;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 
 /// With the drift margin, this fits in the maximum TTL of one day.
-const LONGEST: u32 = 77_759;
+const MAX_EXPIRY: u32 = 77_759;
 
 /// A lock request in Dapr's format.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -48,8 +48,8 @@ fn expiry<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     };
     // `to_string` omits a zero fraction.
     let seconds = number.and_then(|number| number.to_string().parse().ok());
-    seconds.filter(|seconds| (1..=LONGEST).contains(seconds)).ok_or_else(|| {
-        D::Error::custom(format!("`expiryInSeconds` must be a whole number from 1 to {LONGEST}"))
+    seconds.filter(|seconds| (1..=MAX_EXPIRY).contains(seconds)).ok_or_else(|| {
+        D::Error::custom(format!("`expiryInSeconds` must be a whole number from 1 to {MAX_EXPIRY}"))
     })
 }
 
@@ -76,18 +76,18 @@ pub(crate) async fn lock(
     Input(body): Input<TryLock>,
 ) -> Result<Json<Locked>, Problem> {
     let key = key(&store, &body.resource_id, &body.lock_owner)?;
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     // A Dapr client works for the full time that it requested, so add the drift margin, which is a
     // tenth of the TTL.
     let acts_for = Duration::from_secs(body.expiry_in_seconds.into());
     let ttl = acts_for * 10 / 9 + Duration::from_millis(1);
     let ttl = ttl.max(gateway.client.store().guarantees().min_ttl);
     let client = gateway.client_for(&caller, Some(millis(ttl)), Some(&body.lock_owner))?;
-    let lock = client.mutex(key)?.note(DAPR)?;
+    let lock = client.mutex(key)?.note(DAPR_NOTE)?;
     let claimed = gateway.try_claim(&client, &lock).await.map_err(|problem| {
         // The store's error would mention a TTL that the caller never specified.
-        let asked = body.expiry_in_seconds;
-        problem.if_invalid(&format!("`expiryInSeconds` of {asked} needs a TTL of {ttl:.1?}"))
+        let requested = body.expiry_in_seconds;
+        problem.if_invalid(&format!("`expiryInSeconds` of {requested} needs a TTL of {ttl:.1?}"))
     })?;
     let owner = Some(body.lock_owner.as_str());
     gateway.sessions.log.claimed(HoldKind::Dapr, &caller.name, owner, &claimed, None);
@@ -127,19 +127,19 @@ pub(crate) async fn unlock(
     Input(body): Input<Unlock>,
 ) -> Result<Json<Unlocked>, Problem> {
     let key = key(&store, &body.resource_id, &body.lock_owner)?;
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     let store = gateway.client.store();
     // A Dapr lock has one holder, but may have thousands of waiters.
-    let holders = gateway.ask(store.head(&key, 1)).await?.line.holders;
+    let holders = gateway.call_store(store.head(&key, 1)).await?.line.holders;
     let is_own = |holder: &&leasehold::Party| {
-        holder.owner.as_str() == body.lock_owner && holder.note.as_str() == DAPR
+        holder.owner.as_str() == body.lock_owner && holder.note.as_str() == DAPR_NOTE
     };
     let own = holders.iter().find(is_own).and_then(|holder| holder.claim);
     let status = match own {
         None if holders.is_empty() => 1,
         None => 2,
         Some(claim) => {
-            let ended = gateway.ask(store.revoke(&key, &claim)).await?;
+            let ended = gateway.call_store(store.revoke(&key, &claim)).await?;
             if ended {
                 gateway.client.note_end(&key, &claim, HoldState::Released);
                 gateway.sessions.log.released(HoldKind::Dapr, &caller.name, &key, &claim);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::cache::reading::AT_ONCE;
+use crate::cache::reading::MAX_CONCURRENT_READS;
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
 use crate::problem::{Kind, Problem};
@@ -94,10 +94,10 @@ pub(crate) async fn proclaim(
 ) -> Result<Json<Office>, Problem> {
     let grant = locks::hold(&caller, key.clone(), &body.token)?;
     let office = gateway.client.election(key.clone())?;
-    if !gateway.ask(office.proclaim(&grant, &body.note)).await? {
+    if !gateway.call_store(office.proclaim(&grant, &body.note)).await? {
         return Err(lost(&key));
     }
-    Ok(Json(Office::new(&key, gateway.ask(office.leader()).await?)))
+    Ok(Json(Office::new(&key, gateway.call_store(office.leader()).await?)))
 }
 
 /// Resign as the leader
@@ -116,7 +116,9 @@ pub(crate) async fn resign(
     Input(body): Input<Hold>,
 ) -> Result<Json<Ended>, Problem> {
     let grant = locks::hold(&caller, key.clone(), &body.token)?;
-    if let Err(error) = gateway.ask(gateway.client.election(key)?.announce(&grant, true)).await {
+    if let Err(error) =
+        gateway.call_store(gateway.client.election(key)?.announce(&grant, true)).await
+    {
         // Observers will still see a vacancy or the next leader.
         tracing::debug!(%error, "could not record the resignation");
     }
@@ -170,17 +172,19 @@ pub(crate) async fn list(
                       locks";
         return Err(Problem::new(Kind::Unsupported, detail));
     }
-    let (all, leaders) = (gateway.cache.offices(), gateway.cache.leaders());
-    let (all, leaders) = gateway.ask(Box::pin(async { futures::try_join!(all, leaders) })).await?;
+    let (all, leaders) = (gateway.cache.elections(), gateway.cache.leaders());
+    let (all, leaders) =
+        gateway.call_store(Box::pin(async { futures::try_join!(all, leaders) })).await?;
     let vacant = leaders.is_led.iter().filter(|(key, is_led)| !**is_led && !all.keys.contains(key));
     let vacant: Vec<_> = vacant.map(|(key, _)| key.clone()).collect();
-    let vacant = lookup.found(&caller.readable(&vacant)).iter().map(ToString::to_string).collect();
+    let vacant =
+        lookup.matching(&caller.readable(&vacant)).iter().map(ToString::to_string).collect();
     let (found, shown) = lookup.page(&caller.readable(&all.keys));
-    let looking = stream::iter(shown).map(async |key| {
+    let reads = stream::iter(shown).map(async |key| {
         let leader = gateway.client.election(key.clone())?.leader().await?;
         Ok(Office::new(&key, leader))
     });
-    let offices = gateway.ask(looking.buffered(AT_ONCE).try_collect()).await?;
+    let offices = gateway.call_store(reads.buffered(MAX_CONCURRENT_READS).try_collect()).await?;
     let is_complete = all.are_complete && leaders.are_complete && leaders.gaps.is_empty();
     Ok(Json(OfficePage { found, offices, vacant, is_complete }))
 }
@@ -196,8 +200,8 @@ pub(crate) async fn leader(
     caller: Caller,
     Name(key): Name,
 ) -> Result<Json<Office>, Problem> {
-    caller.must(Verb::Read, &key)?;
-    let leader = gateway.ask(gateway.client.election(key.clone())?.leader()).await?;
+    caller.require(Verb::Read, &key)?;
+    let leader = gateway.call_store(gateway.client.election(key.clone())?.leader()).await?;
     Ok(Json(Office::new(&key, leader)))
 }
 
@@ -217,6 +221,6 @@ pub(crate) async fn observe(
     caller: Caller,
     Name(key): Name,
 ) -> Result<Response, Problem> {
-    caller.must(Verb::Read, &key)?;
+    caller.require(Verb::Read, &key)?;
     events::stream(&gateway, &caller, Watch::office(&gateway.client, key)?)
 }

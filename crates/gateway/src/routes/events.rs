@@ -18,7 +18,7 @@ use crate::request::input::Name;
 /// Stops nginx from buffering events until the stream closes.
 const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
 /// Streams are limited in time, because their access token may have been revoked.
-const LONGEST: Duration = Duration::from_mins(10);
+const MAX_STREAM_DURATION: Duration = Duration::from_mins(10);
 
 /// Streams events until the client disconnects, the gateway shuts down or the stream times out. A
 /// stream counts as a waiting request.
@@ -27,21 +27,21 @@ pub(crate) fn stream(
     caller: &Caller,
     watch: Watch,
 ) -> Result<Response, Problem> {
-    let seat = gateway.admission.join(&caller.name)?;
+    let slot = gateway.admission.reserve(&caller.name)?;
     let closing = gateway.closing.clone();
     let over = Box::pin(async move {
         tokio::select! {
             () = closing.cancelled() => {}
-            () = tokio::time::sleep(LONGEST) => {}
+            () = tokio::time::sleep(MAX_STREAM_DURATION) => {}
         }
     });
     let subject =
         format!("{}/{}", if watch.is_office() { "elections" } else { "locks" }, watch.key);
-    let told = gateway.feeds.follow(subject, watch).map(move |text| {
-        let _seat = &seat;
+    let messages = gateway.feeds.subscribe(subject, watch).map(move |text| {
+        let _slot = &slot;
         Ok::<_, Infallible>(sse::Event::default().data(&*text))
     });
-    let events = Sse::new(told.take_until(over)).keep_alive(KeepAlive::default());
+    let events = Sse::new(messages.take_until(over)).keep_alive(KeepAlive::default());
     Ok(([UNBUFFERED], events).into_response())
 }
 
@@ -61,6 +61,6 @@ pub(crate) async fn watch(
     caller: Caller,
     Name(key): Name,
 ) -> Result<Response, Problem> {
-    caller.must(Verb::Read, &key)?;
+    caller.require(Verb::Read, &key)?;
     stream(&gateway, &caller, Watch::line(&gateway.client, key))
 }

@@ -42,9 +42,9 @@ pub(crate) async fn freeze(
     Name(key): Name,
     Input(body): Input<FreezeRequest>,
 ) -> Result<Json<Frozen>, Problem> {
-    caller.must(Verb::Break, &key)?;
+    caller.require(Verb::Break, &key)?;
     let freezing = body.freeze(&gateway.client, key.clone(), &caller.name);
-    let frozen = gateway.ask(Box::pin(freezing)).await?;
+    let frozen = gateway.call_store(Box::pin(freezing)).await?;
     tracing::warn!(caller = %shown(&caller.name), ?key, reason = ?body.reason, "froze a key");
     Ok(Json(frozen))
 }
@@ -64,8 +64,9 @@ pub(crate) async fn unfreeze(
     Name(key): Name,
     Input(UnfreezeRequest {}): Input<UnfreezeRequest>,
 ) -> Result<Json<Unfrozen>, Problem> {
-    caller.must(Verb::Break, &key)?;
-    let was_frozen = gateway.ask(gateway.client.unfreeze_as(key.clone(), &caller.name)).await?;
+    caller.require(Verb::Break, &key)?;
+    let was_frozen =
+        gateway.call_store(gateway.client.unfreeze_as(key.clone(), &caller.name)).await?;
     if was_frozen {
         tracing::warn!(caller = %shown(&caller.name), ?key, "lifted a freeze");
     }

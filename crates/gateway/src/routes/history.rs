@@ -17,7 +17,7 @@ use crate::request::access::{Caller, Verb};
 use crate::request::input::{Name, Parameters, Params};
 
 impl Parameters for HistoryRequest {
-    const KNOWN: &str = "valid parameters are `at_unix_ms`, `since_unix_ms` and `until_unix_ms`, \
+    const USAGE: &str = "valid parameters are `at_unix_ms`, `since_unix_ms` and `until_unix_ms`, \
                          as Unix time in milliseconds";
 }
 
@@ -37,8 +37,8 @@ pub(crate) async fn show(
     Name(key): Name,
     Params(request): Params<HistoryRequest>,
 ) -> Result<Json<History>, Problem> {
-    caller.must(Verb::Read, &key)?;
-    Ok(Json(request.part_of(gateway.ask(gateway.client.history(key)).await?)))
+    caller.require(Verb::Read, &key)?;
+    Ok(Json(request.part_of(gateway.call_store(gateway.client.history(key)).await?)))
 }
 
 /// The incidents to show.
@@ -53,7 +53,7 @@ pub(crate) struct Recent {
 }
 
 impl Parameters for Recent {
-    const KNOWN: &str = "valid parameters are `since_unix_ms` (Unix time in milliseconds) and \
+    const USAGE: &str = "valid parameters are `since_unix_ms` (Unix time in milliseconds) and \
                          `last_ms` (milliseconds before now)";
 }
 
@@ -73,9 +73,9 @@ pub(crate) async fn incidents(
     caller: Caller,
     Params(Recent { since_unix_ms: since, last_ms: last }): Params<Recent>,
 ) -> Result<Json<Incidents>, Problem> {
-    caller.must_somewhere(Verb::Read)?;
+    caller.require_on_any_key(Verb::Read)?;
     let (reported, jobs) = tokio::join!(
-        gateway.ask(gateway.client.reported_incidents()),
+        gateway.call_store(gateway.client.reported_incidents()),
         tokio::time::timeout(ANSWER, gateway.cache.jobs_of("", false)),
     );
     // The reported incidents are useful without the jobs, whose absence is reported as a gap.

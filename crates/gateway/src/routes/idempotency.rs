@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
-use crate::holds::sessions::Unanswered;
+use crate::holds::sessions::UndeliveredGrant;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, Name};
@@ -66,19 +66,19 @@ pub(crate) async fn begin(
     Input(body): Input<BeginOnce>,
 ) -> Result<Json<BegunOnce>, Problem> {
     let began = clock::now();
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     let BeginOnce { ttl_ms, wait_ms, owner, keep_ms, fingerprint } = body;
     let client = gateway.client_for(&caller, ttl_ms, owner.as_deref())?;
     let id = IdempotentRequest { keep_ms, fingerprint }.key(&client, key)?;
     let wait =
         Duration::from_millis(wait_ms.unwrap_or_default()).min(gateway.settings.longest_wait);
-    let _seat = (!wait.is_zero()).then(|| gateway.admission.join(&caller.name)).transpose()?;
+    let _slot = (!wait.is_zero()).then(|| gateway.admission.reserve(&caller.name)).transpose()?;
     let _room = gateway.sessions.admit().await?;
     let lock = id.detached_lock();
     let holder = Mutex::new(None);
     let claim = || async {
         let claimed = client.try_claim(&lock).await?;
-        gateway.sessions.remember(&claimed, true);
+        gateway.sessions.track(&claimed, true);
         gateway.sessions.log.claimed(
             HoldKind::Lock,
             &caller.name,
@@ -88,7 +88,7 @@ pub(crate) async fn begin(
         );
         Ok(match claimed {
             Claimed::Held(grant, deadline) => {
-                Attempt::Held((Unanswered::new(&gateway.sessions, &grant), grant, deadline))
+                Attempt::Held((UndeliveredGrant::new(&gateway.sessions, &grant), grant, deadline))
             }
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 *holder.lock() = locks::holder_ahead(&caller, lock.key(), &ahead);
@@ -96,14 +96,14 @@ pub(crate) async fn begin(
             }
         })
     };
-    let needless = |(unanswered, grant, _)| {
+    let needless = |(undelivered, grant, _)| {
         let gateway = &gateway;
         async move {
             release(gateway, &grant).await;
-            drop(unanswered);
+            drop(undelivered);
         }
     };
-    let attempt = || gateway.ask(Box::pin(id.try_by(claim(), needless)));
+    let attempt = || gateway.call_store(Box::pin(id.try_by(claim(), needless)));
     let delivery = tokio::select! {
         biased;
         delivery = id.repeat_measured(Some(wait), attempt) => delivery,
@@ -117,9 +117,9 @@ pub(crate) async fn begin(
     });
     Ok(Json(match delivery? {
         Delivery::Done(result) => BegunOnce { turn: None, result },
-        Delivery::First((unanswered, grant, deadline)) => {
+        Delivery::First((undelivered, grant, deadline)) => {
             let turn = locks::granted(&grant, deadline, began)?;
-            unanswered.answered();
+            undelivered.mark_delivered();
             BegunOnce { turn: Some(turn), result: None }
         }
     }))
@@ -164,10 +164,10 @@ pub(crate) async fn finish(
     Input(body): Input<FinishOnce>,
 ) -> Result<Json<Ended>, Problem> {
     let FinishOnce { token, fence, result, keep_ms, fingerprint } = body;
-    let grant = gateway.sessions.as_granted(locks::hold(&caller, key.clone(), &token)?);
+    let grant = gateway.sessions.restore_note(locks::hold(&caller, key.clone(), &token)?);
     let id = IdempotentRequest { keep_ms, fingerprint }.key(&gateway.client, key.clone())?;
     let finishing = id.finish_detached(&grant, Fence::new(fence), result.as_deref());
-    let is_stored = gateway.ask(finishing).await?;
+    let is_stored = gateway.call_store(finishing).await?;
     if !gateway.client.store().guarantees().seals {
         release(&gateway, &grant).await;
     }
@@ -180,7 +180,7 @@ pub(crate) async fn finish(
 }
 
 async fn release(gateway: &Gateway, grant: &Grant) {
-    if let Err(error) = gateway.ask(gateway.client.release(grant)).await {
+    if let Err(error) = gateway.call_store(gateway.client.release(grant)).await {
         tracing::debug!(%error, "could not release an idempotency key's lock, which will expire \
                                  after its TTL");
     }

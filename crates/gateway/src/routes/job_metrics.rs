@@ -9,9 +9,9 @@ use leasehold::{JobHealth, JobStatus, Property, RunState};
 use crate::gateway::Gateway;
 use crate::request::access::{Caller, Verb};
 
-const MOST_JOBS: usize = 500;
+const MAX_JOBS: usize = 500;
 /// Prometheus's default scrape timeout is ten seconds.
-const PATIENCE: Duration = Duration::from_secs(4);
+const READ_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// A gauge's name, help string and value.
 type JobGauge = (&'static str, &'static str, fn(&JobStatus) -> Option<f64>);
@@ -53,8 +53,9 @@ pub(crate) async fn read(gateway: &Gateway, caller: &Caller) -> String {
     }
     // Also check the store, because the cached jobs may predate an outage.
     let cache = &gateway.cache;
-    let reading = futures::future::try_join(cache.jobs(), cache.is_there());
-    let jobs = tokio::time::timeout(PATIENCE, Box::pin(reading)).await.ok().and_then(Result::ok);
+    let reading = futures::future::try_join(cache.jobs(), cache.check_reachable());
+    let jobs =
+        tokio::time::timeout(READ_TIMEOUT, Box::pin(reading)).await.ok().and_then(Result::ok);
     let mut text = String::new();
     let one = |value: f64| [(String::new(), value)];
     let is_read = u8::from(jobs.is_some()).into();
@@ -80,7 +81,7 @@ fn render(jobs: &[JobStatus], may_read: impl Fn(&JobStatus) -> bool) -> String {
     gauge(&mut text, "jobs", "The number of jobs that the token may read, by health", counts);
     // Unhealthy jobs go first, so that the limit hides no alert. Versioned jobs go last.
     shown.sort_by_cached_key(|job| (job.health(), job.last.period_begins.is_none()));
-    let cut = shown.split_off(readable.min(MOST_JOBS));
+    let cut = shown.split_off(readable.min(MAX_JOBS));
     let help = "Jobs omitted because the token may not read them, or because there are too many";
     gauge(&mut text, "jobs_left_out", help, [(String::new(), number(jobs.len() - shown.len()))]);
     let hidden = jobs.len() - readable + cut.iter().filter(|job| job.health().is_alarm()).count();
@@ -120,14 +121,14 @@ mod tests {
             turn.end(ok, None).await.unwrap();
         }
         let mut jobs = client.job_statuses("").await.unwrap();
-        jobs.splice(..1, vec![jobs[0].clone(); MOST_JOBS + 9]);
+        jobs.splice(..1, vec![jobs[0].clone(); MAX_JOBS + 9]);
         let text = render(&jobs, |_| true);
         assert!(text.contains(r#"leasehold_job_last_result{key="z\"\\\n"} 0"#), "{text}");
-        assert_eq!(text.matches("leasehold_job_overdue{").count(), MOST_JOBS);
+        assert_eq!(text.matches("leasehold_job_overdue{").count(), MAX_JOBS);
         assert!(text.contains("leasehold_jobs_left_out 10\n"), "{text}");
         assert!(text.contains("leasehold_jobs_unwatched 0\n"), "{text}");
         assert!(text.contains("leasehold_jobs{health=\"fine\"} 509\n"), "{text}");
-        let failed = vec![jobs[MOST_JOBS + 9].clone(); MOST_JOBS + 2];
+        let failed = vec![jobs[MAX_JOBS + 9].clone(); MAX_JOBS + 2];
         assert!(render(&failed, |_| true).contains("leasehold_jobs_unwatched 2\n"));
         assert!(!render(&jobs, |job| job.key.as_str() == "a").contains("key=\"z"));
     }

@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
-use crate::holds::sessions::Unanswered;
+use crate::holds::sessions::UndeliveredGrant;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, JobOrder, Name, Params, Wanted};
@@ -49,7 +49,7 @@ pub(crate) async fn list(
     Params(Wanted { prefix, text, sort, skip, most }): Params<Wanted>,
 ) -> Result<Json<Jobs>, Problem> {
     // Dashboards poll with this sort order, so it uses the cache.
-    let all = gateway.ask(gateway.cache.jobs_of(&prefix, sort == JobOrder::Health)).await?;
+    let all = gateway.call_store(gateway.cache.jobs_of(&prefix, sort == JobOrder::Health)).await?;
     let text = text.to_lowercase();
     let is_wanted = |job: &&JobStatus| {
         let version = if job.last.period_begins.is_some() { "" } else { job.last.period.as_str() };
@@ -88,17 +88,17 @@ pub(crate) async fn begin(
     Input(body): Input<JobRequest>,
 ) -> Result<Json<JobAnswer>, Problem> {
     let since = clock::now();
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     let client = gateway.client_for(&caller, body.ttl_ms, body.owner.as_deref())?;
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
     let not_due = async |begin| {
-        let times = gateway.ask(job.times()).await.ok().flatten();
+        let times = gateway.call_store(job.times()).await.ok().flatten();
         Json(JobAnswer::not_now(&job, begin, times))
     };
     // The request may have to wait for the job to become due.
-    let _seat = gateway.admission.join(&caller.name)?;
+    let _slot = gateway.admission.reserve(&caller.name)?;
     loop {
-        if let Some(settled) = look(&gateway, &job).await? {
+        if let Some(settled) = wait_until_due(&gateway, &job).await? {
             return Ok(not_due(settled).await);
         }
         let claimed = gateway.try_claim(&client, job.lock()).await?;
@@ -115,20 +115,20 @@ pub(crate) async fn begin(
                 return Ok(Json(JobAnswer { outcome, holder, ..answer }));
             }
         };
-        let mut unanswered = Unanswered::new(&gateway.sessions, &grant);
-        unanswered.has_run = true;
-        let begun = gateway.ask(job.begin_detached(&grant)).await?;
-        unanswered.has_run = begun.is_none();
+        let mut undelivered = UndeliveredGrant::new(&gateway.sessions, &grant);
+        undelivered.has_run = true;
+        let begun = gateway.call_store(job.begin_detached(&grant)).await?;
+        undelivered.has_run = begun.is_none();
         match begun {
             None => {
                 let turn = locks::granted(&grant, deadline, since)?;
-                unanswered.answered();
+                undelivered.mark_delivered();
                 return Ok(Json(JobAnswer::turn(turn)));
             }
             // Another client has run the job since the check, but it will soon be due again.
             Some(Begin::TooSoon(_)) => {}
             Some(settled) => {
-                drop(unanswered);
+                drop(undelivered);
                 return Ok(not_due(settled).await);
             }
         }
@@ -136,11 +136,11 @@ pub(crate) async fn begin(
 }
 
 /// Returns `None` once the job may be due, or else the reason why it is not.
-async fn look(gateway: &Gateway, job: &leasehold::Job) -> Result<Option<Begin>, Problem> {
+async fn wait_until_due(gateway: &Gateway, job: &leasehold::Job) -> Result<Option<Begin>, Problem> {
     let longest = gateway.settings.longest_wait;
-    let looking = tokio::time::timeout(longest, job.look());
-    let looked = tokio::select! {
-        looked = looking => looked.map_err(|_| {
+    let waiting = tokio::time::timeout(longest, job.look());
+    let result = tokio::select! {
+        result = waiting => result.map_err(|_| {
             let detail = format!(
                 "the job did not become due within {longest:?}, or the store did not respond. \
                  Send the request again"
@@ -152,8 +152,8 @@ async fn look(gateway: &Gateway, job: &leasehold::Job) -> Result<Option<Begin>, 
             return Err(Problem::new(Kind::Closing, detail));
         }
     };
-    gateway.trouble.note(&looked);
-    Ok(looked?)
+    gateway.outage_log.record(&result);
+    Ok(result?)
 }
 
 /// The end of a run.
@@ -216,14 +216,14 @@ pub(crate) async fn end(
         ((body.code, body.signal), body.failure_reason.as_deref().unwrap_or_default());
     let ending =
         leasehold::Job::report_detached_with_reason(&lock, &grant, fence, work, exit, reason);
-    let Some(state) = gateway.ask(ending).await? else {
+    let Some(state) = gateway.call_store(ending).await? else {
         let detail = format!(
             "the run of {key:?} has ended, or `fence` does not match its `turn`. Stop the work, \
              because another client may be running it"
         );
         return Err(Problem::new(Kind::Lost, detail));
     };
-    match gateway.ask(gateway.client.release(&grant)).await {
+    match gateway.call_store(gateway.client.release(&grant)).await {
         Ok(leasehold::Released::Held) => {
             gateway.sessions.log.released(HoldKind::Job, &caller.name, &key, grant.claim_id());
         }

@@ -15,13 +15,13 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::cache::limiters::{PermitCounts, RateName};
-use crate::cache::reading::{AT_ONCE, known};
+use crate::cache::reading::{MAX_CONCURRENT_READS, collect_successful};
 use crate::gateway::Gateway;
 use crate::problem::{Kind, Problem, seconds};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, Name};
 
-const MOST_LISTED: usize = 200;
+const MAX_LISTED: usize = 200;
 
 /// Take permits from a rate limit
 ///
@@ -53,9 +53,9 @@ pub(crate) async fn take(
     Name(key): Name,
     Input(body): Input<RateRequest>,
 ) -> Result<Response, Problem> {
-    caller.must(Verb::Limit, &key)?;
+    caller.require(Verb::Limit, &key)?;
     if let Some(access) = &gateway.settings.access {
-        caller.must_spare_others(access, &key)?;
+        caller.check_rate_limit_scope(access, &key)?;
     }
     let limiter = body.limiter(&gateway.client, key.as_str(), Away::Closed)?;
     gateway.limiters.lock().keep(&limiter);
@@ -99,7 +99,7 @@ async fn wait(
     request: &RateRequest,
     wait_ms: u64,
 ) -> Result<leasehold::Decision, Problem> {
-    let _seat = gateway.admission.join(&caller.name)?;
+    let _slot = gateway.admission.reserve(&caller.name)?;
     let total = Duration::from_millis(request.total_wait_ms.unwrap_or_default().max(wait_ms));
     let longest = Duration::from_millis(wait_ms).min(gateway.settings.longest_wait);
     let (own, permits) = (limiter.clone(), request.permits());
@@ -118,20 +118,20 @@ async fn wait(
         }
         limiter.peek().await
     };
-    let mut refusal = tokio::select! {
+    let mut denial = tokio::select! {
         biased;
         decision = &mut waiting => return Ok(decision?),
         seen = interrupted => seen?,
     };
     // The available permits are reserved for waiters.
-    (refusal.allowed, refusal.remaining) = (false, 0);
+    (denial.allowed, denial.remaining) = (false, 0);
     if total > longest {
         gateway.rate_waits.park(name, waiting);
-        refusal.retry_after = Duration::ZERO;
+        denial.retry_after = Duration::ZERO;
     } else {
-        refusal.retry_after = refusal.retry_after.max(Duration::from_millis(1));
+        denial.retry_after = denial.retry_after.max(Duration::from_millis(1));
     }
-    Ok(refusal)
+    Ok(denial)
 }
 
 /// A list of rate limits.
@@ -188,8 +188,8 @@ pub(crate) async fn list(
         Ok((limiter.burst(quota.burst())?, counts))
     };
     let shown: leasehold::Result<Vec<_>> =
-        counted.into_iter().take(MOST_LISTED).map(limiter).collect();
-    let looking = stream::iter(shown?).map(async |(limiter, counts): (Limiter, PermitCounts)| {
+        counted.into_iter().take(MAX_LISTED).map(limiter).collect();
+    let reads = stream::iter(shown?).map(async |(limiter, counts): (Limiter, PermitCounts)| {
         let left = limiter.peek().await?;
         Ok::<_, Error>(UsedRate {
             key: limiter.key().to_string(),
@@ -200,6 +200,7 @@ pub(crate) async fn list(
             refused: counts.refused,
         })
     });
-    let rates = gateway.ask(known(looking.buffered(AT_ONCE))).await?;
+    let rates =
+        gateway.call_store(collect_successful(reads.buffered(MAX_CONCURRENT_READS))).await?;
     Ok(Json(Rates { found, rates }))
 }

@@ -13,7 +13,7 @@ use leasehold_operations::record_of;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::cache::reading::{AT_ONCE, known};
+use crate::cache::reading::{MAX_CONCURRENT_READS, collect_successful};
 use crate::gateway::Gateway;
 use crate::holds::leases;
 use crate::problem::Problem;
@@ -21,7 +21,7 @@ use crate::request::access::{Caller, Verb};
 use crate::request::input::{LinesWanted, Params};
 use crate::routes::selection::{Selection, select};
 
-const MOST_GROUPS: usize = 20;
+const MAX_GROUPS: usize = 20;
 
 /// A page of keys with their queues.
 #[derive(Debug, Serialize, ToSchema)]
@@ -64,7 +64,7 @@ fn groups(keys: &[&Key], prefix: &str) -> Vec<KeyGroup> {
     let mut groups: Vec<_> =
         groups.map(|(prefix, keys)| KeyGroup { prefix: prefix.to_owned(), keys }).collect();
     groups.sort_by_key(|group| Reverse(group.keys));
-    groups.truncate(MOST_GROUPS);
+    groups.truncate(MAX_GROUPS);
     groups
 }
 
@@ -99,18 +99,20 @@ pub(crate) async fn lines(
     caller: Caller,
     Params(wanted): Params<LinesWanted>,
 ) -> Result<Json<Page>, Problem> {
-    let all = gateway.ask(gateway.cache.keys("")).await?;
+    let all = gateway.call_store(gateway.cache.keys("")).await?;
     let readable = caller.readable(&all.keys);
     let lookup = wanted.lookup();
     let contention = gateway.cache.contention().await.unwrap_or_default();
-    let Selection { keys: found, is_complete, age } =
-        gateway.ask(select(&gateway, lookup.found(&readable), &wanted, &contention)).await?;
-    let (shown, groups) = (lookup.shown(&found), groups(&found, &lookup.prefix));
+    let Selection { keys: found, is_complete, age } = gateway
+        .call_store(select(&gateway, lookup.matching(&readable), &wanted, &contention))
+        .await?;
+    let (shown, groups) = (lookup.paginate(&found), groups(&found, &lookup.prefix));
     let (keys, found) = (readable.len(), found.len());
     let wanted_lines = shown.len();
-    let reading =
-        stream::iter(shown).map(|key| summary(&gateway, key, &contention)).buffered(AT_ONCE);
-    let lines = gateway.ask(known(reading)).await?;
+    let reading = stream::iter(shown)
+        .map(|key| summary(&gateway, key, &contention))
+        .buffered(MAX_CONCURRENT_READS);
+    let lines = gateway.call_store(collect_successful(reading)).await?;
     let is_complete = is_complete && lines.len() == wanted_lines;
     Ok(Json(Page { keys, found, groups, lines, is_complete, age_ms: age.map(millis) }))
 }
@@ -131,7 +133,7 @@ async fn summary(
         holders: line.holders.len() + more_holders,
         waiters,
         callers: waiters + contention.queued(&key).unwrap_or(0),
-        holder: line.holders.first().map(|it| leases::shown(it, gateway.sessions.lease_of(it))),
+        holder: line.holders.first().map(|it| leases::to_json(it, gateway.sessions.lease_of(it))),
     })
 }
 
@@ -160,8 +162,8 @@ pub(crate) async fn health(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
 ) -> Result<Json<Health>, Problem> {
-    caller.must_everywhere(Verb::Read)?;
-    let examined = gateway.ask(gateway.cache.health()).await?;
+    caller.require_on_all_keys(Verb::Read)?;
+    let examined = gateway.call_store(gateway.cache.health()).await?;
     let (began, found) = &*examined;
     Ok(Json(Health {
         store: gateway.client.store().to_string(),

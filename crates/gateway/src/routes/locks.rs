@@ -16,17 +16,17 @@ use tokio_util::sync::CancellationToken;
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
-use crate::holds::leases::DAPR;
+use crate::holds::leases::DAPR_NOTE;
 use crate::holds::log::HoldKind;
-use crate::holds::sessions::Unanswered;
+use crate::holds::sessions::UndeliveredGrant;
+use crate::outage::timeout_error;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 use crate::routes::nesting::Nesting;
-use crate::trouble::late;
 
 /// Extra time for a queued claim to return after its wait is over.
-const AFTERWARDS: Duration = Duration::from_secs(1);
+const WAIT_TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
 
 /// A request that is still waiting.
 #[derive(Debug, Serialize, ToSchema)]
@@ -110,7 +110,7 @@ pub(crate) async fn take(
     kind: HoldKind,
 ) -> Result<Response, Problem> {
     let began = clock::now();
-    caller.must(Verb::Acquire, key)?;
+    caller.require(Verb::Acquire, key)?;
     let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
     let (place, ttl_ms) = place_and_ttl(key, request.place.as_deref(), request.ttl_ms)?;
     let is_new = place.is_none();
@@ -125,16 +125,16 @@ pub(crate) async fn take(
     gateway.sessions.log.claimed(kind, &caller.name, owner, &claimed, note);
     if let (Some(office), Claimed::Held(grant, _)) = (&office, &claimed) {
         // A caller with a queue position already has the token, and will retry.
-        let unanswered = is_new.then(|| Unanswered::new(&gateway.sessions, grant));
+        let undelivered = is_new.then(|| UndeliveredGrant::new(&gateway.sessions, grant));
         // Boxed to keep the futures of lock waiters small.
-        if !gateway.ask(Box::pin(office.announce(grant, false))).await? {
+        if !gateway.call_store(Box::pin(office.announce(grant, false))).await? {
             return Err(lost(key));
         }
-        if let Some(unanswered) = unanswered {
-            unanswered.answered();
+        if let Some(undelivered) = undelivered {
+            undelivered.mark_delivered();
         }
     }
-    answer(gateway, caller, key, claimed, began, &nesting)
+    respond(gateway, caller, key, claimed, began, &nesting)
 }
 
 async fn claim(
@@ -150,7 +150,7 @@ async fn claim(
     if longest.min(gateway.settings.longest_wait).is_zero() && place.is_none() {
         return Box::pin(gateway.try_claim(client, lock)).await;
     }
-    let _seat = gateway.admission.join(&caller.name)?;
+    let _slot = gateway.admission.reserve(&caller.name)?;
     wait(gateway, caller, client, lock, place, (longest, &gateway.closing), nesting).await
 }
 
@@ -165,9 +165,9 @@ pub(crate) async fn wait(
 ) -> Result<Claimed, Problem> {
     let wait = wait.min(gateway.settings.longest_wait);
     let is_new = place.is_none();
-    let place = place.map(|place| gateway.sessions.go_on(place));
+    let place = place.map(|place| gateway.sessions.track_resumed(place));
     // Boxed, because every async function that takes a future stores its own copy.
-    let patience = Box::pin(async {
+    let wait_over = Box::pin(async {
         if wait.is_zero() {
             return; // Even a zero timer would add a delay.
         }
@@ -177,14 +177,14 @@ pub(crate) async fn wait(
         }
     });
     // A queued claim returns on time by itself. This timeout covers an unresponsive store.
-    let limit = ANSWER.max(wait + AFTERWARDS);
-    let mut gave_way = None;
+    let limit = ANSWER.max(wait + WAIT_TIMEOUT_MARGIN);
+    let mut deadlock_error = None;
     let claiming = Box::pin(async {
         let claimed =
-            tokio::time::timeout(limit, nesting.claim(client, lock, place, patience)).await;
-        let claimed = claimed.unwrap_or_else(|_| Err(late()));
-        gave_way = nesting.gave_way(caller, &claimed);
-        gateway.trouble.note(&claimed);
+            tokio::time::timeout(limit, nesting.claim(client, lock, place, wait_over)).await;
+        let claimed = claimed.unwrap_or_else(|_| Err(timeout_error()));
+        deadlock_error = nesting.deadlock_error(caller, &claimed);
+        gateway.outage_log.record(&claimed);
         claimed
     });
     let claimed = if is_new {
@@ -192,12 +192,12 @@ pub(crate) async fn wait(
     } else {
         // Skip the capacity check, so that a full gateway never costs a caller its position.
         let claimed = claiming.await.map_err(Problem::from);
-        claimed.inspect(|claimed| gateway.sessions.remember(claimed, false))
+        claimed.inspect(|claimed| gateway.sessions.track(claimed, false))
     };
-    gave_way.map_or(claimed, Err)
+    deadlock_error.map_or(claimed, Err)
 }
 
-fn answer(
+fn respond(
     gateway: &Gateway,
     caller: &Caller,
     key: &Key,
@@ -234,7 +234,7 @@ fn answer(
 /// name is hidden from callers that may not read the key.
 pub(crate) fn holder_ahead(caller: &Caller, key: &Key, ahead: &Ahead) -> Option<Party> {
     let mut holder = ahead.holder.clone()?;
-    if holder.note.as_str() == DAPR && !caller.can(Verb::Read, key.as_str()) {
+    if holder.note.as_str() == DAPR_NOTE && !caller.can(Verb::Read, key.as_str()) {
         holder.owner = Note::default();
     }
     Some(Party::shown(&holder))
@@ -247,7 +247,7 @@ pub(crate) fn granted(grant: &Grant, deadline: Moment, began: Moment) -> Result<
     if left_ms == 0 {
         // Leave the claim to expire instead of releasing it. The caller may have retried at another
         // gateway and been granted the lock there.
-        return Err(late().into());
+        return Err(timeout_error().into());
     }
     let (key, fence) = (grant.key().to_string(), grant.fence().map_or(0, Fence::get));
     Ok(Granted { key, fence, token: grant.token(), left_ms, waited_ms })
@@ -348,10 +348,10 @@ pub(crate) async fn renew_many(
 ) -> Json<RenewedHolds> {
     // Some holds may be on an unreachable server. The caller needs the other results before its
     // next renewal, after a third of the TTL.
-    let patience = |grant: &Grant| grant.ttl() / 3;
+    let timeout_for = |grant: &Grant| grant.ttl() / 3;
     let renewing = body.holds.into_iter().map(async |KeyedHold { key, token }| {
         let outcome = match input::key(&key) {
-            Ok(key) => renewed(&gateway, &caller, key, &token, patience).await,
+            Ok(key) => renewed(&gateway, &caller, key, &token, timeout_for).await,
             Err(problem) => return Renewed::Not { key: leasehold::input::shown(key), problem },
         };
         outcome.map_or_else(|problem| Renewed::Not { key, problem }, Renewed::Held)
@@ -364,20 +364,20 @@ async fn renewed(
     caller: &Caller,
     key: Key,
     token: &str,
-    patience: fn(&Grant) -> Duration,
+    timeout_for: fn(&Grant) -> Duration,
 ) -> Result<Renewal, Problem> {
     let grant = hold(caller, key, token)?;
-    let renewing = tokio::time::timeout(patience(&grant), gateway.client.renew(&grant));
-    let renewing = async { renewing.await.unwrap_or_else(|_| Err(late())) };
-    let renewed = gateway.ask(renewing).await?;
+    let renewing = tokio::time::timeout(timeout_for(&grant), gateway.client.renew(&grant));
+    let renewing = async { renewing.await.unwrap_or_else(|_| Err(timeout_error())) };
+    let renewed = gateway.call_store(renewing).await?;
     let Some(deadline) = renewed else {
-        gateway.sessions.refused(&grant);
+        gateway.sessions.renewal_rejected(&grant);
         return Err(lost(grant.key()));
     };
     gateway.sessions.renewed(&grant, deadline);
     let left_ms = millis(deadline.since(clock::now()));
     if left_ms == 0 {
-        return Err(late().into());
+        return Err(timeout_error().into());
     }
     Ok(Renewal { key: grant.key().to_string(), left_ms })
 }
@@ -402,7 +402,7 @@ pub(crate) async fn check(
 ) -> Result<Json<Standing>, Problem> {
     let grant = hold(&caller, key, &body.token)?;
     let found =
-        gateway.ask(gateway.client.check(&grant)).await?.ok_or_else(|| lost(grant.key()))?;
+        gateway.call_store(gateway.client.check(&grant)).await?.ok_or_else(|| lost(grant.key()))?;
     let (fence, left_ms) = (found.fence.map(Fence::get), found.left.map(millis));
     Ok(Json(Standing { key: grant.key().to_string(), fence, left_ms }))
 }
@@ -416,7 +416,7 @@ pub(crate) fn lost(key: &Key) -> Problem {
 }
 
 pub(crate) fn hold(caller: &Caller, key: Key, token: &str) -> Result<Grant, Problem> {
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     let grant = Grant::from_token(key, token)?;
     if grant.is_place() {
         let detail = "this token is a queue position, not a hold. Continue with `acquire`";
@@ -440,7 +440,7 @@ pub(crate) async fn release(
     Name(key): Name,
     Input(body): Input<Hold>,
 ) -> Result<Json<Ended>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
+    caller.require(Verb::Acquire, &key)?;
     end(&gateway, &caller, HoldKind::Lock, &Grant::from_token(key, &body.token)?).await
 }
 
@@ -450,12 +450,12 @@ pub(crate) async fn end(
     kind: HoldKind,
     grant: &Grant,
 ) -> Result<Json<Ended>, Problem> {
-    let asked = clock::now();
-    let ended = gateway.ask(leasehold_operations::release(&gateway.client, grant)).await?;
+    let queried_at = clock::now();
+    let ended = gateway.call_store(leasehold_operations::release(&gateway.client, grant)).await?;
     if ended.held {
         gateway.sessions.log.released(kind, &caller.name, grant.key(), grant.claim_id());
     } else {
-        gateway.sessions.gone(grant.claim_id(), asked);
+        gateway.sessions.mark_gone(grant.claim_id(), queried_at);
     }
     gateway.sessions.end(grant.claim_id());
     Ok(Json(ended))

@@ -19,7 +19,7 @@ use crate::request::access::Caller;
 use crate::routes::job_metrics;
 
 /// Without upkeep, the recorder's samples would grow without bound.
-const UPKEEP: Duration = Duration::from_secs(5);
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Serves the process's metrics to any authenticated caller, followed by those of the jobs that the
 /// caller may read.
@@ -48,13 +48,13 @@ pub(crate) async fn measure(request: Request, next: Next) -> Response {
     response
 }
 
-pub(crate) async fn keep(recorder: Option<&PrometheusHandle>) {
+pub(crate) async fn upkeep_loop(recorder: Option<&PrometheusHandle>) {
     let Some(recorder) = recorder else { return std::future::pending().await };
     let text = "How long the gateway took to respond";
     describe_histogram!("leasehold_http_seconds", Unit::Seconds, text);
     describe_gauge!("leasehold_tasks", "The number of async tasks in the gateway");
     loop {
-        tokio::time::sleep(UPKEEP).await;
+        tokio::time::sleep(UPKEEP_INTERVAL).await;
         recorder.run_upkeep();
     }
 }

@@ -8,12 +8,12 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input;
 
-const MOST: usize = 128;
+const MAX_OUTER_HOLDS: usize = 128;
 
 #[derive(Debug)]
 pub(crate) struct Nesting {
     holds: Vec<OuterHold>,
-    tells: bool,
+    stops_on_deadlock: bool,
     /// The keys in the deadlock, once detected.
     seen: watch::Sender<Option<Vec<Key>>>,
 }
@@ -21,9 +21,10 @@ pub(crate) struct Nesting {
 impl Nesting {
     pub(crate) fn new(caller: &Caller, request: &LockRequest) -> Result<Self, Problem> {
         let LockRequest { within, on_deadlock, .. } = request;
-        if within.len() > MOST {
-            let detail =
-                format!("`within` accepts at most {MOST} holds. Pass only the innermost ones");
+        if within.len() > MAX_OUTER_HOLDS {
+            let detail = format!(
+                "`within` accepts at most {MAX_OUTER_HOLDS} holds. Pass only the innermost ones"
+            );
             return Err(Problem::new(Kind::Invalid, detail));
         }
         let mut holds = Vec::new();
@@ -34,8 +35,8 @@ impl Nesting {
                 holds.push(OuterHold::new(key, Fence::new(*fence)));
             }
         }
-        let tells = *on_deadlock == Some(OnDeadlock::Tell);
-        Ok(Self { holds, tells, seen: watch::Sender::new(None) })
+        let stops_on_deadlock = *on_deadlock == Some(OnDeadlock::Tell);
+        Ok(Self { holds, stops_on_deadlock, seen: watch::Sender::new(None) })
     }
 
     pub(crate) async fn claim(
@@ -43,22 +44,22 @@ impl Nesting {
         client: &Client,
         lock: &Lock,
         place: Option<Grant>,
-        patience: impl Future<Output = ()>,
+        wait_over: impl Future<Output = ()>,
     ) -> leasehold::Result<Claimed> {
-        let (seen, mut news) = (self.seen.clone(), self.seen.subscribe());
+        let (seen, mut updates) = (self.seen.clone(), self.seen.subscribe());
         let lock = lock.clone().on_wait(move |wait| {
             if let Wait::Deadlock(why) = wait {
                 seen.send_replace(Some(why.links.iter().map(|link| link.key.clone()).collect()));
             }
         });
-        let patience = Box::pin(async {
+        let wait_over = Box::pin(async {
             tokio::select! {
-                () = patience => {}
-                _ = news.changed(), if self.tells => {}
+                () = wait_over => {}
+                _ = updates.changed(), if self.stops_on_deadlock => {}
             }
         });
         // Boxed, because every async function that takes these futures would double their size.
-        let claiming = Box::pin(client.claim(&lock, place, patience));
+        let claiming = Box::pin(client.claim(&lock, place, wait_over));
         leasehold::inside(self.holds.clone(), claiming).await
     }
 
@@ -72,7 +73,7 @@ impl Nesting {
 
     /// The error for a claim aborted by a deadlock. It replaces the library's error, which names
     /// every key and holder.
-    pub(crate) fn gave_way(
+    pub(crate) fn deadlock_error(
         &self,
         caller: &Caller,
         claimed: &leasehold::Result<Claimed>,

@@ -37,7 +37,7 @@ pub(crate) async fn list(
     caller: Caller,
     Params(lookup): Params<Lookup>,
 ) -> Result<Json<Keys>, Problem> {
-    let all = gateway.ask(gateway.cache.keys(&lookup.prefix)).await?;
+    let all = gateway.call_store(gateway.cache.keys(&lookup.prefix)).await?;
     let (found, shown) = lookup.page(&caller.readable(&all.keys));
     Ok(Json(Keys { found, keys: shown.iter().map(ToString::to_string).collect() }))
 }
@@ -56,11 +56,15 @@ pub(crate) async fn inspect(
     Name(key): Name,
     Params(Extent { most }): Params<Extent>,
 ) -> Result<Json<Inspection>, Problem> {
-    caller.must(Verb::Read, &key)?;
+    caller.require(Verb::Read, &key)?;
     let with_lease =
-        |holder: &leasehold::Party| leases::shown(holder, gateway.sessions.lease_of(holder));
+        |holder: &leasehold::Party| leases::to_json(holder, gateway.sessions.lease_of(holder));
     let most = most.unwrap_or(usize::MAX).max(1);
-    Ok(Json(gateway.ask(Inspection::read(gateway.client.store(), &key, most, with_lease)).await?))
+    Ok(Json(
+        gateway
+            .call_store(Inspection::read(gateway.client.store(), &key, most, with_lease))
+            .await?,
+    ))
 }
 
 /// Explain what is blocking a key
@@ -78,14 +82,15 @@ pub(crate) async fn why(
     caller: Caller,
     Name(key): Name,
 ) -> Result<Json<Why>, Problem> {
-    caller.must(Verb::Read, &key)?;
-    let others = gateway.ask(gateway.cache.lines()).await?;
+    caller.require(Verb::Read, &key)?;
+    let others = gateway.call_store(gateway.cache.wait_graph()).await?;
     let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
-    let mut why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
-    let line = gateway.ask(gateway.client.store().inspect(&key)).await?;
+    let mut why =
+        gateway.call_store(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
+    let line = gateway.call_store(gateway.client.store().inspect(&key)).await?;
     let callers = gateway.cache.contention().await.unwrap_or_default().callers(&key, &line);
-    why.greatest_sequence = gateway.ask(gateway.client.greatest_sequence(&key)).await?;
-    why.is_done = gateway.ask(gateway.client.is_done(&key)).await?;
+    why.greatest_sequence = gateway.call_store(gateway.client.greatest_sequence(&key)).await?;
+    why.is_done = gateway.call_store(gateway.client.is_done(&key)).await?;
     Ok(Json(Why::new(&why, Party::shown, Some(others.are_complete)).with_callers(&callers)))
 }
 
@@ -102,9 +107,9 @@ pub(crate) async fn advise(
     caller: Caller,
     Name(key): Name,
 ) -> Result<Json<Advice>, Problem> {
-    caller.must(Verb::Read, &key)?;
+    caller.require(Verb::Read, &key)?;
     let client = &gateway.client;
-    let seen = gateway.ask(client.experience(key.clone())).await?;
+    let seen = gateway.call_store(client.experience(key.clone())).await?;
     let present = seen.ttl.unwrap_or_else(|| client.timing().ttl());
     let promised = client.store().guarantees();
     let advised = seen.advice(promised.min_ttl, present);
@@ -139,13 +144,16 @@ pub(crate) async fn r#break(
     Name(key): Name,
     Input(body): Input<BreakRequest>,
 ) -> Result<Json<Broken>, Problem> {
-    caller.must(Verb::Break, &key)?;
+    caller.require(Verb::Break, &key)?;
     body.check()?;
     let store = gateway.client.store();
-    let line = gateway.ask(leasehold::inspect_after(store.as_ref(), &key, None)).await?;
+    let line = gateway.call_store(leasehold::inspect_after(store.as_ref(), &key, None)).await?;
     let mut holders = Vec::new();
     for holder in body.chosen(&key, &line)? {
-        if gateway.ask(gateway.client.revoke(&key, holder, &caller.name, &body.reason)).await? {
+        if gateway
+            .call_store(gateway.client.revoke(&key, holder, &caller.name, &body.reason))
+            .await?
+        {
             let (owner, reason) = (holder.owner.as_str(), body.reason.as_str());
             let fence = holder.fence.map(leasehold::Fence::get);
             tracing::warn!(

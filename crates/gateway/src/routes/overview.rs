@@ -17,20 +17,20 @@ use leasehold_json::{Callers, Deadlock, Finding, Job, Party, millis};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::cache::scan::{Scan, Sighting};
+use crate::cache::scan::{QueueSnapshot, Scan};
 use crate::gateway::Gateway;
 use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 
 /// A query that times out keeps running for the next caller.
-const PATIENCE: Duration = Duration::from_secs(6);
-const SHOWN: usize = 5;
-const HOLDERS: usize = 10;
-const FREEZES: usize = 20;
-const OLD: Duration = Duration::from_mins(5);
-const LONG_WAIT: Duration = Duration::from_mins(1);
-const LONG_LINE: usize = 10;
+const SECTION_TIMEOUT: Duration = Duration::from_secs(6);
+const MAX_PER_LIST: usize = 5;
+const MAX_HOLDERS: usize = 10;
+const MAX_FREEZES: usize = 20;
+const MAX_DATA_AGE: Duration = Duration::from_mins(5);
+const LONG_WAIT_THRESHOLD: Duration = Duration::from_mins(1);
+const LONG_QUEUE_THRESHOLD: usize = 10;
 
 /// A summary of the store, limited to keys that the caller may read.
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -138,7 +138,7 @@ pub(crate) struct Freeze {
 
 impl Freeze {
     /// The key's freeze, which may still be queued behind a holder.
-    fn find(key: &Key, seen: &Sighting) -> Option<Self> {
+    fn find(key: &Key, seen: &QueueSnapshot) -> Option<Self> {
         let party = seen.line.holders.iter().chain(&seen.line.waiters).find(|it| it.is_freeze())?;
         let passed = clock::now().since(seen.at);
         Some(Self {
@@ -177,24 +177,24 @@ pub(crate) struct BusyLine {
 impl BusyLine {
     fn new(key: &Key, line: &Line, contention: &Contention, scan: Option<&Scan>) -> Self {
         let callers = contention.callers(key, line);
-        let seen = scan.and_then(|scan| scan.sightings.get(key)).map_or(0, |seen| seen.holders);
+        let seen = scan.and_then(|scan| scan.snapshots.get(key)).map_or(0, |seen| seen.holders);
         Self {
             key: key.to_string(),
             holder: line.holders.first().map(Party::shown),
-            holders: line.holders.iter().take(HOLDERS).map(Party::shown).collect(),
-            more_holders: line.holders.len().max(seen).saturating_sub(HOLDERS),
+            holders: line.holders.iter().take(MAX_HOLDERS).map(Party::shown).collect(),
+            more_holders: line.holders.len().max(seen).saturating_sub(MAX_HOLDERS),
             waiters: line.waiters.len(),
             waited_ms: line.waiters.iter().filter_map(|waiter| waiter.age).max().map(millis),
             callers: callers.iter().map(|it| it.count).sum(),
             longest_wait_ms: callers.iter().filter_map(|it| it.longest_wait).max().map(millis),
-            callers_by_owner: callers.iter().take(SHOWN).map(Into::into).collect(),
+            callers_by_owner: callers.iter().take(MAX_PER_LIST).map(Into::into).collect(),
         }
     }
 }
 
 /// The keys, with their holders, whose waiters may all be queued inside clients.
 fn reported_lines(scan: &Scan, contention: &Contention) -> Vec<(Key, Line)> {
-    let reported = scan.sightings.iter().filter(|(key, _)| contention.queued(key).is_some());
+    let reported = scan.snapshots.iter().filter(|(key, _)| contention.queued(key).is_some());
     reported.map(|(key, it)| (key.clone(), Line::new(it.line.holders.clone(), vec![]))).collect()
 }
 
@@ -211,21 +211,21 @@ pub(crate) async fn overview(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
 ) -> Result<Json<Overview>, Problem> {
-    caller.must_somewhere(Verb::Read)?;
+    caller.require_on_any_key(Verb::Read)?;
     let (cache, is_scoped) = (&gateway.cache, !caller.can(Verb::Read, ""));
     let has_records = gateway.client.store().guarantees().has(leasehold::Property::Records);
     let (reached, keys, graph, contention, scan, jobs, offices, health) = tokio::join!(
         // Check the store, because the cached sections may predate an outage.
-        in_time(true, cache.is_there()),
-        in_time(true, cache.keys("")),
-        in_time(true, cache.lines()),
-        in_time(true, cache.contention()),
-        in_time(true, cache.scan()),
-        in_time(has_records, cache.jobs()),
-        in_time(has_records, cache.leaders()),
-        in_time(!is_scoped, cache.health()),
+        read_section(true, cache.check_reachable()),
+        read_section(true, cache.keys("")),
+        read_section(true, cache.wait_graph()),
+        read_section(true, cache.contention()),
+        read_section(true, cache.scan()),
+        read_section(has_records, cache.jobs()),
+        read_section(has_records, cache.leaders()),
+        read_section(!is_scoped, cache.health()),
     );
-    gateway.trouble.note(&keys);
+    gateway.outage_log.record(&keys);
     let may_read = |key: &Key| caller.can(Verb::Read, key.as_str());
     let mut all = Overview { is_scoped, ..Overview::default() };
     all.counts.keys = all.part("the keys", keys).map(|list| caller.readable(&list.keys).len());
@@ -235,11 +235,12 @@ pub(crate) async fn overview(
         all.counts.offices = Some(readable.clone().count());
         let vacant = readable.filter(|(_, is_led)| !**is_led);
         all.add(vacant.map(|(key, _)| Concern::new(ConcernKind::VacantOffice, key)));
-        all.demand(offices.are_complete, "some elections");
+        all.report_if_incomplete(offices.are_complete, "some elections");
         all.add_gaps("some elections", &caller.gaps(&offices.gaps, ""));
     }
     if let Some(graph) = all.part("deadlocks and waits", graph) {
-        let is_office = |key: &Key| offices.as_ref().is_some_and(|it| it.is_led.contains_key(key));
+        let is_election =
+            |key: &Key| offices.as_ref().is_some_and(|it| it.is_led.contains_key(key));
         let contention = contention.ok().flatten().unwrap_or_default();
         let mut graph = graph.only(may_read);
         let reported = scan.iter().flatten().flat_map(|scan| reported_lines(scan, &contention));
@@ -250,20 +251,23 @@ pub(crate) async fn overview(
             &graph,
             &contention,
             scan.iter().flatten().next().map(Arc::as_ref),
-            is_office,
+            is_election,
         );
-        all.demand(contention.is_complete(), "callers waiting inside some clients");
-        all.demand(graph.are_complete, "deadlocks and waits for some keys");
+        all.report_if_incomplete(contention.is_complete(), "callers waiting inside some clients");
+        all.report_if_incomplete(graph.are_complete, "deadlocks and waits for some keys");
     }
     if let Some(scan) = all.part("late renewals and freezes", scan) {
         all.add_late(&scan, may_read);
         all.add_freezes(&scan, may_read);
-        all.demand(scan.is_complete && scan.age() < OLD, "late renewals and freezes for some keys");
+        all.report_if_incomplete(
+            scan.is_complete && scan.age() < MAX_DATA_AGE,
+            "late renewals and freezes for some keys",
+        );
     }
     if let Some(jobs) = all.part("the jobs", jobs) {
         all.add_jobs(&jobs.list.found.iter().filter(|job| may_read(&job.key)).collect::<Vec<_>>());
         all.add_gaps("some jobs", &caller.gaps(&jobs.list.gaps, ""));
-        all.demand(jobs.age() < OLD, "recent job runs");
+        all.report_if_incomplete(jobs.age() < MAX_DATA_AGE, "recent job runs");
     }
     if let Some(examined) = all.part("the store's health", health) {
         all.add_findings(&examined.1);
@@ -277,7 +281,7 @@ pub(crate) async fn overview(
     Ok(Json(all))
 }
 
-async fn in_time<T>(
+async fn read_section<T>(
     is_wanted: bool,
     part: impl Future<Output = leasehold::Result<T>>,
 ) -> leasehold::Result<Option<T>> {
@@ -289,7 +293,7 @@ async fn in_time<T>(
                       reading";
         Err(Error::new(ErrorKind::Unavailable, "read this in time", detail))
     };
-    tokio::time::timeout(PATIENCE, part).await.unwrap_or_else(slow).map(Some)
+    tokio::time::timeout(SECTION_TIMEOUT, part).await.unwrap_or_else(slow).map(Some)
 }
 
 impl Overview {
@@ -300,7 +304,7 @@ impl Overview {
         })
     }
 
-    fn demand(&mut self, is_complete: bool, name: &str) {
+    fn report_if_incomplete(&mut self, is_complete: bool, name: &str) {
         if !is_complete {
             self.unknown.push(format!("{name}: the gateway has not finished reading them"));
         }
@@ -311,8 +315,8 @@ impl Overview {
     }
 
     /// Reports unknown sections as a concern, because a monitor may only check the concerns.
-    fn add_unknown(&mut self, of_the_store: Option<Error>) {
-        let error = of_the_store.map(|error| leasehold::input::message(&error.to_string()));
+    fn add_unknown(&mut self, store_error: Option<Error>) {
+        let error = store_error.map(|error| leasehold::input::message(&error.to_string()));
         let (kind, severity) = match &error {
             Some(_) => (ConcernKind::StoreAway, "danger"),
             None if self.unknown.is_empty() => return,
@@ -323,7 +327,7 @@ impl Overview {
 
     /// Adds the first few concerns of one kind, and counts the rest.
     fn add(&mut self, mut concerns: impl Iterator<Item = Concern>) {
-        let mut shown: Vec<_> = concerns.by_ref().take(SHOWN).collect();
+        let mut shown: Vec<_> = concerns.by_ref().take(MAX_PER_LIST).collect();
         if let Some(last) = shown.last_mut() {
             last.more = concerns.count();
         }
@@ -335,7 +339,7 @@ impl Overview {
         graph: &WaitGraph,
         contention: &Contention,
         scan: Option<&Scan>,
-        is_office: impl Fn(&Key) -> bool,
+        is_election: impl Fn(&Key) -> bool,
     ) {
         let deadlocks = graph.deadlocks();
         self.add(deadlocks.iter().filter_map(|why| {
@@ -348,13 +352,13 @@ impl Overview {
         let mut busy: Vec<_> = busy.collect();
         self.counts.callers = Some(busy.iter().map(|(_, line)| line.callers).sum());
         // Election candidates are expected to wait for as long as the leader runs.
-        busy.retain(|(key, line)| line.callers > 0 && !is_office(key));
+        busy.retain(|(key, line)| line.callers > 0 && !is_election(key));
         busy.sort_by_key(|(_, line)| Reverse((line.callers, line.longest_wait_ms)));
-        self.busiest = busy.iter().take(SHOWN).map(|(_, line)| line.clone()).collect();
+        self.busiest = busy.iter().take(MAX_PER_LIST).map(|(_, line)| line.clone()).collect();
         let stuck: Vec<_> = deadlocks.iter().flat_map(leasehold::Why::deadlock).collect();
         busy.retain(|(key, line)| {
-            let is_long =
-                line.callers >= LONG_LINE || line.longest_wait_ms >= Some(millis(LONG_WAIT));
+            let is_long = line.callers >= LONG_QUEUE_THRESHOLD
+                || line.longest_wait_ms >= Some(millis(LONG_WAIT_THRESHOLD));
             is_long && !stuck.iter().any(|link| link.key == **key)
         });
         self.add(busy.into_iter().map(|(key, line)| Concern {
@@ -364,7 +368,7 @@ impl Overview {
     }
 
     fn add_late(&mut self, scan: &Scan, may_read: impl Fn(&Key) -> bool) {
-        let readable = scan.sightings.iter().filter(|(key, _)| may_read(key));
+        let readable = scan.snapshots.iter().filter(|(key, _)| may_read(key));
         let overdue = readable.filter_map(|(key, seen)| {
             let (mut holder, lease) = seen.late.clone()?;
             holder.left = Some(holder.left?.saturating_sub(clock::now().since(seen.at)));
@@ -373,15 +377,15 @@ impl Overview {
         let mut overdue: Vec<_> = overdue.collect();
         overdue.sort_by_key(|(_, holder, _)| holder.left);
         self.add(overdue.into_iter().map(|(key, holder, lease)| Concern {
-            holder: Some(leases::shown(&holder, Some(lease))),
+            holder: Some(leases::to_json(&holder, Some(lease))),
             ..Concern::new(ConcernKind::LateRenewal, key)
         }));
     }
 
     fn add_freezes(&mut self, scan: &Scan, may_read: impl Fn(&Key) -> bool) {
-        let readable = scan.sightings.iter().filter(|(key, _)| may_read(key));
+        let readable = scan.snapshots.iter().filter(|(key, _)| may_read(key));
         let mut freezes = readable.filter_map(|(key, seen)| Freeze::find(key, seen));
-        self.freezes = freezes.by_ref().take(FREEZES).collect();
+        self.freezes = freezes.by_ref().take(MAX_FREEZES).collect();
         self.more_freezes = freezes.count();
     }
 
@@ -454,7 +458,7 @@ mod tests {
         // sleep: a quarter of the lease is left.
         tokio::time::sleep(Duration::from_secs(45)).await;
         let concerns = ask(&gateway).await["attention"].clone();
-        assert_eq!(concerns[SHOWN]["kind"], "finding", "{concerns}");
+        assert_eq!(concerns[MAX_PER_LIST]["kind"], "finding", "{concerns}");
         assert_eq!(
             (&concerns[4]["kind"], &concerns[4]["more"]),
             (&json!("late_renewal"), &json!(2))

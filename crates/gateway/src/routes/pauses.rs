@@ -59,7 +59,7 @@ pub(crate) async fn pause(
     Name(key): Name,
     Input(PauseWish { reason, for_ms, until_unix_ms }): Input<PauseWish>,
 ) -> Result<Json<PauseChange>, Problem> {
-    caller.must(Verb::Break, &key)?;
+    caller.require(Verb::Break, &key)?;
     let end = match (for_ms, until_unix_ms) {
         (None, None) => PauseEnd::Never,
         (Some(length), None) => PauseEnd::After(Duration::from_millis(length)),
@@ -72,7 +72,7 @@ pub(crate) async fn pause(
         }
     };
     let pausing = gateway.client.pause_job(key.clone(), &caller.name, &reason, end);
-    let pause = gateway.ask(Box::pin(pausing)).await?;
+    let pause = gateway.call_store(Box::pin(pausing)).await?;
     tracing::warn!(caller = %shown(&caller.name), ?key, ?reason, "paused a job");
     Ok(Json(PauseChange { key: key.to_string(), pause: Some(pause.into()) }))
 }
@@ -93,8 +93,8 @@ pub(crate) async fn resume(
     Name(key): Name,
     Input(ResumeWish {}): Input<ResumeWish>,
 ) -> Result<Json<PauseChange>, Problem> {
-    caller.must(Verb::Break, &key)?;
-    let ended = gateway.ask(gateway.client.resume_job_as(key.clone(), &caller.name)).await?;
+    caller.require(Verb::Break, &key)?;
+    let ended = gateway.call_store(gateway.client.resume_job_as(key.clone(), &caller.name)).await?;
     if ended.is_some() {
         tracing::warn!(caller = %shown(&caller.name), ?key, "resumed a job");
     }

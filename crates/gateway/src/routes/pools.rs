@@ -25,7 +25,7 @@ use crate::routes::nesting::Nesting;
 
 /// How long the other members have to respond once one member's wait has finished. Their shard may
 /// be unresponsive.
-const STRAGGLING: Duration = Duration::from_millis(500);
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A request for any one member of a pool.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -99,11 +99,11 @@ pub(crate) async fn acquire_any(
         ));
     }
     for key in &keys {
-        caller.must(Verb::Acquire, &input::key(key)?)?;
+        caller.require(Verb::Acquire, &input::key(key)?)?;
     }
     let client = gateway.client_for(&caller, request.ttl_ms, request.owner.as_deref())?;
     let pool = request.pool(&client, &keys.iter().map(String::as_str).collect::<Vec<_>>())?;
-    let answer = |claimed: &Claimed, grant: &Grant, deadline| {
+    let respond = |claimed: &Claimed, grant: &Grant, deadline| {
         let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
         gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, claimed, note);
         let Granted { key, fence, token, left_ms, waited_ms } =
@@ -116,25 +116,27 @@ pub(crate) async fn acquire_any(
         let trying = Box::pin(try_any(&gateway, &client, &pool, !wait.is_zero()));
         match gateway.sessions.claim(trying).await {
             Ok(ref claimed @ Claimed::Held(ref grant, until)) => {
-                return answer(claimed, grant, until);
+                return respond(claimed, grant, until);
             }
             Ok(refused) if wait.is_zero() => {
                 let holder = holder_of(&caller, &pool.members()[0], &refused);
                 return Err(none_is_free().held_by(holder));
             }
-            Err(problem) if wait.is_zero() || !problem.is(Kind::StoreAway) => return Err(problem),
+            Err(problem) if wait.is_zero() || !problem.has_kind(Kind::StoreAway) => {
+                return Err(problem);
+            }
             _ => {}
         }
     }
-    let _seat = gateway.admission.join(&caller.name)?;
+    let _slot = gateway.admission.reserve(&caller.name)?;
     let (nesting, decided) = (Nesting::new(&caller, &request)?, gateway.closing.child_token());
-    let answered = CancellationToken::new();
+    let responded = CancellationToken::new();
     let claim = async |member: &Lock| {
         let place = places.iter().find(|place| place.key == member.key().as_str());
         let (place, _) = locks::place_and_ttl(member.key(), place.map(|it| &*it.token), None)?;
         let waiting =
             locks::wait(&gateway, &caller, &client, member, place, (wait, &decided), &nesting);
-        let claimed = unless_straggling(member, &answered, Box::pin(waiting)).await;
+        let claimed = unless_straggling(member, &responded, Box::pin(waiting)).await;
         if is_decisive(&claimed) {
             decided.cancel();
         }
@@ -147,7 +149,7 @@ pub(crate) async fn acquire_any(
         give_up(&gateway, &caller, outcomes.into_iter().flatten(), &places).await;
         let claimed = decisive?;
         let Claimed::Held(grant, deadline) = &claimed else { return Err(none_is_free()) };
-        return answer(&claimed, grant, *deadline);
+        return respond(&claimed, grant, *deadline);
     }
     still_waiting(&caller, pool.members(), outcomes, &places)
 }
@@ -159,7 +161,7 @@ async fn try_any(
     waits: bool,
 ) -> leasehold::Result<Claimed> {
     let attempt = |member| async move {
-        Ok(match gateway.ask(Box::pin(client.try_claim(member))).await? {
+        Ok(match gateway.call_store(Box::pin(client.try_claim(member))).await? {
             Claimed::Refused(ahead) => Attempt::Refused(ahead),
             held => Attempt::Held(held),
         })
@@ -174,26 +176,26 @@ async fn try_any(
 fn is_decisive(outcome: &Result<Claimed, Problem>) -> bool {
     match outcome {
         Ok(claimed) => matches!(claimed, Claimed::Held(..)),
-        Err(problem) => !problem.is(Kind::StoreAway),
+        Err(problem) => !problem.has_kind(Kind::StoreAway),
     }
 }
 
 /// Awaits one member, but gives up shortly after any member has responded.
 async fn unless_straggling(
     member: &Lock,
-    answered: &CancellationToken,
+    responded: &CancellationToken,
     waiting: impl Future<Output = Result<Claimed, Problem>>,
 ) -> Result<Claimed, Problem> {
     let outcome = tokio::select! {
         biased;
         outcome = waiting => outcome,
-        () = async { answered.cancelled().await; tokio::time::sleep(STRAGGLING).await } => {
+        () = async { responded.cancelled().await; tokio::time::sleep(STRAGGLER_TIMEOUT).await } => {
             let detail = format!("the store for {:?} did not respond. Send the request again", member.key());
             Err(Problem::new(Kind::StoreAway, detail))
         }
     };
     if is_decisive(&outcome) || matches!(outcome, Ok(Claimed::Waiting(..))) {
-        answered.cancel();
+        responded.cancel();
     }
     outcome
 }
@@ -221,9 +223,9 @@ fn still_waiting(
                 ends.push(until);
             }
             Ok(_) => {}
-            Err(trouble) => {
+            Err(error) => {
                 places.extend(sent.iter().find(|it| it.key == member.key().as_str()).cloned());
-                problem = trouble;
+                problem = error;
             }
         }
     }
@@ -272,6 +274,6 @@ pub(crate) async fn rebalance(
     Name(key): Name,
     Input(body): Input<RebalanceRequest>,
 ) -> Result<Json<Rebalance>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    Ok(Json(gateway.ask(Box::pin(body.answer(&gateway.client, key))).await?))
+    caller.require(Verb::Acquire, &key)?;
+    Ok(Json(gateway.call_store(Box::pin(body.answer(&gateway.client, key))).await?))
 }

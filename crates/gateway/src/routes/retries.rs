@@ -52,9 +52,10 @@ pub(crate) async fn retry(
     Name(key): Name,
     Input(RetryRequest { reason, version }): Input<RetryRequest>,
 ) -> Result<Json<Retry>, Problem> {
-    caller.must(Verb::Break, &key)?;
+    caller.require(Verb::Break, &key)?;
     let retrying = gateway.client.retry_job(key.clone(), &caller.name, &reason, version.as_deref());
-    let leasehold::Retry { is_allowed, detail, .. } = gateway.ask(Box::pin(retrying)).await?;
+    let leasehold::Retry { is_allowed, detail, .. } =
+        gateway.call_store(Box::pin(retrying)).await?;
     if is_allowed {
         tracing::warn!(caller = %shown(&caller.name), ?key, ?version, ?reason, "retried a job");
     }

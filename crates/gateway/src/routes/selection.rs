@@ -26,24 +26,24 @@ pub(crate) async fn select<'a>(
     let is_by_time = matches!(wanted.sort, LineOrder::Age | LineOrder::Left);
     let needs_scan = is_by_time || !text.is_empty();
     let needs_waiters = wanted.waiting || wanted.sort == LineOrder::Waiters || !text.is_empty();
-    let awaited = if needs_waiters { Some(gateway.cache.lines().await?) } else { None };
+    let awaited = if needs_waiters { Some(gateway.cache.wait_graph().await?) } else { None };
     let scan = if needs_scan { Some(gateway.cache.scan().await?) } else { None };
     let line = |key: &Key| awaited.as_ref()?.lines.get(key);
-    let sighting = |key: &Key| scan.as_ref()?.sightings.get(key);
+    let snapshot = |key: &Key| scan.as_ref()?.snapshots.get(key);
     let waiters = |key: &Key| {
         line(key).map_or(0, |line| line.waiters.len()) + contention.queued(key).unwrap_or(0)
     };
     keys.retain(|key| {
-        let mut lines = line(key).into_iter().chain(sighting(key).map(|seen| &seen.line));
+        let mut lines = line(key).into_iter().chain(snapshot(key).map(|seen| &seen.line));
         (!wanted.waiting || waiters(key) > 0)
-            && (key.as_str().to_lowercase().contains(&text) || lines.any(|it| names(it, &text)))
+            && (key.as_str().to_lowercase().contains(&text) || lines.any(|it| mentions(it, &text)))
     });
     let now = clock::now();
     keys.sort_by_cached_key(|key| {
         let rank = match wanted.sort {
             LineOrder::Key => Some(0),
             LineOrder::Waiters => i128::try_from(waiters(key)).ok().map(|waiters| -waiters),
-            order => sighting(key).and_then(|seen| by_time(order, &seen.line, seen.at, now)),
+            order => snapshot(key).and_then(|seen| by_time(order, &seen.line, seen.at, now)),
         };
         // Keys without a rank sort last in both directions.
         let rank = rank.map(|rank| if wanted.reverse { rank } else { -rank });
@@ -58,7 +58,7 @@ pub(crate) async fn select<'a>(
 }
 
 /// Whether any holder's or waiter's owner or note contains `text`, which must be lowercase.
-fn names(line: &Line, text: &str) -> bool {
+fn mentions(line: &Line, text: &str) -> bool {
     let parties = line.holders.iter().chain(&line.waiters);
     let mut texts = parties.flat_map(|party| [&party.owner, &party.note]);
     texts.any(|it| it.as_str().to_lowercase().contains(text))

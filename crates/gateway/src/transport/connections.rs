@@ -34,18 +34,18 @@ use crate::transport::tls::Tls;
 
 /// This includes idle time between requests. It exceeds the 60 s keep-alive of nginx and load
 /// balancers, whose next request would fail with a 502 if the gateway closed the connection first.
-const HEAD: Duration = Duration::from_secs(75);
-const HANDSHAKE: Duration = Duration::from_secs(10);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(75);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS handshake (RFC 8446, section 5.1).
 const HANDSHAKE_BYTE: u8 = 22;
 /// The token is in a header, so anyone can use this many bytes per connection.
-const LONGEST_HEAD: usize = 32 * 1024;
-const UNREAD: Duration = Duration::from_secs(30);
+const MAX_HEADER_SIZE: usize = 32 * 1024;
+const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay after `accept` runs out of resources. It is also the grace period for sending a
 /// request or receiving a response before idle connections are closed.
-const PAUSE: Duration = Duration::from_millis(200);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(200);
 /// How long `accept` must work before another failure is logged.
-const AGAIN: Duration = Duration::from_mins(1);
+const WARNING_RESET_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Binds a listener. `[::]` falls back to IPv4 on machines without IPv6, so that one manifest works
 /// in every cluster.
@@ -66,7 +66,7 @@ pub(crate) async fn serve(
     closing: CancellationToken,
 ) {
     let (mut connections, mut ending) = (GracefulShutdown::new(), JoinSet::new());
-    let (mut refused, mut full) = (None::<Moment>, CancellationToken::new());
+    let (mut last_failure, mut close_idle) = (None::<Moment>, CancellationToken::new());
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -79,37 +79,37 @@ pub(crate) async fn serve(
                 continue;
             }
             Err(error) => {
-                let (now, before) = (clock::now(), refused);
-                if before.is_none_or(|before| now.since(before) > AGAIN) {
+                let (now, before) = (clock::now(), last_failure);
+                if before.is_none_or(|before| now.since(before) > WARNING_RESET_INTERVAL) {
                     tracing::warn!(%error, "cannot accept connections, closing idle ones");
                 }
-                refused = Some(now);
-                tokio::time::sleep(PAUSE).await;
+                last_failure = Some(now);
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
                 // Close idle connections now, and the others after their current request.
                 ending.spawn(std::mem::take(&mut connections).shutdown());
-                std::mem::take(&mut full).cancel();
+                std::mem::take(&mut close_idle).cancel();
                 while ending.try_join_next().is_some() {}
                 continue;
             }
         };
         // Responses are small and latency-sensitive.
         let _ = stream.set_nodelay(true);
-        if let Err(error) = net::limit_unacknowledged(&stream, UNREAD) {
+        if let Err(error) = net::limit_unacknowledged(&stream, UNREAD_RESPONSE_TIMEOUT) {
             tracing::debug!(%error, "cannot set a timeout for callers that stop reading responses");
         }
-        let is_served = Arc::new(AtomicBool::new(false));
-        let idling = idle(full.clone(), Arc::clone(&is_served));
-        let connection = Connection { peer, watcher: connections.watcher(), is_served };
+        let is_busy = Arc::new(AtomicBool::new(false));
+        let idling = idle(close_idle.clone(), Arc::clone(&is_busy));
+        let connection = Connection { peer, watcher: connections.watcher(), is_busy };
         // Boxed separately, because a TLS connection's future is five times as large.
         let serving = match tls {
-            Some(tls) => connection.secure(stream, tls.acceptor(), app.clone()).boxed(),
-            None => connection.answer(stream, app.clone()).boxed(),
+            Some(tls) => connection.serve_tls(stream, tls.acceptor(), app.clone()).boxed(),
+            None => connection.serve_http(stream, app.clone()).boxed(),
         };
         tokio::spawn(select(serving, Box::pin(idling)).map(drop));
     }
     // Refuse new connections, so that callers fail over to another gateway immediately.
     drop(listener);
-    full.cancel();
+    close_idle.cancel();
     connections.shutdown().await;
     while ending.join_next().await.is_some() {}
 }
@@ -117,40 +117,42 @@ pub(crate) async fn serve(
 struct Connection {
     peer: SocketAddr,
     watcher: Watcher,
-    is_served: Arc<AtomicBool>,
+    is_busy: Arc<AtomicBool>,
 }
 
 impl Connection {
-    async fn secure(self, stream: TcpStream, acceptor: TlsAcceptor, app: Router) {
-        let (until, mut first) = (tokio::time::Instant::now() + HANDSHAKE, [0]);
+    async fn serve_tls(self, stream: TcpStream, acceptor: TlsAcceptor, app: Router) {
+        let (until, mut first) = (tokio::time::Instant::now() + HANDSHAKE_TIMEOUT, [0]);
         // A port probe connects without sending anything.
         let Ok(Ok(1)) = timeout_at(until, stream.peek(&mut first)).await else { return };
         if first != [HANDSHAKE_BYTE] {
-            return self.answer(stream, Router::new().fallback(needs_tls)).await;
+            return self.serve_http(stream, Router::new().fallback(needs_tls)).await;
         }
         // Not warnings, because anyone can trigger them.
         let address = self.peer.ip();
         match timeout_at(until, acceptor.accept(stream)).await {
-            Ok(Ok(secure)) => self.answer(secure, app).await,
+            Ok(Ok(secure)) => self.serve_http(secure, app).await,
             Ok(Err(error)) => tracing::info!(%address, %error, "TLS handshake failed"),
             Err(_) => tracing::info!(%address, "TLS handshake timed out"),
         }
     }
 
-    async fn answer(self, stream: impl AsyncRead + AsyncWrite + Unpin + 'static, app: Router) {
-        let Self { peer, watcher, is_served } = self;
+    async fn serve_http(self, stream: impl AsyncRead + AsyncWrite + Unpin + 'static, app: Router) {
+        let Self { peer, watcher, is_busy } = self;
         let service = service_fn(move |mut request: Request<Incoming>| {
-            is_served.store(true, Ordering::Relaxed);
+            is_busy.store(true, Ordering::Relaxed);
             request.extensions_mut().insert(ConnectInfo(peer));
-            let (answering, is_served) = (app.clone().call(request), Arc::clone(&is_served));
+            let (responding, is_busy) = (app.clone().call(request), Arc::clone(&is_busy));
             async move {
-                let answer = answering.await;
-                is_served.store(false, Ordering::Relaxed);
-                answer
+                let response = responding.await;
+                is_busy.store(false, Ordering::Relaxed);
+                response
             }
         });
         let mut http = http1::Builder::new();
-        http.timer(TokioTimer::new()).header_read_timeout(HEAD).max_buf_size(LONGEST_HEAD);
+        http.timer(TokioTimer::new())
+            .header_read_timeout(HEADER_TIMEOUT)
+            .max_buf_size(MAX_HEADER_SIZE);
         let connection = http.serve_connection(TokioIo::new(stream), service);
         if let Err(error) = watcher.watch(connection).await {
             tracing::debug!(%error, "a connection closed early");
@@ -164,14 +166,14 @@ async fn needs_tls() -> impl IntoResponse {
     ([(header::CONNECTION, "close")], Problem::new(Kind::NeedsTls, detail))
 }
 
-/// Resolves shortly after `full` is cancelled, unless a request is then in progress.
+/// Resolves shortly after `close_idle` is cancelled, unless a request is then in progress.
 ///
 /// hyper's graceful shutdown does not close a new connection with partial headers, or one that
 /// reads its response byte by byte. Any other response is delivered within the grace period.
-async fn idle(full: CancellationToken, is_served: Arc<AtomicBool>) {
-    full.cancelled().await;
-    tokio::time::sleep(PAUSE).await;
-    if is_served.load(Ordering::Relaxed) {
+async fn idle(close_idle: CancellationToken, is_busy: Arc<AtomicBool>) {
+    close_idle.cancelled().await;
+    tokio::time::sleep(ACCEPT_BACKOFF).await;
+    if is_busy.load(Ordering::Relaxed) {
         std::future::pending::<()>().await;
     }
 }
@@ -195,8 +197,8 @@ mod tests {
             let began = tokio::time::Instant::now();
             let mut stream = TcpStream::connect(address).await.unwrap();
             stream.write_all(sent.as_bytes()).await.unwrap();
-            let mut answer = Vec::new();
-            let _ = stream.read_to_end(&mut answer).await;
+            let mut response = Vec::new();
+            let _ = stream.read_to_end(&mut response).await;
             assert!(began.elapsed() > Duration::from_mins(1), "too early for a proxy: {sent:?}");
         }
         closing.cancel();
@@ -216,7 +218,7 @@ mod tests {
                 let mut stream = TcpStream::connect(address).await.unwrap();
                 stream.write_all(sent).await.unwrap();
                 let _ = stream.read_to_end(&mut Vec::new()).await;
-                assert!(began.elapsed() >= HANDSHAKE, "too early: {sent:?}");
+                assert!(began.elapsed() >= HANDSHAKE_TIMEOUT, "too early: {sent:?}");
             }
         };
         tokio::select! {
@@ -231,7 +233,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut caller = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         tokio::spawn(serve(listener, Router::new(), None, CancellationToken::new()));
-        let head = format!("{:x<LONGEST_HEAD$}", "GET / HTTP/1.1\r\nX: ");
+        let head = format!("{:x<MAX_HEADER_SIZE$}", "GET / HTTP/1.1\r\nX: ");
         caller.write_all(head.as_bytes()).await.unwrap();
         let mut status = [0; 12];
         caller.read_exact(&mut status).await.unwrap();
@@ -256,7 +258,7 @@ mod tests {
         // Pausing the clock earlier could trigger the header timeout.
         tokio::time::pause();
         // sleep: the gateway closes idle connections after its pause.
-        tokio::time::sleep(PAUSE * 2).await;
+        tokio::time::sleep(ACCEPT_BACKOFF * 2).await;
         assert!(!serving.is_finished(), "a request has no answer yet");
         TcpStream::connect(address).await.expect_err("nobody would serve it");
     }
@@ -275,7 +277,10 @@ mod tests {
         caller.read_u8().await.unwrap();
         closing.cancel();
         tokio::time::pause();
-        tokio::time::timeout(HEAD, serving).await.expect("it waits for the reader").unwrap();
+        tokio::time::timeout(HEADER_TIMEOUT, serving)
+            .await
+            .expect("it waits for the reader")
+            .unwrap();
     }
 
     #[tokio::test]

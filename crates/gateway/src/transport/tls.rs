@@ -20,14 +20,14 @@ use tokio_rustls::TlsAcceptor;
 
 /// File contents are compared, because timestamps miss a retargeted symlink, as in a Kubernetes
 /// secret.
-const LOOK: Duration = Duration::from_secs(1);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A gateway's TLS certificate and, optionally, the CAs for verifying client certificates.
 pub struct Tls {
     cert: PathBuf,
     key: PathBuf,
     client_ca: Option<PathBuf>,
-    good: RwLock<(TlsFiles, Arc<ServerConfig>)>,
+    current: RwLock<(TlsFiles, Arc<ServerConfig>)>,
 }
 
 impl fmt::Debug for Tls {
@@ -49,31 +49,31 @@ impl Tls {
         let files = TlsFiles::read(cert, key, client_ca)?;
         let config = files.config()?;
         let (cert, key, client_ca) = (cert.into(), key.into(), client_ca.map(Into::into));
-        Ok(Self { cert, key, client_ca, good: RwLock::new((files, config)) })
+        Ok(Self { cert, key, client_ca, current: RwLock::new((files, config)) })
     }
 
     pub(crate) fn acceptor(&self) -> TlsAcceptor {
-        TlsAcceptor::from(Arc::clone(&self.good.read().1))
+        TlsAcceptor::from(Arc::clone(&self.current.read().1))
     }
 
     /// Keeps the current configuration and logs a warning if the files are unusable. Never returns.
-    pub(crate) async fn follow(&self) {
-        let mut complaint = None;
+    pub(crate) async fn reload_on_change(&self) {
+        let mut last_failure = None;
         loop {
-            tokio::time::sleep(LOOK).await;
-            let trouble = self.read_again().err();
-            if let Some(error) = trouble.as_ref().filter(|_| trouble != complaint) {
+            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let failure = self.reload().err();
+            if let Some(error) = failure.as_ref().filter(|_| failure != last_failure) {
                 tracing::warn!("{error}. The previous certificates remain in use");
             }
-            complaint = trouble;
+            last_failure = failure;
         }
     }
 
-    fn read_again(&self) -> Result<(), String> {
+    fn reload(&self) -> Result<(), String> {
         let files = TlsFiles::read(&self.cert, &self.key, self.client_ca.as_deref())?;
-        if files != self.good.read().0 {
+        if files != self.current.read().0 {
             let config = files.config()?;
-            *self.good.write() = (files, config);
+            *self.current.write() = (files, config);
             tracing::warn!("reloaded the certificates");
         }
         Ok(())
@@ -112,7 +112,7 @@ impl TlsFiles {
             .map_err(|error| format!("no usable TLS version: {error}"))?
             .with_client_cert_verifier(callers)
             .with_single_cert(chain, key)
-            .map_err(|error| self.refusal(&error, curve))?;
+            .map_err(|error| self.explain_error(&error, curve))?;
         config.alpn_protocols = vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()];
         if let Some(state) = out_of_date {
             let name = &self.cert.name;
@@ -122,7 +122,7 @@ impl TlsFiles {
     }
 
     /// `curve` is advice about the elliptic curve of the certificate or key, if any.
-    fn refusal(&self, error: &rustls::Error, curve: Option<&str>) -> String {
+    fn explain_error(&self, error: &rustls::Error, curve: Option<&str>) -> String {
         let (cert, key) = (&self.cert.name, &self.key.name);
         if let Some(advice) = curve {
             return format!("{cert} cannot be used with the key {key}: {advice}");
