@@ -9,10 +9,10 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::problem::{ANSWER, Problem, Result, within};
+use crate::problem::{ANSWER, Problem, Result, with_timeout};
 
 /// Timers do not advance while the machine is suspended, so the clock is polled.
-const LOOK: Duration = Duration::from_secs(1);
+const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Adopted {
@@ -33,7 +33,7 @@ impl Adopted {
     pub(crate) async fn begin(client: Client, grant: Grant) -> Result<Self> {
         let timing =
             Timing::new(grant.ttl()).map_err(|error| Problem::invalid(error.to_string()))?;
-        let deadline = within(ANSWER, client.renew(&grant)).await?;
+        let deadline = with_timeout(ANSWER, client.renew(&grant)).await?;
         let deadline = Mutex::new(deadline.ok_or_else(|| Problem::lost(grant.key()))?);
         let lost = CancellationToken::new();
         let lease = Arc::new(AdoptedLease { client, grant, timing, deadline, lost });
@@ -83,7 +83,8 @@ impl AdoptedLease {
 
     async fn until_left(&self, left: Duration) {
         while self.remaining() > left {
-            tokio::time::sleep(self.remaining().saturating_sub(left).min(LOOK)).await;
+            tokio::time::sleep(self.remaining().saturating_sub(left).min(CLOCK_CHECK_INTERVAL))
+                .await;
         }
     }
 
@@ -99,7 +100,7 @@ impl AdoptedLease {
                 Ok(_) => return,
                 Err(error) => tracing::warn!(%error, "lock renewal failed, retrying"),
             }
-            tokio::time::sleep(self.timing.grace().min(LOOK)).await;
+            tokio::time::sleep(self.timing.grace().min(CLOCK_CHECK_INTERVAL)).await;
         }
     }
 }

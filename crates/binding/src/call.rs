@@ -16,7 +16,7 @@ use crate::engine::{Engine, HoldOptions};
 use crate::fence::FileRequest;
 use crate::handles::Handles;
 use crate::hold::{Hold, Reply};
-use crate::locks::valid;
+use crate::locks::parse_key;
 use crate::metrics::{self, CountRequest};
 use crate::problem::{Problem, Result};
 
@@ -258,7 +258,7 @@ impl Call {
             | Operation::Unfreeze => self.operate(engine, key)?,
             Operation::FenceCheck | Operation::FenceWrite => {
                 let (request, op) = (self.request::<FileRequest>()?, self.op);
-                Work::blocking(move || request.carry_out(matches!(op, Operation::FenceWrite)))
+                Work::blocking(move || request.execute(matches!(op, Operation::FenceWrite)))
             }
             Operation::Take => {
                 let (request, is_open) = (self.request()?, self.away == Some(Away::Open));
@@ -271,11 +271,11 @@ impl Call {
             Operation::Events => Work::done(handles.follow(engine.events(&key)?)),
             Operation::Observe => Work::done(handles.follow(engine.observe(&key)?)),
             Operation::Next => {
-                let events = handles.stream(given(self.stream, "stream")?)?;
+                let events = handles.stream(required_id(self.stream, "stream")?)?;
                 Work::of(async move { events.next().await })
             }
             Operation::Unfollow => {
-                handles.unfollow(given(self.stream, "stream")?);
+                handles.unfollow(required_id(self.stream, "stream")?);
                 Work::done(())
             }
             Operation::Release
@@ -283,7 +283,7 @@ impl Call {
             | Operation::End
             | Operation::Finish
             | Operation::Proclaim
-            | Operation::Detach => self.ask_hold(handles, engine.for_parent)?,
+            | Operation::Detach => self.operate_on_hold(handles, engine.for_parent)?,
         })
     }
 
@@ -314,24 +314,24 @@ impl Call {
             Operation::CredentialsWanted => {
                 // This long-lived request must not keep a dropped engine's connections open.
                 let callback = Arc::clone(&engine.callback);
-                Work::of(async move { Ok(callback.wanted().await.into()) })
+                Work::of(async move { Ok(callback.next_request().await.into()) })
             }
             Operation::Credentials => {
-                engine.callback.answer(self.request()?);
+                engine.callback.respond(self.request()?);
                 Work::done(())
             }
             Operation::Metrics => Work::done(metrics::snapshot()),
             Operation::Count => {
-                self.request::<CountRequest>()?.count(&engine.metrics, &valid(&key)?);
+                self.request::<CountRequest>()?.count(&engine.metrics, &parse_key(&key)?);
                 Work::done(())
             }
             _ => Work::of(async move { engine.inspect(&key).await }),
         })
     }
 
-    fn ask_hold(mut self, handles: &Arc<Handles>, for_parent: bool) -> Result<Work> {
+    fn operate_on_hold(mut self, handles: &Arc<Handles>, for_parent: bool) -> Result<Work> {
         let Self { op, ok, code, .. } = self;
-        let number = given(self.hold, "hold")?;
+        let number = required_id(self.hold, "hold")?;
         let hold = handles.hold(number)?;
         Ok(match op {
             Operation::End => {
@@ -365,7 +365,7 @@ impl Call {
                 handles.take_hold(number);
                 let release = async move {
                     if for_parent {
-                        hold.follow_parent().await;
+                        hold.await_imminent_loss().await;
                     }
                     Ok(Reply::Value(hold.release().await.into()))
                 };
@@ -458,6 +458,6 @@ struct Outcome {
 #[serde(deny_unknown_fields)]
 struct NoFields {}
 
-fn given(number: Option<i64>, field: &str) -> Result<i64> {
+fn required_id(number: Option<i64>, field: &str) -> Result<i64> {
     number.ok_or_else(|| Problem::invalid(format!("pass the id of the `{field}`")))
 }

@@ -37,7 +37,7 @@ impl CredentialsOptions {
             (_, Some(words)) => Ok(Some(CredentialsProvider::command(words))),
             (true, None) => {
                 let callback = Arc::clone(callback);
-                Ok(Some(CredentialsProvider::callback(move || Arc::clone(&callback).ask())))
+                Ok(Some(CredentialsProvider::callback(move || Arc::clone(&callback).fetch())))
             }
             (false, None) => Ok(self.configured.clone()),
         }
@@ -76,41 +76,41 @@ impl CallbackAnswer {
 /// The link to the application's callback. The library makes one request at a time.
 #[derive(Debug, Default)]
 pub(crate) struct Callback {
-    question: Mutex<Question>,
-    asked: Notify,
+    pending: Mutex<PendingRequest>,
+    requested: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Question {
+struct PendingRequest {
     ticket: u64,
-    answer: Option<oneshot::Sender<Outcome>>,
+    reply: Option<oneshot::Sender<Outcome>>,
 }
 
 impl Callback {
-    async fn ask(
+    async fn fetch(
         self: Arc<Self>,
     ) -> std::result::Result<Credentials, Box<dyn std::error::Error + Send + Sync>> {
-        let (answer, answered) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         {
-            let mut question = self.question.lock();
-            *question = Question { ticket: question.ticket + 1, answer: Some(answer) };
+            let mut pending = self.pending.lock();
+            *pending = PendingRequest { ticket: pending.ticket + 1, reply: Some(reply) };
         }
-        self.asked.notify_one();
-        Ok(answered.await??)
+        self.requested.notify_one();
+        Ok(receiver.await??)
     }
 
     /// Waits until credentials are needed, and returns the request's ticket. Cancel safe.
-    pub(crate) async fn wanted(&self) -> u64 {
-        self.asked.notified().await;
-        self.question.lock().ticket
+    pub(crate) async fn next_request(&self) -> u64 {
+        self.requested.notified().await;
+        self.pending.lock().ticket
     }
 
     /// Ignores a response to an earlier ticket, because its credentials may be outdated.
-    pub(crate) fn answer(&self, answer: CallbackAnswer) {
-        let mut question = self.question.lock();
-        let is_current = question.ticket == answer.ticket;
-        if let Some(asker) = question.answer.take_if(|_| is_current) {
-            let _ = asker.send(answer.outcome());
+    pub(crate) fn respond(&self, reply: CallbackAnswer) {
+        let mut pending = self.pending.lock();
+        let is_current = pending.ticket == reply.ticket;
+        if let Some(sender) = pending.reply.take_if(|_| is_current) {
+            let _ = sender.send(reply.outcome());
         }
     }
 }

@@ -18,10 +18,10 @@ use crate::hold::{Hold, Reply, unreleased};
 use crate::problem::{Problem, Result};
 
 /// If no release is confirmed for this long, closing gives up and the remaining holds expire.
-const SILENCE: Duration = Duration::from_secs(3);
+const STALL_TIMEOUT: Duration = Duration::from_secs(3);
 /// Individual releases are retried on errors. More locks than this are released by closing their
 /// sessions, which takes one request on many stores.
-const FEW: usize = 32;
+const MAX_INDIVIDUAL_RELEASES: usize = 32;
 
 /// Runs the calls of one Node thread or one pipe.
 #[derive(Debug, Default)]
@@ -82,7 +82,7 @@ impl Dispatcher {
         }))
         .await;
         let holds = self.handles.take_holds();
-        let are_many = holds.len() > FEW;
+        let are_many = holds.len() > MAX_INDIVIDUAL_RELEASES;
         // Keep the clients alive, because an engine only closes those that still exist.
         let (guards, clients): (Vec<_>, Vec<_>) =
             holds.values().filter(|_| are_many).filter_map(|hold| hold.take_lock()).unzip();
@@ -93,10 +93,10 @@ impl Dispatcher {
                 None => hold.release_confirmed().await,
             }
         };
-        let endings = holds.into_iter().map(|hold| end(hold).left_future());
+        let pending = holds.into_iter().map(|hold| end(hold).left_future());
         // Let uncancellable calls deliver their results.
         let lasting = lasting.into_iter().map(|(task, _)| task.map(|_| Ok(())).right_future());
-        let released = while_progressing(endings.chain(lasting).collect()).await;
+        let released = while_progressing(pending.chain(lasting).collect()).await;
         // An unreachable store would delay the exit a second time.
         if released.is_err() && clients.is_empty() {
             return released;
@@ -110,17 +110,18 @@ impl Dispatcher {
 
 /// Awaits the releases until none has succeeded for a while. A lost hold is treated as released.
 async fn while_progressing(
-    mut endings: FuturesUnordered<impl Future<Output = Result<()>>>,
+    mut pending: FuturesUnordered<impl Future<Output = Result<()>>>,
 ) -> Result<()> {
-    let (mut until, mut outcome) = (Instant::now() + SILENCE, Ok(()));
-    while let Ok(next) = timeout_at(until, endings.next()).await {
+    let (mut until, mut outcome) = (Instant::now() + STALL_TIMEOUT, Ok(()));
+    while let Ok(next) = timeout_at(until, pending.next()).await {
         match next {
             Some(Err(problem)) if problem.name != Problem::ended().name => outcome = Err(problem),
-            Some(_) => until = Instant::now() + SILENCE,
+            Some(_) => until = Instant::now() + STALL_TIMEOUT,
             None => return outcome.map_err(unreleased),
         }
     }
-    let detail =
-        format!("the store has not confirmed a release for {SILENCE:?}. Check that it is running");
+    let detail = format!(
+        "the store has not confirmed a release for {STALL_TIMEOUT:?}. Check that it is running"
+    );
     Err(unreleased(Error::new(ErrorKind::Unavailable, "close the client", detail).into()))
 }

@@ -15,10 +15,10 @@ use parking_lot::Mutex;
 
 use crate::credentials::{Callback, CredentialsOptions};
 use crate::hold::unreleased;
-use crate::problem::{PROMPT, Problem, Result};
+use crate::problem::{OPTIONAL_REQUEST_TIMEOUT, Problem, Result};
 
 /// Bounds the client cache, because every call may name a different owner.
-const MOST_CLIENTS: usize = 16;
+const MAX_CACHED_CLIENTS: usize = 16;
 
 /// Returns the store that `leasehold run` uses without `--store`.
 pub fn default_store() -> Result<DefaultStore> {
@@ -154,7 +154,7 @@ impl Engine {
     }
 
     /// Returns the client for acquiring `keys`. The call must keep it while it waits.
-    pub(crate) async fn claimant(
+    pub(crate) async fn client_for_claim(
         &self,
         keys: &[&str],
         options: &HoldOptions,
@@ -182,7 +182,7 @@ impl Engine {
     pub async fn release_all_idle(&self) {
         let clients = self.lingering(None);
         let releasing = join_all(clients.iter().map(|client| client.release_all_idle()));
-        let _ = tokio::time::timeout(PROMPT, releasing).await;
+        let _ = tokio::time::timeout(OPTIONAL_REQUEST_TIMEOUT, releasing).await;
     }
 
     fn lingering(&self, except: Option<&HoldOptions>) -> Vec<Arc<Client>> {
@@ -211,7 +211,7 @@ impl Engine {
         // A lease may cover a whole session, so a hold that can be handed over needs its own.
         if !options.detached {
             // An evicted client is dropped with its last hold.
-            clients.kept.truncate(MOST_CLIENTS - 1);
+            clients.kept.truncate(MAX_CACHED_CLIENTS - 1);
             clients.kept.push_front((options.clone(), Arc::clone(&client)));
         }
         Ok(client)
@@ -279,5 +279,5 @@ async fn release_idle(clients: Vec<Arc<Client>>, keys: &[&str]) {
             releasing.push(client.release_idle(*key));
         }
     }
-    let _ = tokio::time::timeout(PROMPT, join_all(releasing)).await;
+    let _ = tokio::time::timeout(OPTIONAL_REQUEST_TIMEOUT, join_all(releasing)).await;
 }

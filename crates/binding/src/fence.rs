@@ -29,7 +29,7 @@ pub(crate) struct FileRequest {
 }
 
 impl FileRequest {
-    pub(crate) fn carry_out(&self, writes: bool) -> Result<()> {
+    pub(crate) fn execute(&self, writes: bool) -> Result<()> {
         match &self.from {
             None if !writes => check(&self.path, self.fence),
             Some(from) if writes => {

@@ -13,11 +13,11 @@ use tokio::time::timeout;
 
 /// A full batch starts before the loop's iteration finishes, so that the store works in parallel
 /// with the loop.
-const BATCH: usize = 16;
+const BATCH_SIZE: usize = 16;
 /// The event loop may be blocked, so calls start after this delay regardless.
-const PATIENCE: Duration = Duration::from_millis(1);
+const MAX_BATCH_DELAY: Duration = Duration::from_millis(1);
 /// Yield after this many calls, so that other tasks, including renewals, can run.
-const MOST_IN_A_ROW: usize = 128;
+const MAX_CALLS_PER_YIELD: usize = 128;
 
 /// A queue of calls that have not started yet. They start in arrival order.
 #[derive(Debug)]
@@ -64,7 +64,7 @@ impl<T> Gathering<T> {
             queue.gate = Some(sender);
             return Some(gate);
         }
-        if queue.calls.len() == BATCH {
+        if queue.calls.len() == BATCH_SIZE {
             drop(queue);
             self.send();
         }
@@ -82,13 +82,13 @@ impl<T> Gathering<T> {
     ///
     /// Each call needs its own task, because the library warns if a task waits for its own hold.
     pub async fn serve(&self, gate: oneshot::Receiver<()>, spawn: impl Fn()) {
-        let _ = timeout(PATIENCE, gate).await;
+        let _ = timeout(MAX_BATCH_DELAY, gate).await;
         loop {
             let waiting = self.queue.lock().calls.len();
             if waiting == 0 {
                 return;
             }
-            for _ in 0..waiting.min(MOST_IN_A_ROW) {
+            for _ in 0..waiting.min(MAX_CALLS_PER_YIELD) {
                 spawn();
             }
             yield_now().await;

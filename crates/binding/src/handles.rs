@@ -13,25 +13,25 @@ use crate::problem::{Problem, Result};
 /// Owns a client's engines, holds and streams, so that garbage collection never releases a hold.
 #[derive(Debug, Default)]
 pub struct Handles {
-    engines: Mutex<Numbered<Engine>>,
-    holds: Mutex<Numbered<Hold>>,
-    streams: Mutex<Numbered<Events>>,
+    engines: Mutex<IdMap<Engine>>,
+    holds: Mutex<IdMap<Hold>>,
+    streams: Mutex<IdMap<Events>>,
 }
 
 /// Ids are never reused, so a late call cannot reach a newer object.
 #[derive(Debug)]
-struct Numbered<T> {
+struct IdMap<T> {
     last: i64,
     all: HashMap<i64, Arc<T>>,
 }
 
-impl<T> Default for Numbered<T> {
+impl<T> Default for IdMap<T> {
     fn default() -> Self {
         Self { last: 0, all: HashMap::default() }
     }
 }
 
-impl<T> Numbered<T> {
+impl<T> IdMap<T> {
     fn add(&mut self, thing: T) -> i64 {
         self.last += 1;
         self.all.insert(self.last, Arc::new(thing));

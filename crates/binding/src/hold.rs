@@ -9,14 +9,14 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::adopted::{Adopted, forget_later};
-use crate::problem::{Problem, Result, within};
+use crate::problem::{Problem, Result, with_timeout};
 
 /// A release that times out continues in the background.
-const RELEASE: Duration = Duration::from_secs(5);
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 /// A parent process's deadline may be this much earlier than ours, because of pipe latency.
-const EARLY: Duration = Duration::from_millis(250);
+const MAX_PARENT_SKEW: Duration = Duration::from_millis(250);
 /// The skew on a machine that is not overloaded.
-const ROUNDING: Duration = Duration::from_millis(10);
+const USUAL_PARENT_SKEW: Duration = Duration::from_millis(10);
 
 /// The result of a successful call.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ pub enum Reply {
 pub struct Hold {
     key: Key,
     fence: u64,
-    is_of_a_pool: bool,
+    is_pool_member: bool,
     kind: Mutex<Option<HoldKind>>,
 }
 
@@ -52,7 +52,11 @@ pub(crate) enum HoldKind {
 }
 
 impl HoldKind {
-    fn look<T>(&self, guard: impl FnOnce(&Guard) -> T, adopted: impl FnOnce(&Adopted) -> T) -> T {
+    fn with_guard<T>(
+        &self,
+        guard: impl FnOnce(&Guard) -> T,
+        adopted: impl FnOnce(&Adopted) -> T,
+    ) -> T {
         match self {
             Self::Lock(own, _) | Self::Detached(own, _) => guard(own),
             Self::Leader(leader) => guard(leader.guard()),
@@ -63,7 +67,7 @@ impl HoldKind {
     }
 
     fn remaining(&self) -> Duration {
-        self.look(Guard::remaining, Adopted::remaining)
+        self.with_guard(Guard::remaining, Adopted::remaining)
     }
 
     async fn release(self) -> leasehold::Result<Released> {
@@ -93,24 +97,24 @@ pub(crate) fn unreleased(mut cause: Problem) -> Problem {
 /// Gives up a run, first waiting out an imminent deadline. A run that the caller stopped for
 /// `max_hold` is only recorded as failed after our own deadline.
 async fn give_up(turn: Turn) -> leasehold::Result<Released> {
-    if turn.guard().remaining() < EARLY {
-        let _ = tokio::time::timeout(EARLY, turn.guard().lost()).await;
+    if turn.guard().remaining() < MAX_PARENT_SKEW {
+        let _ = tokio::time::timeout(MAX_PARENT_SKEW, turn.guard().lost()).await;
     }
     turn.give_up().await
 }
 
 impl Hold {
     pub(crate) const fn new(key: Key, fence: u64, kind: HoldKind) -> Self {
-        Self { key, fence, is_of_a_pool: false, kind: Mutex::new(Some(kind)) }
+        Self { key, fence, is_pool_member: false, kind: Mutex::new(Some(kind)) }
     }
 
-    pub(crate) fn of_a_pool(self) -> Self {
-        Self { is_of_a_pool: true, ..self }
+    pub(crate) fn into_pool_member(self) -> Self {
+        Self { is_pool_member: true, ..self }
     }
 
     /// The key, if the engine chose it from a pool.
     pub(crate) fn chosen_key(&self) -> Option<&str> {
-        self.is_of_a_pool.then(|| self.key())
+        self.is_pool_member.then(|| self.key())
     }
 
     /// Returns the key.
@@ -130,7 +134,7 @@ impl Hold {
     #[must_use]
     pub fn as_outer(&self) -> Option<OuterHold> {
         let adopted = |_: &Adopted| OuterHold::new(self.key.clone(), Fence::new(self.fence));
-        self.kind.lock().as_ref().map(|kind| kind.look(|guard| guard.into(), adopted))
+        self.kind.lock().as_ref().map(|kind| kind.with_guard(|guard| guard.into(), adopted))
     }
 
     /// Returns the time until the hold is lost unless a renewal succeeds, or zero if it is lost or
@@ -145,7 +149,7 @@ impl Hold {
     /// Drop it when the hold is released. Otherwise it would wait forever, or report a loss that
     /// belongs to the next task holding the key.
     pub fn lost(&self) -> impl Future<Output = ()> + Send + use<> {
-        let token = |kind: &HoldKind| kind.look(Guard::cancellation, Adopted::cancellation);
+        let token = |kind: &HoldKind| kind.with_guard(Guard::cancellation, Adopted::cancellation);
         let token: Option<CancellationToken> = self.kind.lock().as_ref().map(token);
         async move {
             if let Some(token) = token {
@@ -161,7 +165,7 @@ impl Hold {
         async move {
             let Some(kind) = kind else { return false };
             let was_ours = !kind.remaining().is_zero();
-            let released = within(RELEASE, pin!(kind.release())).await;
+            let released = with_timeout(RELEASE_TIMEOUT, pin!(kind.release())).await;
             was_ours && !matches!(released, Ok(Released::Lost))
         }
     }
@@ -169,9 +173,9 @@ impl Hold {
     /// Waits out an imminent loss. The parent's deadline is rounded down, so its release of a hold
     /// that it considers lost could otherwise arrive in time, hiding the loss from metrics and
     /// history.
-    pub(crate) async fn follow_parent(&self) {
+    pub(crate) async fn await_imminent_loss(&self) {
         let left = self.remaining();
-        if !left.is_zero() && left < ROUNDING {
+        if !left.is_zero() && left < USUAL_PARENT_SKEW {
             Box::pin(tokio::time::sleep(left)).await;
         }
     }
@@ -213,13 +217,15 @@ impl Hold {
         code: Option<i32>,
         failure_reason: Option<&str>,
     ) -> Result<impl Future<Output = Result<()>> + Send + use<>> {
-        let turn = self.take_turn().ok_or_else(|| self.is_no("job run"))?;
+        let turn = self.take_turn().ok_or_else(|| self.wrong_kind("job run"))?;
         turn.set_failure_reason(failure_reason.unwrap_or_default());
         let key = self.key.clone();
         Ok(async move {
             match ok {
                 Some(ok) => Ok(turn.end(ok, code).await?),
-                None if within(RELEASE, give_up(*turn)).await? == Released::Held => Ok(()),
+                None if with_timeout(RELEASE_TIMEOUT, give_up(*turn)).await? == Released::Held => {
+                    Ok(())
+                }
                 None => Err(Problem::lost(&key)),
             }
         })
@@ -233,12 +239,12 @@ impl Hold {
     ) -> Result<impl Future<Output = Result<()>> + Send + use<>> {
         let work = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Processing(_)));
         let Some(HoldKind::Processing(work)) = work else {
-            return Err(self.is_no("hold for an idempotency key"));
+            return Err(self.wrong_kind("hold for an idempotency key"));
         };
         Ok(async move { Ok(work.finish(result.as_deref()).await?) })
     }
 
-    fn is_no(&self, kind: &str) -> Problem {
+    fn wrong_kind(&self, kind: &str) -> Problem {
         if self.kind.lock().is_none() {
             return Problem::lost(&self.key);
         }
@@ -251,7 +257,7 @@ impl Hold {
             Some(HoldKind::Leader(leader)) => Some(Arc::clone(leader)),
             _ => None,
         };
-        let leader = leader.ok_or_else(|| self.is_no("leadership"))?;
+        let leader = leader.ok_or_else(|| self.wrong_kind("leadership"))?;
         Ok(leader.proclaim(note).await?)
     }
 

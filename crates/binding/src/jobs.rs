@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 
 use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind, Reply};
-use crate::problem::{ANSWER, PROMPT, Result, within};
+use crate::problem::{ANSWER, OPTIONAL_REQUEST_TIMEOUT, Result, with_timeout};
 
 /// The retry delay after a store error, and the interval between liveness probes.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Engine {
     /// Starts a job if it is due, and replies with the run's hold or else a [`JobAnswer`].
@@ -27,12 +27,12 @@ impl Engine {
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Reply> {
-        let client = self.claimant(&[key], options).await?;
-        let asked = clock::now();
+        let client = self.client_for_claim(&[key], options).await?;
+        let started_at = clock::now();
         loop {
-            let waited = clock::now().since(asked);
+            let waited = clock::now().since(started_at);
             let job = request.job(&client, key, waited)?;
-            let is_trigger = self.for_parent && is_of_shedlock(request, wait);
+            let is_trigger = self.for_parent && is_shedlock_trigger(request, wait);
             let job = if is_trigger { job.purpose(Purpose::Periodic) } else { job };
             let left = wait.map(|wait| wait.saturating_sub(waited));
             let begun = match left {
@@ -43,13 +43,17 @@ impl Engine {
                     Err(_) => continue,
                 },
             };
-            let passes = |error: &Error| error.is_transient() || error.kind() == ErrorKind::Lost;
+            let is_retryable =
+                |error: &Error| error.is_transient() || error.kind() == ErrorKind::Lost;
             match begun {
-                Err(error) if passes(&error) && left != Some(Duration::ZERO) => {
+                Err(error) if is_retryable(&error) && left != Some(Duration::ZERO) => {
                     tracing::debug!(%error, "the job did not start, retrying");
-                    tokio::time::sleep(left.map_or(PAUSE, |left| left.min(PAUSE))).await;
+                    tokio::time::sleep(
+                        left.map_or(RETRY_INTERVAL, |left| left.min(RETRY_INTERVAL)),
+                    )
+                    .await;
                 }
-                begun => return Ok(answer(&job, begun?).await),
+                begun => return Ok(to_reply(&job, begun?).await),
             }
         }
     }
@@ -58,10 +62,10 @@ impl Engine {
     /// store.
     async fn try_to_begin(&self, client: &Client, job: &Job) -> leasehold::Result<Begin> {
         let silence = async {
-            let mut pause = PAUSE / 5;
+            let mut pause = RETRY_INTERVAL / 5;
             loop {
-                tokio::time::sleep(std::mem::replace(&mut pause, PAUSE)).await;
-                if let Err(error) = self.promptly(client, job.lock(), job.last()).await {
+                tokio::time::sleep(std::mem::replace(&mut pause, RETRY_INTERVAL)).await;
+                if let Err(error) = self.while_responsive(client, job.lock(), job.last()).await {
                     return error;
                 }
             }
@@ -75,20 +79,20 @@ impl Engine {
 
     /// Lists the jobs under `prefix`, with their health and recent runs.
     pub async fn jobs(&self, prefix: &str) -> Result<Value> {
-        let jobs = within(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
+        let jobs = with_timeout(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
         Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }
 }
 
 /// ShedLock does not expose its schedule, so the provider uses a random UUID as each trigger's
 /// version, and skips the task within `lockAtLeastFor`.
-fn is_of_shedlock(request: &JobRequest, wait: Option<Duration>) -> bool {
+fn is_shedlock_trigger(request: &JobRequest, wait: Option<Duration>) -> bool {
     let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let is_try = wait == Some(Duration::ZERO) && !request.migration;
     is_try && request.at_least_ms > 0 && request.version.as_deref().is_some_and(is_uuid)
 }
 
-async fn answer(job: &Job, begun: Begin) -> Reply {
+async fn to_reply(job: &Job, begun: Begin) -> Reply {
     let key = job.lock().key();
     let holder = match begun {
         Begin::Turn(turn) => {
@@ -101,7 +105,9 @@ async fn answer(job: &Job, begun: Begin) -> Reply {
     };
     // Clients only show these times in errors.
     let times = match begun {
-        Begin::Missed | Begin::Failed(_) => within(PROMPT, job.times()).await.ok().flatten(),
+        Begin::Missed | Begin::Failed(_) => {
+            with_timeout(OPTIONAL_REQUEST_TIMEOUT, job.times()).await.ok().flatten()
+        }
         _ => None,
     };
     let mut answer = json!(JobAnswer { holder, ..JobAnswer::not_now(job, begun, times) });

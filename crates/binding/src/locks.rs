@@ -31,7 +31,7 @@ impl Engine {
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Hold> {
-        let client = self.claimant(&[key], options).await?;
+        let client = self.client_for_claim(&[key], options).await?;
         let lock = request.lock(&client, key)?;
         let guard = match wait {
             None if outer.is_empty() => lock.lock().await?,
@@ -56,7 +56,7 @@ impl Engine {
             ));
         }
         let named: Vec<_> = keys.iter().map(String::as_str).collect();
-        let client = self.claimant(&named, options).await?;
+        let client = self.client_for_claim(&named, options).await?;
         let locks = request.locks(&client, &named)?;
         let guards = match wait {
             None => inside(outer, client.lock_all(locks)).await?,
@@ -74,14 +74,14 @@ impl Engine {
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Hold> {
-        let client = self.claimant(&[key], options).await?;
+        let client = self.client_for_claim(&[key], options).await?;
         let (office, lock) = request.office(&client, key)?;
         let note = request.note.as_deref().unwrap_or_default();
         let leader = match wait {
             None => inside(outer, office.campaign(note)).await?,
             Some(wait) => {
                 let guard = inside(outer, self.lock_within(&client, &lock, wait)).await?;
-                self.promptly(&client, &lock, office.take_office(guard)).await?
+                self.while_responsive(&client, &lock, office.take_office(guard)).await?
             }
         };
         let (key, term) = (lock.key().clone(), leader.term().get());
@@ -91,7 +91,7 @@ impl Engine {
     /// Takes over a hold, using a token from [`Hold::detach`]. Fails with `lost` if the hold has
     /// ended.
     pub async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
-        let key = valid(key)?;
+        let key = parse_key(key)?;
         let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
         let (fence, token) = parts.ok_or_else(|| {
             Problem::invalid("invalid token. Pass the unmodified token from `detach`")
@@ -104,9 +104,9 @@ impl Engine {
     /// Waits for the lock, then makes a final attempt. That identifies the holder, and acquires a
     /// free key if the wait was used up by connecting or by earlier requests in this process.
     async fn lock_within(&self, client: &Client, lock: &Lock, wait: Duration) -> Result<Guard> {
-        let trouble = match wait_first(wait, lock.lock_within(wait)).await? {
+        let wait_error = match wait_first(wait, lock.lock_within(wait)).await? {
             Break(guard) => return Ok(guard),
-            Continue(trouble) => trouble,
+            Continue(wait_error) => wait_error,
         };
         let attempt = async {
             // On a compare-and-set store, an attempt may wait seconds to write, but a read is fast.
@@ -119,10 +119,10 @@ impl Engine {
             }
             lock.attempt().await
         };
-        match self.promptly(client, lock, attempt).await {
+        match self.while_responsive(client, lock, attempt).await {
             Ok(Attempt::Held(guard)) => Ok(guard),
             Ok(Attempt::Refused(ahead)) => Err(Problem::held(lock.key(), &ahead)),
-            Err(error) => Err(first_cause(trouble, error)),
+            Err(error) => Err(first_cause(wait_error, error)),
         }
     }
 
@@ -132,20 +132,21 @@ impl Engine {
         locks: Vec<Lock>,
         wait: Duration,
     ) -> Result<Vec<Guard>> {
-        let trouble = match wait_first(wait, client.lock_all_within(locks.clone(), wait)).await? {
+        let wait_error = match wait_first(wait, client.lock_all_within(locks.clone(), wait)).await?
+        {
             Break(guards) => return Ok(guards),
-            Continue(trouble) => trouble,
+            Continue(wait_error) => wait_error,
         };
         let keys: Vec<_> = locks.iter().map(|lock| lock.key().clone()).collect();
         let attempt = client.attempt_all(locks);
         match client.with_response_timeout(&keys, self.response_timeout, attempt).await {
             Ok(AttemptAll::Held(guards)) => Ok(guards),
             Ok(AttemptAll::Refused(key, ahead)) => Err(Problem::held(&key, &ahead)),
-            Err(error) => Err(first_cause(trouble, error)),
+            Err(error) => Err(first_cause(wait_error, error)),
         }
     }
 
-    pub(crate) async fn promptly<T>(
+    pub(crate) async fn while_responsive<T>(
         &self,
         client: &Client,
         lock: &Lock,
@@ -186,10 +187,10 @@ pub(crate) async fn wait_first<T>(
     }
 }
 
-pub(crate) fn first_cause(of_the_wait: Option<Error>, of_the_try: Error) -> Problem {
-    of_the_wait.filter(|_| of_the_try.is_transient()).unwrap_or(of_the_try).into()
+pub(crate) fn first_cause(wait_failure: Option<Error>, attempt_failure: Error) -> Problem {
+    wait_failure.filter(|_| attempt_failure.is_transient()).unwrap_or(attempt_failure).into()
 }
 
-pub(crate) fn valid(key: &str) -> Result<Key> {
+pub(crate) fn parse_key(key: &str) -> Result<Key> {
     Key::new(key).map_err(|error| Problem::invalid(format!("could not use the key: {error}")))
 }

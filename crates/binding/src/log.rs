@@ -26,7 +26,7 @@ pub fn set_debug(is_wanted: bool) {
     }
 }
 
-fn finest() -> Level {
+fn max_level() -> Level {
     if WITH_DEBUG.load(Ordering::Relaxed) { Level::DEBUG } else { Level::INFO }
 }
 
@@ -35,11 +35,11 @@ struct Forwarder<F>(F);
 impl<F: Fn(Level, String) + 'static> Subscriber for Forwarder<F> {
     fn enabled(&self, about: &Metadata<'_>) -> bool {
         // A driver's log may contain the tokens in its requests.
-        about.is_event() && *about.level() <= finest() && about.target().starts_with("leasehold")
+        about.is_event() && *about.level() <= max_level() && about.target().starts_with("leasehold")
     }
 
     fn max_level_hint(&self) -> Option<LevelFilter> {
-        Some(finest().into())
+        Some(max_level().into())
     }
 
     fn event(&self, event: &Event<'_>) {

@@ -115,10 +115,10 @@ impl Recorder for Registry {
 }
 
 #[derive(Default)]
-struct Series(Mutex<Figures>);
+struct Series(Mutex<SeriesData>);
 
 #[derive(Clone, Copy, Default)]
-struct Figures {
+struct SeriesData {
     /// A gauge's value, or a histogram's sum.
     value: f64,
     /// A histogram's buckets. A counter uses only the first.
@@ -127,7 +127,7 @@ struct Figures {
 
 impl Series {
     fn to_json(&self, key: &Key, kind: &str) -> Value {
-        let Figures { value, counts } = *self.0.lock();
+        let SeriesData { value, counts } = *self.0.lock();
         let labels: BTreeMap<_, _> = key.labels().map(|it| (it.key(), it.value())).collect();
         match kind {
             "histogram" => json!({ "labels": labels, "counts": counts, "sum": value }),
@@ -163,8 +163,8 @@ impl GaugeFn for Series {
 
 impl HistogramFn for Series {
     fn record(&self, value: f64) {
-        let mut figures = self.0.lock();
-        figures.counts[BUCKETS.partition_point(|bound| *bound < value)] += 1;
-        figures.value += value;
+        let mut data = self.0.lock();
+        data.counts[BUCKETS.partition_point(|bound| *bound < value)] += 1;
+        data.value += value;
     }
 }

@@ -5,42 +5,47 @@ use leasehold_operations::{BreakRequest, HistoryRequest, Inspection};
 use serde_json::{Value, json};
 
 use crate::engine::Engine;
-use crate::locks::valid;
-use crate::problem::{ANSWER, Result, within};
+use crate::locks::parse_key;
+use crate::problem::{ANSWER, Result, with_timeout};
 
 impl Engine {
     /// Returns the current leader, or `null`.
     pub async fn leader(&self, key: &str) -> Result<Value> {
-        let leader = within(ANSWER, self.reader.election(key)?.leader()).await?;
+        let leader = with_timeout(ANSWER, self.reader.election(key)?.leader()).await?;
         Ok(json!(leader.as_ref().map(Leader::from)))
     }
 
     /// Returns a key's holders, waiters and record.
     pub async fn inspect(&self, key: &str) -> Result<Value> {
-        let (key, store) = (valid(key)?, self.reader.store());
-        Ok(json!(within(ANSWER, Inspection::read(store, &key, usize::MAX, Party::shown)).await?))
+        let (key, store) = (parse_key(key)?, self.reader.store());
+        Ok(json!(
+            with_timeout(ANSWER, Inspection::read(store, &key, usize::MAX, Party::shown)).await?
+        ))
     }
 
     /// Returns a key's recent holds and runs.
     pub async fn history(&self, key: &str, request: &HistoryRequest) -> Result<Value> {
-        Ok(json!(request.part_of(within(ANSWER, self.reader.history(valid(key)?)).await?)))
+        Ok(json!(
+            request.part_of(with_timeout(ANSWER, self.reader.history(parse_key(key)?)).await?)
+        ))
     }
 
     /// Force-releases holds, and returns their holders. A reason is recorded in the history even if
     /// this engine has history disabled.
     pub async fn break_holds(&self, key: &str, request: &BreakRequest) -> Result<Value> {
-        let (key, client) = (valid(key)?, &self.reader);
+        let (key, client) = (parse_key(key)?, &self.reader);
         request.check()?;
         // Otherwise the next acquisition would reuse the broken idle hold.
         self.release_idle(key.as_str()).await;
         let reading = leasehold::inspect_after(client.store().as_ref(), &key, None);
-        let line = within(ANSWER, reading).await?;
+        let line = with_timeout(ANSWER, reading).await?;
         let mut ended = Vec::new();
         for holder in request.chosen(&key, &line)? {
             // If the hold is ours, its own client signals the loss before this returns.
             let own = self.client_of(&key, holder);
             let breaker = own.as_deref().unwrap_or(client);
-            if within(ANSWER, breaker.revoke(&key, holder, client.owner(), &request.reason)).await?
+            if with_timeout(ANSWER, breaker.revoke(&key, holder, client.owner(), &request.reason))
+                .await?
             {
                 ended.push(Party::shown(holder));
             }

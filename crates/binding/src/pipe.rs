@@ -1,7 +1,7 @@
 //! Serves the engine to a parent process over JSON lines. `docs/pipe.md` specifies the protocol.
 
-mod attendance;
 mod lines;
+mod watchdog;
 
 use std::borrow::Cow;
 use std::pin::pin;
@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 
-use self::attendance::{Attendance, GrantedHold};
-use self::lines::{LONGEST, Outbox, Read};
+use self::lines::{MAX_REQUEST_SIZE, Outbox, Read};
+use self::watchdog::{GrantedHold, HoldWatchdog};
 use crate::call::{Call, read};
 use crate::credentials::CredentialsOptions;
 use crate::dispatcher::Dispatcher;
@@ -29,11 +29,11 @@ use crate::problem::{Problem, Result};
 /// The protocol version. Additions do not change it.
 const PROTOCOL: u32 = 1;
 /// How long to keep writing responses after the parent has closed the input.
-const FLUSH: Duration = Duration::from_millis(200);
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(200);
 /// The parent treats a silent child as stopped.
-const HEARTBEAT_IN_FLOOD: Duration = Duration::from_millis(20);
-const HEARTBEAT: Duration = Duration::from_millis(500);
-const IN_A_ROW: usize = 16;
+const FLOOD_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(20);
+const SHUTDOWN_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+const MAX_REQUESTS_PER_YIELD: usize = 16;
 
 #[derive(Debug, Deserialize)]
 struct Envelope<'a> {
@@ -121,18 +121,18 @@ pub async fn serve<S: Into<ConfiguredStore>>(
         while let Ok(read @ (Read::Line | Read::TooLong)) = lines::read(&mut input, &mut line).await
         {
             let taken = if read == Read::Line {
-                pipe.take(line.trim_ascii(), || default_store().map(Into::into))
+                pipe.handle_request(line.trim_ascii(), || default_store().map(Into::into))
             } else {
-                Err(Problem::invalid(format!("the request exceeds {LONGEST} bytes")))
+                Err(Problem::invalid(format!("the request exceeds {MAX_REQUEST_SIZE} bytes")))
             };
             if let Err(problem) = taken {
                 pipe.outbox.send(&json!({ "id": id_of(&line), "problem": problem.answer() }));
             }
             flood += usize::from(!input.buffer().is_empty());
-            if flood == IN_A_ROW {
+            if flood == MAX_REQUESTS_PER_YIELD {
                 flood = 0;
                 if clock::now() >= next_heartbeat {
-                    next_heartbeat = clock::now() + HEARTBEAT_IN_FLOOD;
+                    next_heartbeat = clock::now() + FLOOD_HEARTBEAT_INTERVAL;
                     pipe.outbox.offer(&json!({ "busy": "reading" }));
                 }
                 // Let the store connection make progress during the flood.
@@ -143,7 +143,7 @@ pub async fn serve<S: Into<ConfiguredStore>>(
         }
         finished = pipe.finish().await;
         pipe.outbox.close();
-        tokio::time::sleep(FLUSH).await;
+        tokio::time::sleep(FLUSH_TIMEOUT).await;
     };
     tokio::select! {
         biased;
@@ -166,15 +166,15 @@ fn id_of(line: &[u8]) -> Option<i64> {
 #[derive(Debug, Clone)]
 struct Pipe {
     dispatcher: Arc<Dispatcher>,
-    attendance: Arc<Attendance>,
+    watchdog: Arc<HoldWatchdog>,
     outbox: Arc<Outbox>,
 }
 
 impl Pipe {
     fn new() -> Self {
         let (dispatcher, outbox) = (Arc::<Dispatcher>::default(), Arc::default());
-        let attendance = Attendance::new(Arc::clone(&dispatcher.handles), Arc::clone(&outbox));
-        Self { dispatcher, attendance, outbox }
+        let watchdog = HoldWatchdog::new(Arc::clone(&dispatcher.handles), Arc::clone(&outbox));
+        Self { dispatcher, watchdog, outbox }
     }
 
     /// Releases all holds, and tells the parent whether the store confirmed it.
@@ -182,18 +182,18 @@ impl Pipe {
         self.dispatcher.handles.abandon_runs();
         let mut finishing = pin!(self.dispatcher.finish(&[]));
         // A parent that never held anything only gets responses to its requests.
-        let mut tells = self.dispatcher.handles.has_had_holds();
+        let mut reports_progress = self.dispatcher.handles.has_had_holds();
         let finished = loop {
-            if tells {
+            if reports_progress {
                 self.outbox.offer(&json!({ "busy": "closing" }));
             }
-            match tokio::time::timeout(HEARTBEAT, &mut finishing).await {
+            match tokio::time::timeout(SHUTDOWN_HEARTBEAT_INTERVAL, &mut finishing).await {
                 Ok(finished) => break finished,
-                Err(_) => tells = true,
+                Err(_) => reports_progress = true,
             }
         };
         match &finished {
-            Ok(()) if tells => self.outbox.send(&json!({ "closed": true })),
+            Ok(()) if reports_progress => self.outbox.send(&json!({ "closed": true })),
             Ok(()) => {}
             Err(problem) => self.outbox.send(&json!({ "closed": false, "detail": problem.detail })),
         }
@@ -201,7 +201,11 @@ impl Pipe {
     }
 
     /// Starts a request. On `Ok`, its response has been or will be sent.
-    fn take(&self, line: &[u8], default_store: impl Fn() -> Result<ConfiguredStore>) -> Result<()> {
+    fn handle_request(
+        &self,
+        line: &[u8],
+        default_store: impl Fn() -> Result<ConfiguredStore>,
+    ) -> Result<()> {
         if line.is_empty() {
             return Ok(());
         }
@@ -226,7 +230,7 @@ impl Pipe {
             _ if !is_open => return Err(Problem::invalid("the first request must be `open`")),
             "remaining" => {
                 let Remaining { holds } = read(line)?;
-                holds.into_iter().map(|number| self.attendance.ask(number)).collect()
+                holds.into_iter().map(|number| self.watchdog.check_in(number)).collect()
             }
             _ => return self.call(id, &op, Call::read(line)?),
         };
@@ -282,26 +286,26 @@ impl Pipe {
         // The parent cannot know whether this process has released a hold that it neglected.
         if request.hold.is_some_and(|number| !handles.has_hold(number)) {
             let ended = if op == "release" { Ok(false.into()) } else { Err(Problem::ended()) };
-            self.answer(&request, ended.map(Reply::Value));
+            self.respond(&request, ended.map(Reply::Value));
             return Ok(());
         }
         let mut work = call.begin(handles)?;
         // Poll once now, so that requests reach the store in order and many need no task.
-        let at_once = (&mut work.future).now_or_never();
-        request.hold.inspect(|number| self.attendance.review(*number));
-        if let Some(outcome) = at_once {
-            self.answer(&request, outcome);
+        let first_poll = (&mut work.future).now_or_never();
+        request.hold.inspect(|number| self.watchdog.forget_if_released(*number));
+        if let Some(outcome) = first_poll {
+            self.respond(&request, outcome);
             return Ok(());
         }
         let pipe = self.clone();
-        let answer = move |outcome| pipe.answer(&request, outcome);
+        let answer = move |outcome| pipe.respond(&request, outcome);
         self.dispatcher.start(id, work, |task| Ok(tokio::spawn(task)), answer)
     }
 
-    fn answer(&self, request: &Request, outcome: Result<Reply>) {
+    fn respond(&self, request: &Request, outcome: Result<Reply>) {
         let Request { id, began, ttl, is_break, .. } = *request;
         if is_break {
-            self.attendance.tell_losses();
+            self.watchdog.report_losses();
         }
         match outcome {
             Ok(Reply::Value(value)) => self.outbox.send(&Answer { id, value }),
@@ -309,7 +313,7 @@ impl Pipe {
                 // Measure this before `left_ms`, so that their sum is never too long.
                 let waited_ms = millis(clock::now().since(began));
                 let holds: Vec<_> =
-                    holds.into_iter().map(|hold| self.attendance.begin(hold, ttl)).collect();
+                    holds.into_iter().map(|hold| self.watchdog.begin(hold, ttl)).collect();
                 self.outbox.send(&Answer { id, value: Grant { holds: &holds, waited_ms } });
             }
             Err(problem) => self.outbox.send(&json!({ "id": id, "problem": problem.answer() })),

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 /// A `Result` whose error is a [`Problem`].
 pub type Result<T> = std::result::Result<T, Problem>;
 
-pub(crate) const PROMPT: Duration = Duration::from_secs(3);
+pub(crate) const OPTIONAL_REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// An error from the engine. It never contains a password or a token.
 #[derive(Debug, Clone)]
@@ -103,7 +103,7 @@ impl From<Error> for Problem {
 }
 
 /// Applies a timeout, because the library may wait for up to a TTL, and more than once.
-pub(crate) async fn within<T>(
+pub(crate) async fn with_timeout<T>(
     limit: Duration,
     request: impl Future<Output = leasehold::Result<T>>,
 ) -> leasehold::Result<T> {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::engine::Engine;
 use crate::problem::Result;
 
-const MOST_LIMITERS: usize = 10_000;
+const MAX_GENERATION_SIZE: usize = 10_000;
 
 impl Engine {
     /// Takes permits, serving waiters in order. Returns the gateway's decision format, plus
@@ -45,7 +45,7 @@ impl Engine {
         // The library shares the state of an earlier limiter that still exists.
         let away = if is_open { Away::Open } else { Away::Closed };
         let limiter = request.limiter(&self.reader, key, away)?;
-        if recent.len() >= MOST_LIMITERS {
+        if recent.len() >= MAX_GENERATION_SIZE {
             *earlier = std::mem::take(recent);
         }
         recent.insert(name, limiter.clone());

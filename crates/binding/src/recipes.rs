@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind, Reply};
-use crate::locks::{first_cause, valid, wait_first};
-use crate::problem::{ANSWER, Problem, Result, within};
+use crate::locks::{first_cause, parse_key, wait_first};
+use crate::problem::{ANSWER, Problem, Result, with_timeout};
 
 /// `wait` has the same meaning as in [`Engine::acquire`].
 impl Engine {
@@ -23,19 +23,19 @@ impl Engine {
         wait: Option<Duration>,
     ) -> Result<Hold> {
         let named: Vec<_> = keys.iter().map(String::as_str).collect();
-        let client = self.claimant(&named, options).await?;
+        let client = self.client_for_claim(&named, options).await?;
         let pool = request.pool(&client, &named)?;
-        let hold = |guard| self.hold(guard, &client, options).of_a_pool();
+        let hold = |guard| self.hold(guard, &client, options).into_pool_member();
         let Some(wait) = wait else { return Ok(hold(pool.lock().await?)) };
-        let trouble = match wait_first(wait, pool.lock_within(wait)).await? {
+        let wait_error = match wait_first(wait, pool.lock_within(wait)).await? {
             std::ops::ControlFlow::Break(guard) => return Ok(hold(guard)),
-            std::ops::ControlFlow::Continue(trouble) => trouble,
+            std::ops::ControlFlow::Continue(wait_error) => wait_error,
         };
-        let attempt = |member| self.promptly(&client, member, Lock::attempt(member));
+        let attempt = |member| self.while_responsive(&client, member, Lock::attempt(member));
         match pool.attempt_with(false, attempt).await {
             Ok(Attempt::Held(guard)) => Ok(hold(guard)),
             Ok(Attempt::Refused(ahead)) => Err(Problem::none_is_free(pool.members(), &ahead)),
-            Err(error) => Err(first_cause(trouble, error)),
+            Err(error) => Err(first_cause(wait_error, error)),
         }
     }
 
@@ -47,9 +47,9 @@ impl Engine {
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Reply> {
-        let client = self.claimant(&[key], options).await?;
+        let client = self.client_for_claim(&[key], options).await?;
         let id = request.key(&client, key)?;
-        let attempt = || self.promptly(&client, id.lock(), id.attempt());
+        let attempt = || self.while_responsive(&client, id.lock(), id.attempt());
         Ok(match id.begin_by(wait, attempt).await? {
             Delivery::Done(result) => Reply::Value(json!(StoredResult { result })),
             Delivery::First(work) => {
@@ -61,18 +61,18 @@ impl Engine {
 
     /// Returns the steps that bring a worker in the group `key` to its share of the partitions.
     pub async fn rebalance(&self, key: &str, request: &RebalanceRequest) -> Result<Value> {
-        Ok(json!(within(ANSWER, request.answer(&self.reader, valid(key)?)).await?))
+        Ok(json!(with_timeout(ANSWER, request.answer(&self.reader, parse_key(key)?)).await?))
     }
 
     /// Freezes a key, which blocks new holders.
     pub async fn freeze(&self, key: &str, request: &FreezeRequest) -> Result<Value> {
         self.release_idle(key).await;
-        let freezing = request.freeze(&self.reader, valid(key)?, self.reader.owner());
-        Ok(json!(within(ANSWER, freezing).await?))
+        let freezing = request.freeze(&self.reader, parse_key(key)?, self.reader.owner());
+        Ok(json!(with_timeout(ANSWER, freezing).await?))
     }
 
     /// Lifts a freeze, and returns whether there was one.
     pub async fn unfreeze(&self, key: &str) -> Result<Value> {
-        Ok(within(ANSWER, self.reader.unfreeze(valid(key)?)).await?.into())
+        Ok(with_timeout(ANSWER, self.reader.unfreeze(parse_key(key)?)).await?.into())
     }
 }

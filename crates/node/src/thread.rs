@@ -22,7 +22,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 /// Tokio's timers can block the event loop for another millisecond.
-const LINGER: Duration = Duration::from_millis(1);
+const MAX_BLOCKING_TIME: Duration = Duration::from_millis(1);
 
 /// Shared by all Node threads. Never dropped, because the process may exit at any time.
 static RUNTIME: OnceLock<Result<Runtime>> = OnceLock::new();
@@ -44,7 +44,7 @@ pub(crate) struct NodeThread {
     listener: Mutex<Option<Listener>>,
     /// Pending responses as an unterminated JSON array. Each follows its call's id, or 0 for a log
     /// line. They are batched because calling into JavaScript costs far more than parsing.
-    news: Arc<Mutex<String>>,
+    responses: Arc<Mutex<String>>,
 }
 
 impl fmt::Debug for NodeThread {
@@ -62,17 +62,17 @@ pub(crate) fn to_json(outcome: Result<Value>) -> String {
 }
 
 impl NodeThread {
-    pub(crate) fn open(hear: &Function<'_, String, ()>) -> napi::Result<Arc<Self>> {
-        let news = Arc::<Mutex<String>>::default();
-        let unread = Arc::clone(&news);
-        let listener = hear.build_threadsafe_function::<()>().weak::<true>();
+    pub(crate) fn open(callback: &Function<'_, String, ()>) -> napi::Result<Arc<Self>> {
+        let responses = Arc::<Mutex<String>>::default();
+        let unread = Arc::clone(&responses);
+        let listener = callback.build_threadsafe_function::<()>().weak::<true>();
         let listener =
             listener.build_callback(move |_| Ok(mem::take(&mut *unread.lock()) + "]"))?;
         let runtime = RUNTIME.get_or_init(|| {
             log::forward(|level, line| {
                 if let Some(thread) = THREADS.lock().first() {
                     let line = json!({ "log": line, "warns": level <= Level::WARN });
-                    thread.tell(0, &line.to_string());
+                    thread.deliver(0, &line.to_string());
                 }
             });
             Runtime::start()
@@ -83,17 +83,17 @@ impl NodeThread {
             gathering: Gathering::new(),
             runtime,
             listener: Mutex::new(Some(listener)),
-            news,
+            responses,
         });
         THREADS.lock().push(Arc::clone(&thread));
         Ok(thread)
     }
 
     /// Queues a response. Returns whether it is the first, in which case the loop must be woken.
-    fn add_news(&self, id: i64, answer: &str) -> bool {
-        let mut news = self.news.lock();
-        let is_first = news.is_empty();
-        let _ = write!(news, "{}{id},{answer}", if is_first { '[' } else { ',' });
+    fn queue_response(&self, id: i64, response: &str) -> bool {
+        let mut responses = self.responses.lock();
+        let is_first = responses.is_empty();
+        let _ = write!(responses, "{}{id},{response}", if is_first { '[' } else { ',' });
         is_first
     }
 
@@ -103,8 +103,8 @@ impl NodeThread {
         }
     }
 
-    fn tell(&self, id: i64, answer: &str) {
-        if self.add_news(id, answer) {
+    fn deliver(&self, id: i64, response: &str) {
+        if self.queue_response(id, response) {
             self.wake();
         }
     }
@@ -115,7 +115,7 @@ impl NodeThread {
     fn delivery(self: &Arc<Self>, id: i64) -> impl FnOnce(Result<Reply>) + use<> {
         let thread = Arc::clone(self);
         move |outcome| {
-            if thread.add_news(id, &thread.reply(outcome)) {
+            if thread.queue_response(id, &thread.reply(outcome)) {
                 tokio::spawn(async move { thread.wake() });
             }
         }
@@ -126,13 +126,13 @@ impl NodeThread {
     /// A round trip to the runtime's thread takes as long as a request to a local server. With
     /// `lingers`, this thread therefore briefly does the I/O itself.
     pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<String> {
-        let at_once = if lingers {
-            let lingering = async { timeout(LINGER, &mut work.future).await };
+        let first_poll = if lingers {
+            let lingering = async { timeout(MAX_BLOCKING_TIME, &mut work.future).await };
             self.runtime.block_on(lingering).map(|done| done.map_or(Poll::Pending, Poll::Ready))
         } else {
             self.runtime.poll(work.future.as_mut(), Waker::noop())
         };
-        match at_once {
+        match first_poll {
             Ok(Poll::Pending) => {}
             Ok(Poll::Ready(outcome)) => return Some(self.reply(outcome)),
             Err(problem) => return Some(self.reply(Err(problem))),
@@ -182,7 +182,7 @@ impl NodeThread {
         context: &mut Context<'_>,
     ) -> Option<Task> {
         let mut running = None;
-        self.answer_gathered(id, call, |work| {
+        self.run_gathered(id, call, |work| {
             let adopt = |task| {
                 running = Some(task);
                 Ok(own)
@@ -194,19 +194,19 @@ impl NodeThread {
         running
     }
 
-    fn answer_gathered(&self, id: i64, call: String, run: impl FnOnce(Work) -> Option<String>) {
+    fn run_gathered(&self, id: i64, call: String, run: impl FnOnce(Work) -> Option<String>) {
         // A panic would otherwise keep later calls from ever starting.
         let ran = catch_unwind(AssertUnwindSafe(move || self.work_of(&call).map(run)));
         let ran = ran.unwrap_or_else(|_| Err(Problem::panicked()));
-        if let Some(answer) = ran.unwrap_or_else(|problem| Some(self.reply(Err(problem)))) {
-            self.tell(id, &answer);
+        if let Some(response) = ran.unwrap_or_else(|problem| Some(self.reply(Err(problem)))) {
+            self.deliver(id, &response);
         }
     }
 
     /// Starts all queued calls, because the dispatcher only knows about started ones.
     fn run_all_gathered(self: &Arc<Self>) {
         self.gathering.begin_all(|(id, call)| {
-            self.answer_gathered(id, call, |work| self.run(id, work, false));
+            self.run_gathered(id, call, |work| self.run(id, work, false));
         });
     }
 

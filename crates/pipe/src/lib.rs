@@ -25,8 +25,8 @@ pub async fn serve_parent<S: Into<ConfiguredStore>>(
             "this command reads JSON requests from a parent process. Press {end} to exit"
         ));
     }
-    let (input, answers, copying) = stdio::channel()?;
-    let served = leasehold_binding::pipe::serve(input, answers, default_store).await;
+    let (input, output, copying) = stdio::channel()?;
+    let served = leasehold_binding::pipe::serve(input, output, default_store).await;
     let _ = copying.map(std::thread::JoinHandle::join);
     // The last output line already gave the reason.
     Ok(if served.is_ok() { 0 } else { exit_code::UNAVAILABLE })

@@ -28,7 +28,7 @@ fn main() -> ExitCode {
         _ => writeln!(io::stderr(), "{USAGE}").map(|()| exit_code::USAGE),
     };
     ExitCode::from(outcome.unwrap_or_else(|error| {
-        tell(&error.to_string());
+        print_to_stderr(&error.to_string());
         exit_code::INTERNAL
     }))
 }
@@ -38,7 +38,7 @@ fn serve() -> io::Result<u8> {
     check_room_for_runtime()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let default_store = || configured_store().map_err(|error| Problem::invalid(error.message));
-    let code = runtime.block_on(leasehold_pipe::serve_parent(default_store, tell));
+    let code = runtime.block_on(leasehold_pipe::serve_parent(default_store, print_to_stderr));
     // A store's thread may still be busy, and its result is not worth waiting for.
     runtime.shutdown_background();
     code
@@ -59,6 +59,6 @@ fn print(text: &str) -> io::Result<u8> {
     writeln!(io::stdout(), "{text}").map(|()| 0)
 }
 
-fn tell(text: &str) {
+fn print_to_stderr(text: &str) {
     let _ = writeln!(io::stderr(), "leasehold-pipe: {text}");
 }

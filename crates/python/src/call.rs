@@ -12,9 +12,9 @@ use pyo3::prelude::*;
 use serde_json::Value;
 
 use crate::delegation::{begin_delegated, delegate, send_delegated};
-use crate::endings::Endings;
 use crate::process::{discard, is_forked, runtime, with_thread_locals};
-use crate::values::{of_json, raised, seconds};
+use crate::releases::BackgroundReleases;
+use crate::values::{json_to_python, seconds, to_exception};
 
 /// Builds a call's Python result once the thread has the GIL.
 pub(crate) type Outcome = Box<dyn FnOnce(Python<'_>) -> PyResult<Py<PyAny>> + Send>;
@@ -49,7 +49,7 @@ impl Stage {
 }
 
 pub(crate) fn json(value: Value) -> Outcome {
-    Box::new(move |py| of_json(py, &value))
+    Box::new(move |py| json_to_python(py, &value))
 }
 
 /// An in-flight request. `wait` and `poll` return `...` while it is pending.
@@ -57,17 +57,17 @@ pub(crate) fn json(value: Value) -> Outcome {
 pub(crate) struct Call {
     work: Mutex<Option<Stage>>,
     /// If set, abandoned work continues here instead of being dropped.
-    endings: Option<Endings>,
+    releases: Option<BackgroundReleases>,
     may_be_ready: bool,
 }
 
 impl Call {
-    fn new(stage: Stage, endings: Option<Endings>) -> Self {
-        Self { work: Mutex::new(Some(stage)), endings, may_be_ready: true }
+    fn new(stage: Stage, releases: Option<BackgroundReleases>) -> Self {
+        Self { work: Mutex::new(Some(stage)), releases, may_be_ready: true }
     }
 
     /// For work that always needs the store, so that a blocking caller runs it all without the GIL.
-    pub(crate) fn asking_the_store(mut self) -> Self {
+    pub(crate) fn needing_store(mut self) -> Self {
         self.may_be_ready = false;
         self
     }
@@ -83,9 +83,9 @@ impl Call {
     /// Creates a call that finishes a hold, which happens even if it is never polled.
     pub(crate) fn lasting(
         work: impl Future<Output = Result<Outcome>> + Send + 'static,
-        endings: Endings,
+        releases: BackgroundReleases,
     ) -> Self {
-        Self::new(Stage::New(Box::pin(work)), Some(endings))
+        Self::new(Stage::New(Box::pin(work)), Some(releases))
     }
 
     /// Delegates an unstarted acquisition or release to the engine. Returns whether it did.
@@ -95,7 +95,7 @@ impl Call {
             Some(Stage::Delegable(request)) => {
                 (Some(Stage::Begun(request.delegated(runtime, caller.clone()))), true)
             }
-            Some(Stage::New(work)) if self.endings.is_some() => {
+            Some(Stage::New(work)) if self.releases.is_some() => {
                 (Some(Stage::Begun(Box::pin(delegate(runtime, work, caller.clone())))), true)
             }
             other => (other, false),
@@ -139,7 +139,7 @@ fn result(py: Python<'_>, polled: Result<Poll<Result<Outcome>>>) -> PyResult<Py<
     match polled {
         Ok(Poll::Pending) => Ok(py.Ellipsis()),
         Ok(Poll::Ready(Ok(outcome))) => outcome(py),
-        Ok(Poll::Ready(Err(problem))) | Err(problem) => Err(raised(py, &problem)),
+        Ok(Poll::Ready(Err(problem))) | Err(problem) => Err(to_exception(py, &problem)),
     }
 }
 
@@ -159,7 +159,7 @@ impl Call {
         number: u64,
         delegates: bool,
     ) -> PyResult<Py<PyAny>> {
-        let waker = Waker::from(Arc::new(Ringer(Arc::clone(&bell.0), number)));
+        let waker = Waker::from(Arc::new(BellWaker(Arc::clone(&bell.0), number)));
         result(py, self.advance(py, &waker, None, delegates))
     }
 
@@ -170,9 +170,9 @@ impl Call {
             return;
         }
         let Some(stage) = self.work.lock().take() else { return };
-        match (&self.endings, stage) {
-            (Some(endings), Stage::New(work) | Stage::Begun(work)) => {
-                let result = endings.spawn(work);
+        match (&self.releases, stage) {
+            (Some(releases), Stage::New(work) | Stage::Begun(work)) => {
+                let result = releases.spawn(work);
                 *self.work.lock() = Some(Stage::Begun(result));
             }
             (_, stage) => discard(stage),
@@ -191,16 +191,16 @@ impl Drop for Call {
 
 /// Wakes an event loop by making a socket readable.
 #[pyclass(frozen, module = "leasehold_native._native")]
-pub(crate) struct Bell(Arc<Rings>);
+pub(crate) struct Bell(Arc<BellState>);
 
-struct Rings {
+struct BellState {
     numbers: Mutex<Vec<u64>>,
     bell: bell::Bell,
 }
 
-struct Ringer(Arc<Rings>, u64);
+struct BellWaker(Arc<BellState>, u64);
 
-impl Wake for Ringer {
+impl Wake for BellWaker {
     fn wake(self: Arc<Self>) {
         let mut numbers = self.0.numbers.lock();
         if numbers.is_empty() {
@@ -214,7 +214,7 @@ impl Wake for Ringer {
 impl Bell {
     #[new]
     fn new() -> PyResult<Self> {
-        Ok(Self(Arc::new(Rings { numbers: Mutex::default(), bell: bell::Bell::new()? })))
+        Ok(Self(Arc::new(BellState { numbers: Mutex::default(), bell: bell::Bell::new()? })))
     }
 
     fn fileno(&self) -> u64 {

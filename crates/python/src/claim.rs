@@ -12,8 +12,8 @@ use tokio::time::Instant;
 
 use crate::call::{Delegable, Work};
 use crate::delegation::delegate;
-use crate::endings::Endings;
 use crate::hold::Hold;
+use crate::releases::BackgroundReleases;
 
 pub(crate) struct Claim {
     pub(crate) engine: Arc<binding::Engine>,
@@ -22,7 +22,7 @@ pub(crate) struct Claim {
     pub(crate) outer: Vec<OuterHold>,
     pub(crate) options: HoldOptions,
     pub(crate) wait: Option<Duration>,
-    pub(crate) endings: Endings,
+    pub(crate) releases: BackgroundReleases,
 }
 
 impl Claim {
@@ -34,28 +34,28 @@ impl Claim {
 
 impl Delegable for Claim {
     fn work(self: Box<Self>) -> Work {
-        async move { Ok(Hold::outcome(self.acquire(self.wait).await?, self.endings)) }.boxed()
+        async move { Ok(Hold::outcome(self.acquire(self.wait).await?, self.releases)) }.boxed()
     }
 
     /// The hold may be lost before the event loop collects it, and a `with` block must never start
     /// under a lost hold. In that case the caller acquires it again, without delegating.
     fn delegated(self: Box<Self>, runtime: &'static Runtime, caller: Waker) -> Work {
         let (own, began) = (Arc::<Self>::from(self), Instant::now());
-        let (shared, closings) = (Arc::clone(&own), own.endings.closings());
+        let (shared, close_count) = (Arc::clone(&own), own.releases.close_count());
         let work = async move { shared.acquire(shared.wait).await }.boxed();
         let granted = delegate(runtime, work, caller);
         Box::pin(async move {
             let mut hold = granted.await?;
             if hold.remaining().is_zero() {
                 drop(hold);
-                if own.endings.closings() != closings {
+                if own.releases.close_count() != close_count {
                     let detail = "the client was closed while waiting for the lock. Retry the call";
                     return Err(Problem::invalid(detail));
                 }
                 let wait = own.wait.map(|wait| wait.saturating_sub(began.elapsed()));
                 hold = Box::pin(own.acquire(wait)).await?;
             }
-            Ok(Hold::outcome(hold, own.endings.clone()))
+            Ok(Hold::outcome(hold, own.releases.clone()))
         })
     }
 }

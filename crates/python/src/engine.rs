@@ -14,10 +14,10 @@ use serde_json::Value;
 
 use crate::call::{Call, Outcome, json};
 use crate::claim::Claim;
-use crate::endings::Endings;
 use crate::hold::Hold;
 use crate::process::discard;
-use crate::values::{raised, seconds};
+use crate::releases::BackgroundReleases;
+use crate::values::{seconds, to_exception};
 
 /// Options arrive as the named tuples in `leasehold_client/wishes.py`, with durations in seconds.
 type HoldTuple = (f64, Option<String>, Option<f64>, bool);
@@ -30,9 +30,9 @@ fn options_of((ttl, owner, max_hold, detached): HoldTuple) -> HoldOptions {
     HoldOptions { ttl: seconds(ttl), owner, max_hold: max_hold.map(seconds), detached }
 }
 
-fn outcome_of(reply: Reply, endings: Endings) -> Outcome {
+fn outcome_of(reply: Reply, releases: BackgroundReleases) -> Outcome {
     match reply {
-        Reply::Holds(mut holds) => Hold::outcome(holds.remove(0), endings),
+        Reply::Holds(mut holds) => Hold::outcome(holds.remove(0), releases),
         Reply::Value(answer) => json(answer),
     }
 }
@@ -45,7 +45,7 @@ fn lock_of((request, within): LockFields<'_>) -> (binding::Result<LockRequest>, 
 
 /// A handle to one store. The option is only `None` during drop.
 #[pyclass(frozen, module = "leasehold_native._native")]
-pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>, Endings);
+pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>, BackgroundReleases);
 
 impl Engine {
     fn shared(&self) -> Arc<binding::Engine> {
@@ -100,8 +100,8 @@ impl Engine {
         let engine = binding::check_built(url, command)
             .and_then(|()| binding::Engine::open(url, &options))
             .and_then(|engine| handles.engine(handles.add_engine(engine)))
-            .map_err(|problem| raised(py, &problem))?;
-        Ok(Self(Some((engine, handles)), Endings::default()))
+            .map_err(|problem| to_exception(py, &problem))?;
+        Ok(Self(Some((engine, handles)), BackgroundReleases::default()))
     }
 
     fn url_for_others(&self, url: &str) -> String {
@@ -116,8 +116,8 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let ((request, outer), endings) = (lock_of(request), self.1.clone());
-        Call::delegable(Claim { engine, key, request, outer, options, wait, endings })
+        let ((request, outer), releases) = (lock_of(request), self.1.clone());
+        Call::delegable(Claim { engine, key, request, outer, options, wait, releases })
     }
 
     fn acquire_all(
@@ -128,11 +128,11 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let ((request, outer), endings) = (lock_of(request), self.1.clone());
+        let ((request, outer), releases) = (lock_of(request), self.1.clone());
         Call::of(async move {
             let holds = engine.acquire_all(&keys, &request?, outer, &options, wait).await?;
             let outcome: Outcome = Box::new(move |py| {
-                let holds = holds.into_iter().map(|hold| Hold::of(hold, endings.clone()));
+                let holds = holds.into_iter().map(|hold| Hold::of(hold, releases.clone()));
                 holds.collect::<Vec<_>>().into_py_any(py)
             });
             Ok(outcome)
@@ -147,10 +147,10 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let ((request, outer), endings) = (lock_of(request), self.1.clone());
+        let ((request, outer), releases) = (lock_of(request), self.1.clone());
         Call::of(async move {
             let hold = engine.campaign(&key, &request?, outer, &options, wait).await?;
-            Ok(Hold::outcome(hold, endings))
+            Ok(Hold::outcome(hold, releases))
         })
     }
 
@@ -163,21 +163,21 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let (request, endings) = (IdempotentRequest { keep_ms, fingerprint }, self.1.clone());
+        let (request, releases) = (IdempotentRequest { keep_ms, fingerprint }, self.1.clone());
         let work = async move {
             let reply = Box::pin(engine.idempotent(&key, &request, &options, wait)).await?;
-            Ok(outcome_of(reply, endings))
+            Ok(outcome_of(reply, releases))
         };
-        Call::of(work).asking_the_store()
+        Call::of(work).needing_store()
     }
 
     /// Starts a `docs/pipe.md` request whose response is a single hold or a value.
     fn ask(&self, py: Python<'_>, request: &str) -> PyResult<Call> {
         let work = binding::Call::read(request.as_bytes())
             .and_then(|call| call.begin(self.handles()))
-            .map_err(|problem| raised(py, &problem))?;
-        let endings = self.1.clone();
-        Ok(Call::of(async move { Ok(outcome_of(work.future.await?, endings)) }))
+            .map_err(|problem| to_exception(py, &problem))?;
+        let releases = self.1.clone();
+        Ok(Call::of(async move { Ok(outcome_of(work.future.await?, releases)) }))
     }
 
     fn take(&self, key: String, request: RateTuple, wait: Option<f64>) -> Call {
@@ -190,7 +190,7 @@ impl Engine {
 
     fn follow(&self, py: Python<'_>, key: &str, is_office: bool) -> PyResult<Events> {
         let events = if is_office { self.shared().observe(key) } else { self.shared().events(key) };
-        Ok(Events(Some(Arc::new(events.map_err(|problem| raised(py, &problem))?))))
+        Ok(Events(Some(Arc::new(events.map_err(|problem| to_exception(py, &problem))?))))
     }
 
     fn refuse_claims(&self) {
@@ -198,9 +198,9 @@ impl Engine {
     }
 
     fn close(&self) -> Call {
-        let (engine, endings) = (self.shared(), self.1.clone());
+        let (engine, releases) = (self.shared(), self.1.clone());
         Call::of(async move {
-            endings.finish().await;
+            releases.finish().await;
             engine.close().await;
             Ok(json(Value::Null))
         })

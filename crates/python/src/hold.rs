@@ -11,9 +11,9 @@ use pyo3::prelude::*;
 use serde_json::Value;
 
 use crate::call::{Call, Outcome, json};
-use crate::courier::LossWaker;
-use crate::endings::Endings;
+use crate::callback_thread::LossWaker;
 use crate::process::{discard, is_forked};
+use crate::releases::BackgroundReleases;
 
 type End = BoxFuture<'static, Result<Value>>;
 
@@ -27,17 +27,17 @@ pub(crate) struct Hold {
     loss: Mutex<Option<BoxFuture<'static, ()>>>,
     /// The first release or finish requested, with its `ok` value.
     end: Mutex<Option<(Option<bool>, Shared<End>)>>,
-    endings: Endings,
+    releases: BackgroundReleases,
 }
 
 impl Hold {
-    pub(crate) fn of(hold: binding::Hold, endings: Endings) -> Self {
+    pub(crate) fn of(hold: binding::Hold, releases: BackgroundReleases) -> Self {
         let (loss, end) = Default::default();
-        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss, end, endings }
+        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss, end, releases }
     }
 
-    pub(crate) fn outcome(hold: binding::Hold, endings: Endings) -> Outcome {
-        Box::new(move |py| Self::of(hold, endings).into_py_any(py))
+    pub(crate) fn outcome(hold: binding::Hold, releases: BackgroundReleases) -> Outcome {
+        Box::new(move |py| Self::of(hold, releases).into_py_any(py))
     }
 
     pub(crate) fn hold(&self) -> &Arc<binding::Hold> {
@@ -66,7 +66,7 @@ impl Hold {
             // An earlier release must not be reported as a successfully recorded run.
             if first == ok { ended.map(json) } else { begin(&hold).await.map(json) }
         };
-        Call::lasting(ending, self.endings.clone())
+        Call::lasting(ending, self.releases.clone())
     }
 }
 
@@ -108,7 +108,7 @@ impl Hold {
             Ok(recording) => async move { recording.await.map(|()| Value::Null) }.boxed(),
             Err(problem) => ready(Err(problem)).boxed(),
         })
-        .asking_the_store()
+        .needing_store()
     }
 
     fn proclaim(&self, note: String) -> Call {

@@ -3,16 +3,16 @@
 //!
 //! A thread that renews holds never takes the GIL. Each request is a future that its caller polls
 //! (`call.rs`), unless a busy event loop delegates it to the engine (`delegation.rs`). Separate
-//! threads deliver log lines and losses to Python (`courier.rs`).
+//! threads deliver log lines and losses to Python (`callback_thread.rs`).
 
 mod call;
+mod callback_thread;
 mod claim;
-mod courier;
 mod delegation;
-mod endings;
 mod engine;
 mod hold;
 mod process;
+mod releases;
 mod values;
 
 use std::path::PathBuf;
@@ -20,12 +20,12 @@ use std::path::PathBuf;
 use leasehold_binding::fence;
 use pyo3::prelude::*;
 
-use crate::values::raised;
+use crate::values::to_exception;
 
 /// Returns the default store's URL, and any warnings about it.
 #[pyfunction]
 fn default_store(py: Python<'_>) -> PyResult<(String, Vec<String>)> {
-    let store = leasehold_binding::default_store().map_err(|problem| raised(py, &problem))?;
+    let store = leasehold_binding::default_store().map_err(|problem| to_exception(py, &problem))?;
     Ok((store.url, store.warnings))
 }
 
@@ -33,20 +33,21 @@ fn default_store(py: Python<'_>) -> PyResult<(String, Vec<String>)> {
 #[pyfunction]
 fn metrics() -> String {
     // A forked child must not inherit its parent's metrics.
-    process::begin_to_work();
+    process::mark_in_use();
     leasehold_binding::metrics::snapshot().to_string()
 }
 
 #[pyfunction]
 fn write_fenced(py: Python<'_>, path: PathBuf, token: u64, contents: &[u8]) -> PyResult<()> {
-    process::begin_to_work();
-    py.detach(move || fence::write(&path, token, contents)).map_err(|problem| raised(py, &problem))
+    process::mark_in_use();
+    py.detach(move || fence::write(&path, token, contents))
+        .map_err(|problem| to_exception(py, &problem))
 }
 
 #[pyfunction]
 fn check_fenced(py: Python<'_>, path: PathBuf, token: u64) -> PyResult<()> {
-    process::begin_to_work();
-    py.detach(move || fence::check(&path, token)).map_err(|problem| raised(py, &problem))
+    process::mark_in_use();
+    py.detach(move || fence::check(&path, token)).map_err(|problem| to_exception(py, &problem))
 }
 
 #[pyfunction]
@@ -58,7 +59,7 @@ fn fence_sql(
     key: Option<&str>,
     column: Option<&str>,
 ) -> PyResult<String> {
-    fence::sql(dialect, schema, table, key, column).map_err(|error| raised(py, &error.into()))
+    fence::sql(dialect, schema, table, key, column).map_err(|error| to_exception(py, &error.into()))
 }
 
 #[pymodule]
@@ -70,13 +71,13 @@ fn native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<engine::Engine>()?;
     module.add_class::<engine::Events>()?;
     module.add_class::<hold::Hold>()?;
-    module.add_function(wrap_pyfunction!(courier::connect, module)?)?;
+    module.add_function(wrap_pyfunction!(callback_thread::connect, module)?)?;
     module.add_function(wrap_pyfunction!(default_store, module)?)?;
     module.add_function(wrap_pyfunction!(metrics, module)?)?;
     module.add_function(wrap_pyfunction!(write_fenced, module)?)?;
     module.add_function(wrap_pyfunction!(check_fenced, module)?)?;
     module.add_function(wrap_pyfunction!(fence_sql, module)?)?;
-    module.add_function(wrap_pyfunction!(courier::disconnect, module)?)?;
+    module.add_function(wrap_pyfunction!(callback_thread::disconnect, module)?)?;
     module.add_function(wrap_pyfunction!(process::note_fork, module)?)?;
     module.add_function(wrap_pyfunction!(process::works_in, module)?)
 }

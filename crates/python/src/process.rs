@@ -11,13 +11,13 @@ use leasehold_binding::{Problem, Result, Runtime};
 use pyo3::prelude::*;
 
 /// The owning process's id, or 0 while this copy has no threads, open files or locks.
-static WORKS_IN: AtomicU32 = AtomicU32::new(0);
+static OWNER_PID: AtomicU32 = AtomicU32::new(0);
 static RUNTIME: OnceLock<Runtime> = OnceLock::new();
 
 /// Returns the id of the process that first used this copy, or 0.
 #[pyfunction]
 pub(crate) fn works_in() -> u32 {
-    WORKS_IN.load(Ordering::Relaxed)
+    OWNER_PID.load(Ordering::Relaxed)
 }
 
 /// Marks this copy as inherited through a fork. Comparing process ids is not enough, because a
@@ -25,12 +25,12 @@ pub(crate) fn works_in() -> u32 {
 #[pyfunction]
 pub(crate) fn note_fork() {
     if works_in() != 0 {
-        WORKS_IN.store(u32::MAX, Ordering::Relaxed);
+        OWNER_PID.store(u32::MAX, Ordering::Relaxed);
     }
 }
 
-pub(crate) fn begin_to_work() {
-    let _ = WORKS_IN.compare_exchange(0, std::process::id(), Ordering::Relaxed, Ordering::Relaxed);
+pub(crate) fn mark_in_use() {
+    let _ = OWNER_PID.compare_exchange(0, std::process::id(), Ordering::Relaxed, Ordering::Relaxed);
 }
 
 pub(crate) fn is_forked() -> bool {
@@ -46,7 +46,7 @@ pub(crate) fn runtime() -> Result<&'static Runtime> {
     if let Some(runtime) = RUNTIME.get() {
         return Ok(runtime);
     }
-    begin_to_work();
+    mark_in_use();
     let started = Runtime::start()?;
     Ok(RUNTIME.get_or_init(|| started))
 }

@@ -10,15 +10,15 @@ use pyo3::types::PyDict;
 use serde_json::Value;
 
 /// Converts a problem to a client exception. Each interpreter has its own exception classes.
-pub(crate) fn raised(py: Python<'_>, problem: &Problem) -> PyErr {
+pub(crate) fn to_exception(py: Python<'_>, problem: &Problem) -> PyErr {
     let Ok(error_of) = py.import("leasehold_native").and_then(|it| it.getattr("error_of")) else {
         return PyRuntimeError::new_err(problem.detail.clone());
     };
-    let made = of_json(py, &problem.answer()).and_then(|answer| error_of.call1((answer,)));
+    let made = json_to_python(py, &problem.answer()).and_then(|answer| error_of.call1((answer,)));
     made.map_or_else(|error| error, PyErr::from_value)
 }
 
-pub(crate) fn of_json(py: Python<'_>, value: &Value) -> PyResult<Py<PyAny>> {
+pub(crate) fn json_to_python(py: Python<'_>, value: &Value) -> PyResult<Py<PyAny>> {
     match value {
         Value::Null => Ok(py.None()),
         Value::Bool(truth) => truth.into_py_any(py),
@@ -28,13 +28,13 @@ pub(crate) fn of_json(py: Python<'_>, value: &Value) -> PyResult<Py<PyAny>> {
         },
         Value::String(text) => text.into_py_any(py),
         Value::Array(items) => {
-            let items = items.iter().map(|item| of_json(py, item));
+            let items = items.iter().map(|item| json_to_python(py, item));
             items.collect::<PyResult<Vec<_>>>()?.into_py_any(py)
         }
         Value::Object(fields) => {
             let dict = PyDict::new(py);
             for (name, field) in fields {
-                dict.set_item(name, of_json(py, field)?)?;
+                dict.set_item(name, json_to_python(py, field)?)?;
             }
             dict.into_py_any(py)
         }

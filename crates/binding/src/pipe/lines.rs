@@ -9,10 +9,10 @@ use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::sync::Notify;
 
 /// The maximum request size, including the newline.
-pub(super) const LONGEST: usize = 1 << 20;
+pub(super) const MAX_REQUEST_SIZE: usize = 1 << 20;
 /// Log lines are dropped while this many bytes are unread.
-const BACKLOG: usize = 1 << 16;
-const MARK: &[u8] = "\u{feff}".as_bytes();
+const MAX_BACKLOG: usize = 1 << 16;
+const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Read {
@@ -29,18 +29,18 @@ pub(super) async fn read(
 ) -> io::Result<Read> {
     let mut piece = async |into: &mut Vec<u8>| {
         into.clear();
-        (&mut *input).take(LONGEST as u64).read_until(b'\n', into).await
+        (&mut *input).take(MAX_REQUEST_SIZE as u64).read_until(b'\n', into).await
     };
     let length = piece(line).await?;
     if line.ends_with(b"\n") {
         // PowerShell and .NET writers may start with a byte order mark.
-        if line.starts_with(MARK) {
-            line.drain(..MARK.len());
+        if line.starts_with(BYTE_ORDER_MARK) {
+            line.drain(..BYTE_ORDER_MARK.len());
         }
         return Ok(Read::Line);
     }
     let mut rest = Vec::new();
-    while length == LONGEST && piece(&mut rest).await? > 0 {
+    while length == MAX_REQUEST_SIZE && piece(&mut rest).await? > 0 {
         if rest.ends_with(b"\n") {
             return Ok(Read::TooLong);
         }
@@ -50,12 +50,12 @@ pub(super) async fn read(
 
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
-    state: Mutex<Waiting>,
+    state: Mutex<OutboxState>,
     changed: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Waiting {
+struct OutboxState {
     bytes: Vec<u8>,
     is_closed: bool,
 }
@@ -74,7 +74,7 @@ impl Outbox {
     }
 
     pub(super) fn offer(&self, line: &impl Serialize) {
-        if self.state.lock().bytes.len() < BACKLOG {
+        if self.state.lock().bytes.len() < MAX_BACKLOG {
             self.send(line);
         }
     }

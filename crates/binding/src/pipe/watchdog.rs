@@ -16,26 +16,29 @@ use super::lines::Outbox;
 use crate::handles::Handles;
 use crate::hold::Hold;
 
+/// Differs from the module path, because users' log filters depend on it.
+const LOG_TARGET: &str = "leasehold_binding::pipe::attendance";
+
 /// Most holds in a busy service are released before they need a watcher task. The parent tracks the
 /// deadline itself, so this only delays the notification of a broken hold.
-const UNWATCHED: Duration = Duration::from_millis(10);
+const WATCH_DELAY: Duration = Duration::from_millis(10);
 
 #[derive(Debug)]
-pub(super) struct Attendance {
+pub(super) struct HoldWatchdog {
     handles: Arc<Handles>,
     outbox: Arc<Outbox>,
-    holds: Mutex<HashMap<i64, Attended>>,
+    holds: Mutex<HashMap<i64, WatchedHold>>,
     /// The holds without a watcher. While there are any, `watch_new` is scheduled.
     new: Mutex<Vec<i64>>,
 }
 
 #[derive(Debug)]
-struct Attended {
+struct WatchedHold {
     ttl: Duration,
     /// When to release the hold, unless the parent checks on it first.
     until: Moment,
     watch: Option<AbortOnDropHandle<()>>,
-    is_told_lost: bool,
+    is_loss_reported: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -47,16 +50,16 @@ pub(super) struct GrantedHold {
     left_ms: u64,
 }
 
-impl Attended {
+impl WatchedHold {
     /// Keeps the hold while the parent may work for `left`, plus time for it to stop. An adopted
     /// hold's TTL may exceed the request's `ttl`.
-    fn promise(&mut self, left: Duration) -> u64 {
+    fn extend(&mut self, left: Duration) -> u64 {
         self.until = self.until.max(clock::now() + self.ttl.max(left + left / 6));
         millis(left)
     }
 }
 
-impl Attendance {
+impl HoldWatchdog {
     pub(super) fn new(handles: Arc<Handles>, outbox: Arc<Outbox>) -> Arc<Self> {
         Arc::new(Self { handles, outbox, holds: Mutex::default(), new: Mutex::default() })
     }
@@ -65,10 +68,10 @@ impl Attendance {
         let (fence, left) = (hold.fence(), hold.remaining());
         let key = hold.chosen_key().map(str::to_owned);
         let number = self.handles.keep(hold);
-        let mut attended =
-            Attended { ttl, until: Moment::ORIGIN, watch: None, is_told_lost: false };
-        let left_ms = attended.promise(left);
-        self.holds.lock().insert(number, attended);
+        let mut watched =
+            WatchedHold { ttl, until: Moment::ORIGIN, watch: None, is_loss_reported: false };
+        let left_ms = watched.extend(left);
+        self.holds.lock().insert(number, watched);
         let mut new = self.new.lock();
         if new.is_empty() {
             tokio::spawn(Arc::clone(self).watch_new());
@@ -78,14 +81,14 @@ impl Attendance {
     }
 
     async fn watch_new(self: Arc<Self>) {
-        tokio::time::sleep(UNWATCHED).await;
+        tokio::time::sleep(WATCH_DELAY).await;
         let new = std::mem::take(&mut *self.new.lock());
         let mut holds = self.holds.lock();
         for number in new {
-            let Some(attended) = holds.get_mut(&number) else { continue };
+            let Some(watched) = holds.get_mut(&number) else { continue };
             if let Ok(hold) = self.handles.hold(number) {
                 let watching = tokio::spawn(Arc::clone(&self).watch(number, hold.lost()));
-                attended.watch = Some(AbortOnDropHandle::new(watching));
+                watched.watch = Some(AbortOnDropHandle::new(watching));
             } else {
                 holds.remove(&number);
             }
@@ -93,28 +96,28 @@ impl Attendance {
     }
 
     /// Returns how many milliseconds the parent may keep working.
-    pub(super) fn ask(&self, number: i64) -> u64 {
+    pub(super) fn check_in(&self, number: i64) -> u64 {
         let left = self.handles.hold(number).map_or(Duration::ZERO, |hold| hold.remaining());
         let mut holds = self.holds.lock();
-        holds.get_mut(&number).filter(|_| !left.is_zero()).map_or(0, |it| it.promise(left))
+        holds.get_mut(&number).filter(|_| !left.is_zero()).map_or(0, |it| it.extend(left))
     }
 
-    pub(super) fn review(&self, number: i64) {
+    pub(super) fn forget_if_released(&self, number: i64) {
         if !self.handles.has_hold(number) {
             self.holds.lock().remove(&number);
         }
     }
 
-    pub(super) fn tell_losses(&self) {
-        for (number, attended) in &mut *self.holds.lock() {
+    pub(super) fn report_losses(&self) {
+        for (number, watched) in &mut *self.holds.lock() {
             if self.handles.hold(*number).is_ok_and(|hold| hold.remaining().is_zero()) {
-                self.tell_loss(*number, attended);
+                self.report_loss(*number, watched);
             }
         }
     }
 
-    fn tell_loss(&self, number: i64, attended: &mut Attended) {
-        if !std::mem::replace(&mut attended.is_told_lost, true) {
+    fn report_loss(&self, number: i64, watched: &mut WatchedHold) {
+        if !std::mem::replace(&mut watched.is_loss_reported, true) {
             self.outbox.send(&json!({ "lost": number }));
         }
     }
@@ -122,14 +125,14 @@ impl Attendance {
     async fn watch(self: Arc<Self>, number: i64, lost: impl Future<Output = ()>) {
         let is_lost = tokio::select! {
             () = lost => true,
-            () = self.unattended(number) => false,
+            () = self.wait_until_neglected(number) => false,
         };
-        if let Some(attended) = self.holds.lock().get_mut(&number) {
-            self.tell_loss(number, attended);
+        if let Some(watched) = self.holds.lock().get_mut(&number) {
+            self.report_loss(number, watched);
         }
         if is_lost {
             // The parent's work needs the rest of the lease to stop.
-            self.unattended(number).await;
+            self.wait_until_neglected(number).await;
         }
         if let Some(watch) = self.holds.lock().remove(&number).and_then(|it| it.watch) {
             watch.detach();
@@ -138,6 +141,7 @@ impl Attendance {
         if !hold.remaining().is_zero() {
             let key = hold.key();
             tracing::warn!(
+                target: LOG_TARGET,
                 key,
                 "the application has not checked on a lock for a full TTL, releasing it"
             );
@@ -149,7 +153,7 @@ impl Attendance {
         hold.release().await;
     }
 
-    async fn unattended(&self, number: i64) {
+    async fn wait_until_neglected(&self, number: i64) {
         let left = || self.holds.lock().get(&number).map(|it| it.until.since(clock::now()));
         while let Some(left) = left().filter(|left| !left.is_zero()) {
             tokio::time::sleep(left).await;

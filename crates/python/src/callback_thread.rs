@@ -12,26 +12,26 @@ use leasehold_binding::log::{Level, forward, set_debug};
 use parking_lot::{Condvar, Mutex};
 use pyo3::prelude::*;
 
-use crate::process::{begin_to_work, is_forked};
+use crate::process::{is_forked, mark_in_use};
 
-const MOST: usize = 10_000;
-const PATIENCE: Duration = Duration::from_secs(1);
+const MAX_QUEUED_LINES: usize = 10_000;
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The interpreters using this module, and their log functions. The first receives the log. Only
 /// threads holding the GIL take this lock, so it is never held during a fork.
 static INTERPRETERS: Mutex<Vec<(usize, Py<PyAny>)>> = Mutex::new(Vec::new());
-static LINES: Courier = Courier::new();
-static LOSSES: Courier = Courier::new();
+static LOG_THREAD: CallbackThread = CallbackThread::new();
+static LOSS_THREAD: CallbackThread = CallbackThread::new();
 
-struct Courier {
-    mail: Mutex<Mail>,
+struct CallbackThread {
+    queue: Mutex<CallbackQueue>,
     ended: Condvar,
 }
 
-struct Mail {
+struct CallbackQueue {
     messages: Vec<Message>,
     has_thread: bool,
-    is_dismissed: bool,
+    is_closed: bool,
 }
 
 enum Message {
@@ -44,7 +44,7 @@ pub(crate) struct LossWaker(pub(crate) Py<PyAny>);
 
 impl Wake for LossWaker {
     fn wake(self: Arc<Self>) {
-        LOSSES.send(Message::Loss(self));
+        LOSS_THREAD.send(Message::Loss(self));
     }
 }
 
@@ -55,48 +55,49 @@ fn log(level: Level, line: String) {
         Level::INFO => 20,
         _ => 10,
     };
-    LINES.send(Message::Line(level, line));
+    LOG_THREAD.send(Message::Line(level, line));
 }
 
-impl Courier {
+impl CallbackThread {
     const fn new() -> Self {
-        let mail = Mail { messages: Vec::new(), has_thread: false, is_dismissed: false };
-        Self { mail: Mutex::new(mail), ended: Condvar::new() }
+        let queue = CallbackQueue { messages: Vec::new(), has_thread: false, is_closed: false };
+        Self { queue: Mutex::new(queue), ended: Condvar::new() }
     }
 
     fn send(&'static self, message: Message) {
-        begin_to_work();
-        let mut mail = self.mail.lock();
-        let is_too_much = mail.messages.len() >= MOST && matches!(message, Message::Line(..));
-        if mail.is_dismissed || is_too_much {
+        mark_in_use();
+        let mut queue = self.queue.lock();
+        let is_full =
+            queue.messages.len() >= MAX_QUEUED_LINES && matches!(message, Message::Line(..));
+        if queue.is_closed || is_full {
             return;
         }
-        mail.messages.push(message);
-        if !mail.has_thread {
+        queue.messages.push(message);
+        if !queue.has_thread {
             // If this fails, the next message retries. `check` does not depend on the thread.
             let thread = thread::Builder::new().name("leasehold-courier".to_owned());
-            mail.has_thread = thread.spawn(|| self.serve()).is_ok();
+            queue.has_thread = thread.spawn(|| self.serve()).is_ok();
         }
     }
 
     fn serve(&self) {
         loop {
-            let mut mail = self.mail.lock();
-            let messages = std::mem::take(&mut mail.messages);
+            let mut queue = self.queue.lock();
+            let messages = std::mem::take(&mut queue.messages);
             if messages.is_empty() {
-                mail.has_thread = false;
+                queue.has_thread = false;
                 self.ended.notify_all();
                 return;
             }
-            drop(mail);
+            drop(queue);
             Python::try_attach(|py| deliver(py, messages));
         }
     }
 
-    fn finish(&self, is_dismissed: bool) {
-        let mut mail = self.mail.lock();
-        mail.is_dismissed = is_dismissed;
-        self.ended.wait_while_for(&mut mail, |mail| mail.has_thread, PATIENCE);
+    fn finish(&self, is_closed: bool) {
+        let mut queue = self.queue.lock();
+        queue.is_closed = is_closed;
+        self.ended.wait_while_for(&mut queue, |queue| queue.has_thread, SHUTDOWN_TIMEOUT);
     }
 }
 
@@ -122,8 +123,8 @@ pub(crate) fn connect(interpreter: usize, logs: Py<PyAny>, with_debug: bool) {
     let mut interpreters = INTERPRETERS.lock();
     if interpreters.iter().all(|(known, _)| *known != interpreter) {
         interpreters.push((interpreter, logs));
-        for courier in [&LOSSES, &LINES] {
-            courier.mail.lock().is_dismissed = false;
+        for callbacks in [&LOSS_THREAD, &LOG_THREAD] {
+            callbacks.queue.lock().is_closed = false;
         }
     }
     drop(interpreters);
@@ -140,8 +141,8 @@ pub(crate) fn disconnect(py: Python<'_>, interpreter: usize) {
     }
     let is_last = INTERPRETERS.lock().iter().all(|(known, _)| *known == interpreter);
     py.detach(|| {
-        LOSSES.finish(is_last);
-        LINES.finish(is_last);
+        LOSS_THREAD.finish(is_last);
+        LOG_THREAD.finish(is_last);
     });
     // Dropping a function may run Python code, so release the lock first.
     let ended: Vec<_> =

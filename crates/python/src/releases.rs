@@ -9,14 +9,14 @@ use tokio::sync::watch;
 
 use crate::process::{runtime, with_thread_locals};
 
-const FINISH: Duration = Duration::from_secs(3);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// An engine's background releases. Each holds a receiver while it runs. The channel's value is the
 /// number of times the engine was closed.
 #[derive(Clone, Default)]
-pub(crate) struct Endings(watch::Sender<u64>);
+pub(crate) struct BackgroundReleases(watch::Sender<u64>);
 
-impl Endings {
+impl BackgroundReleases {
     /// Finishes `work` on the engine thread. The returned future only awaits the result.
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
@@ -39,13 +39,13 @@ impl Endings {
         begun.unwrap_or_else(|problem| Box::pin(ready(Err(problem))))
     }
 
-    pub(crate) fn closings(&self) -> u64 {
+    pub(crate) fn close_count(&self) -> u64 {
         *self.0.borrow()
     }
 
     /// Waits for background releases, because closing the session could cut off a job run's record.
     pub(crate) async fn finish(&self) {
-        self.0.send_modify(|closings| *closings += 1);
-        let _ = tokio::time::timeout(FINISH, self.0.closed()).await;
+        self.0.send_modify(|close_count| *close_count += 1);
+        let _ = tokio::time::timeout(CLOSE_TIMEOUT, self.0.closed()).await;
     }
 }
