@@ -11,9 +11,9 @@ use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::{Direction, Mode, Shared, Stall, Switch};
+use super::{Direction, FaultSettings, Mode, Shared, Stall};
 
-const CHUNKS: usize = 1024;
+const MAX_BUFFERED_CHUNKS: usize = 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum End {
@@ -24,30 +24,37 @@ enum End {
 }
 
 struct Chunk {
-    came: Instant,
+    received_at: Instant,
     delay: Duration,
-    turn: u64,
+    round_trip: u64,
     bytes: Vec<u8>,
 }
 
 struct Connection {
     shared: Arc<Shared>,
-    switch: watch::Receiver<Switch>,
+    faults: watch::Receiver<FaultSettings>,
     /// The connection is forgotten once the switch's count exceeds this.
     forgets: u64,
-    holed: AtomicBool,
-    doomed: AtomicBool,
+    has_lost_bytes: AtomicBool,
+    drops_next_reply: AtomicBool,
     stalled: AtomicBool,
-    turn: AtomicU64,
+    round_trip: AtomicU64,
 }
 
 pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>) {
-    let switch = shared.switch.subscribe();
-    let [holed, doomed, stalled] = [false; 3].map(AtomicBool::new);
-    let forgets = switch.borrow().forgets;
-    let turn = AtomicU64::new(0);
-    let connection =
-        Connection { shared: shared.clone(), switch, forgets, holed, doomed, stalled, turn };
+    let faults = shared.faults.subscribe();
+    let [has_lost_bytes, drops_next_reply, stalled] = [false; 3].map(AtomicBool::new);
+    let forgets = faults.borrow().forgets;
+    let round_trip = AtomicU64::new(0);
+    let connection = Connection {
+        shared: shared.clone(),
+        faults,
+        forgets,
+        has_lost_bytes,
+        drops_next_reply,
+        stalled,
+        round_trip,
+    };
     shared.open.fetch_add(1, SeqCst);
     let end = connection.run(&mut client).await;
     shared.open.fetch_sub(1, SeqCst);
@@ -66,7 +73,7 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>) {
 
 impl Connection {
     async fn run(&self, client: &mut TcpStream) -> End {
-        let mode = self.switch.borrow().mode;
+        let mode = self.faults.borrow().mode;
         if mode == Mode::Refuse {
             return End::Reset;
         }
@@ -76,12 +83,12 @@ impl Connection {
                 Ok(server) => server,
                 Err(_) => return End::Reset,
             },
-            () = self.broken() => return End::Reset,
+            () = self.wait_for_reset() => return End::Reset,
         };
         let _ = (client.set_nodelay(true), server.set_nodelay(true));
         let end = tokio::select! {
             end = self.relay(client, &mut server) => end,
-            () = self.broken() => End::Reset,
+            () = self.wait_for_reset() => End::Reset,
         };
         match end {
             End::Closed => {}
@@ -96,13 +103,13 @@ impl Connection {
         end
     }
 
-    async fn broken(&self) {
-        let mut switch = self.switch.clone();
-        let cuts = switch.borrow_and_update().cuts;
-        while switch.changed().await.is_ok() {
-            let now = *switch.borrow_and_update();
-            let holed = now.forgets == self.forgets && self.holed.load(SeqCst);
-            if now.cuts != cuts || (now.mode != Mode::BlackHole && holed) {
+    async fn wait_for_reset(&self) {
+        let mut faults = self.faults.clone();
+        let cuts = faults.borrow_and_update().cuts;
+        while faults.changed().await.is_ok() {
+            let now = *faults.borrow_and_update();
+            let has_lost_bytes = now.forgets == self.forgets && self.has_lost_bytes.load(SeqCst);
+            if now.cuts != cuts || (now.mode != Mode::BlackHole && has_lost_bytes) {
                 return;
             }
         }
@@ -126,7 +133,7 @@ impl Connection {
         from: ReadHalf<'_>,
         to: WriteHalf<'_>,
     ) -> Result<(), End> {
-        let (sender, receiver) = mpsc::channel(CHUNKS);
+        let (sender, receiver) = mpsc::channel(MAX_BUFFERED_CHUNKS);
         let (read, write) =
             (self.read(direction, from, sender), self.write(direction, to, receiver));
         tokio::try_join!(read, write).map(|_| ())
@@ -143,7 +150,7 @@ impl Connection {
             let read = match from.read(&mut buffer).await {
                 Ok(read) => read,
                 // A forgotten connection does not propagate errors either.
-                Err(_) if self.switch.borrow().forgets != self.forgets => 0,
+                Err(_) if self.faults.borrow().forgets != self.forgets => 0,
                 // The stalled requests must still be delivered.
                 Err(_) if self.stalled.load(SeqCst) => 0,
                 Err(_) => return Err(End::Reset),
@@ -151,24 +158,25 @@ impl Connection {
             if read == 0 {
                 return Ok(());
             }
-            let (came, delay) = (Instant::now(), self.switch.borrow().delay[direction as usize]);
+            let (received_at, delay) =
+                (Instant::now(), self.faults.borrow().delay[direction as usize]);
             if direction == Direction::Requests {
-                self.turn.store(self.shared.round_trips.load(SeqCst) + 1, SeqCst);
+                self.round_trip.store(self.shared.round_trips.load(SeqCst) + 1, SeqCst);
             }
-            let turn = self.turn.load(SeqCst);
-            let chunk = Chunk { came, delay, turn, bytes: buffer[..read].to_vec() };
+            let round_trip = self.round_trip.load(SeqCst);
+            let chunk = Chunk { received_at, delay, round_trip, bytes: buffer[..read].to_vec() };
             if chunks.send(chunk).await.is_err() {
                 return Err(End::Reset);
             }
         }
     }
 
-    async fn stand_still(&self, direction: Direction) {
-        if direction == Direction::Requests && self.shared.takes_stall() {
+    async fn wait_while_stalled(&self, direction: Direction) {
+        if direction == Direction::Requests && self.shared.should_stall() {
             self.stalled.store(true, SeqCst);
         }
         if self.stalled.load(SeqCst) {
-            let _ = self.shared.stall.subscribe().wait_for(|stall| *stall != Stall::Standing).await;
+            let _ = self.shared.stall.subscribe().wait_for(|stall| *stall != Stall::Stalled).await;
             self.stalled.store(false, SeqCst);
         }
     }
@@ -179,28 +187,31 @@ impl Connection {
         mut to: WriteHalf<'_>,
         mut chunks: mpsc::Receiver<Chunk>,
     ) -> Result<(), End> {
-        let mut switch = self.switch.clone();
-        while let Some(Chunk { came, delay, turn, bytes: chunk }) = chunks.recv().await {
-            hold_back(came, delay).await;
-            self.stand_still(direction).await;
-            let held = switch.wait_for(|switch| switch.mode != Mode::Hold).await;
-            let Switch { mode, forgets, .. } = *held.map_err(|_| End::Reset)?;
+        let mut faults = self.faults.clone();
+        while let Some(Chunk { received_at, delay, round_trip, bytes: chunk }) = chunks.recv().await
+        {
+            apply_delay(received_at, delay).await;
+            self.wait_while_stalled(direction).await;
+            let held = faults.wait_for(|faults| faults.mode != Mode::Hold).await;
+            let FaultSettings { mode, forgets, .. } = *held.map_err(|_| End::Reset)?;
             if forgets != self.forgets {
                 continue;
             }
             if mode == Mode::BlackHole {
-                self.holed.store(true, SeqCst);
+                self.has_lost_bytes.store(true, SeqCst);
                 continue;
             }
-            // `broken` also notices this, but no buffered bytes may be sent before then.
-            if self.holed.load(SeqCst) {
+            // `wait_for_reset` also notices this, but no buffered bytes may be sent before then.
+            if self.has_lost_bytes.load(SeqCst) {
                 return Err(End::Reset);
             }
             match direction {
-                Direction::Requests if self.shared.takes_doomed(&chunk) => {
-                    self.doomed.store(true, SeqCst);
+                Direction::Requests if self.shared.should_drop_reply(&chunk) => {
+                    self.drops_next_reply.store(true, SeqCst);
                 }
-                Direction::Replies if mode == Mode::DropReplies || self.doomed.load(SeqCst) => {
+                Direction::Replies
+                    if mode == Mode::DropReplies || self.drops_next_reply.load(SeqCst) =>
+                {
                     return Err(End::Dropped);
                 }
                 _ => {}
@@ -209,15 +220,15 @@ impl Connection {
             let bytes = u64::try_from(chunk.len()).expect("a chunk is small");
             self.shared.bytes[direction as usize].fetch_add(bytes, SeqCst);
             if direction == Direction::Replies {
-                self.shared.round_trips.fetch_max(turn, SeqCst);
+                self.shared.round_trips.fetch_max(round_trip, SeqCst);
             }
             to.write_all(&chunk).await.map_err(|_| End::Reset)?;
         }
         // EOF is held back like data.
-        let passes = |switch: &Switch| {
-            !matches!(switch.mode, Mode::Hold | Mode::BlackHole) && switch.forgets == self.forgets
+        let passes = |faults: &FaultSettings| {
+            !matches!(faults.mode, Mode::Hold | Mode::BlackHole) && faults.forgets == self.forgets
         };
-        let held = switch.wait_for(passes).await;
+        let held = faults.wait_for(passes).await;
         held.map_err(|_| End::Reset)?;
         to.shutdown().await.map_err(|_| End::Reset)
     }
@@ -230,8 +241,8 @@ async fn drain(mut server: TcpStream) -> io::Result<()> {
 }
 
 /// Waits out a delay. Tokio's timers have millisecond resolution, so short delays use a thread.
-async fn hold_back(came: Instant, delay: Duration) {
-    let due = came + delay;
+async fn apply_delay(received_at: Instant, delay: Duration) {
+    let due = received_at + delay;
     if delay.is_zero() || delay > Duration::from_millis(2) {
         sleep_until(due).await;
     } else if Instant::now() < due {

@@ -66,7 +66,7 @@ pub struct Counts {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Switch {
+struct FaultSettings {
     mode: Mode,
     delay: [Duration; 2],
     /// A counter ensures that no connection misses a cut.
@@ -80,16 +80,16 @@ enum Stall {
     None,
     /// The number of requests that may still pass.
     After(u64),
-    Standing,
+    Stalled,
 }
 
 #[derive(Debug)]
 struct Shared {
     server: watch::Sender<String>,
     stall: watch::Sender<Stall>,
-    switch: watch::Sender<Switch>,
+    faults: watch::Sender<FaultSettings>,
     /// The request whose reply will be dropped.
-    doomed: std::sync::Mutex<Option<Vec<u8>>>,
+    drop_pattern: std::sync::Mutex<Option<Vec<u8>>>,
     connections: AtomicU64,
     open: AtomicU64,
     bytes: [AtomicU64; 2],
@@ -131,13 +131,13 @@ impl Proxy {
         let shared = Arc::new(Shared {
             server: watch::Sender::new(server.into()),
             stall: watch::Sender::new(Stall::None),
-            switch: watch::Sender::new(Switch {
+            faults: watch::Sender::new(FaultSettings {
                 mode: Mode::Forward,
                 delay: [Duration::ZERO; 2],
                 cuts: 0,
                 forgets: 0,
             }),
-            doomed: std::sync::Mutex::new(None),
+            drop_pattern: std::sync::Mutex::new(None),
             connections: AtomicU64::new(0),
             open: AtomicU64::new(0),
             bytes: [AtomicU64::new(0), AtomicU64::new(0)],
@@ -162,24 +162,24 @@ impl Proxy {
 
     /// Sets the mode for both existing and new connections.
     pub fn set(&self, mode: Mode) {
-        self.shared.switch.send_modify(|switch| switch.mode = mode);
+        self.shared.faults.send_modify(|faults| faults.mode = mode);
     }
 
     /// Adds latency in one direction. The delays of successive chunks overlap, as on a real
     /// network.
     pub fn delay(&self, direction: Direction, by: Duration) {
-        self.shared.switch.send_modify(|switch| switch.delay[direction as usize] = by);
+        self.shared.faults.send_modify(|faults| faults.delay[direction as usize] = by);
     }
 
     /// Resets all open connections.
     pub fn cut(&self) {
-        self.shared.switch.send_modify(|switch| switch.cuts += 1);
+        self.shared.faults.send_modify(|faults| faults.cuts += 1);
     }
 
     /// Silently discards all further traffic on the open connections, including their closing, like
     /// a firewall that has lost its state. New connections are forwarded.
     pub fn forget(&self) {
-        self.shared.switch.send_modify(|switch| switch.forgets += 1);
+        self.shared.faults.send_modify(|faults| faults.forgets += 1);
     }
 
     /// Sends new connections to the server at `HOST:PORT`, as if its address had moved. Open
@@ -200,12 +200,12 @@ impl Proxy {
     /// Waits until a connection is [stalled](Proxy::stall_after).
     pub async fn stalled(&self) {
         // The sender lives as long as `self`.
-        let _ = self.shared.stall.subscribe().wait_for(|stall| *stall == Stall::Standing).await;
+        let _ = self.shared.stall.subscribe().wait_for(|stall| *stall == Stall::Stalled).await;
     }
 
     /// Cancels [`Proxy::stall_after`]. Returns whether a connection was stalled.
     pub fn resume(&self) -> bool {
-        self.shared.stall.send_replace(Stall::None) == Stall::Standing
+        self.shared.stall.send_replace(Stall::None) == Stall::Stalled
     }
 
     /// Drops the reply to the next request that contains `request`, on any connection.
@@ -218,7 +218,7 @@ impl Proxy {
     ///
     /// Panics if an earlier call has not matched a request yet.
     pub fn drop_reply_to(&self, request: &[u8]) {
-        let before = self.shared.doomed().replace(request.to_owned());
+        let before = self.shared.drop_pattern().replace(request.to_owned());
         assert!(before.is_none(), "an earlier drop_reply_to still waits for its request");
     }
 
@@ -269,32 +269,32 @@ impl Drop for Proxy {
 }
 
 impl Shared {
-    fn doomed(&self) -> std::sync::MutexGuard<'_, Option<Vec<u8>>> {
-        self.doomed.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    fn drop_pattern(&self) -> std::sync::MutexGuard<'_, Option<Vec<u8>>> {
+        self.drop_pattern.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     /// Counts a request, and returns whether its connection must stall.
-    fn takes_stall(&self) -> bool {
+    fn should_stall(&self) -> bool {
         self.stall.send_if_modified(|stall| match stall {
             Stall::After(0) => {
-                *stall = Stall::Standing;
+                *stall = Stall::Stalled;
                 true
             }
             Stall::After(requests) => {
                 *requests -= 1;
                 false
             }
-            Stall::None | Stall::Standing => false,
+            Stall::None | Stall::Stalled => false,
         })
     }
 
-    fn takes_doomed(&self, request: &[u8]) -> bool {
-        let mut doomed = self.doomed();
-        let found = doomed.as_ref().is_some_and(|part| {
+    fn should_drop_reply(&self, request: &[u8]) -> bool {
+        let mut drop_pattern = self.drop_pattern();
+        let found = drop_pattern.as_ref().is_some_and(|part| {
             part.is_empty() || request.windows(part.len()).any(|window| window == part)
         });
         if found {
-            *doomed = None;
+            *drop_pattern = None;
         }
         found
     }

@@ -11,15 +11,15 @@ pub(crate) enum Child {
     /// This child was stopped, or has exited and been reaped.
     Changed(Pid, WaitStatus),
     Unchanged,
-    Nobody,
+    NoneLeft,
 }
 
 /// Reaps one exited child or reports a stopped one, without blocking.
-pub(crate) fn look() -> io::Result<Child> {
+pub(crate) fn try_wait() -> io::Result<Child> {
     match rustix::process::wait(WaitOptions::NOHANG | WaitOptions::UNTRACED) {
         Ok(Some((pid, status))) => Ok(Child::Changed(pid, status)),
         Ok(None) | Err(Errno::INTR) => Ok(Child::Unchanged),
-        Err(Errno::CHILD) => Ok(Child::Nobody),
+        Err(Errno::CHILD) => Ok(Child::NoneLeft),
         Err(error) => Err(error.into()),
     }
 }
@@ -40,12 +40,12 @@ pub(crate) fn reap() {
 /// Children that are being awaited, with their exit status if [`reap`] got there first.
 static AWAITED: Mutex<Vec<(Pid, Option<WaitStatus>)>> = Mutex::new(Vec::new());
 
-pub(crate) fn keep_end_of(child: Pid) {
+pub(crate) fn save_exit_status(child: Pid) {
     AWAITED.lock().push((child, None));
 }
 
 /// The exit status of a child that [`reap`] has reaped.
-pub(crate) fn end_of(child: Pid) -> Option<WaitStatus> {
+pub(crate) fn take_exit_status(child: Pid) -> Option<WaitStatus> {
     let mut awaited = AWAITED.lock();
     let at = awaited.iter().position(|(pid, _)| *pid == child)?;
     awaited.swap_remove(at).1

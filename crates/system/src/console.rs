@@ -17,7 +17,7 @@ use windows_sys::core::BOOL;
 use crate::clock;
 use crate::win32::checked;
 
-/// When the last event arrived after [`outlive_events`], or 0 if none has.
+/// When the last event arrived after [`survive_events`], or 0 if none has.
 static LAST_EVENT: AtomicU64 = AtomicU64::new(0);
 
 /// Whether this process has a console. Services do not.
@@ -37,8 +37,8 @@ pub(crate) fn handle_events(handler: extern "system" fn(u32) -> BOOL) -> io::Res
 
 /// Keeps console events from terminating this process. Children do not inherit handlers, so the
 /// events still affect them.
-pub(crate) fn outlive_events() -> io::Result<()> {
-    extern "system" fn note(event: u32) -> BOOL {
+pub(crate) fn survive_events() -> io::Result<()> {
+    extern "system" fn record_event(event: u32) -> BOOL {
         if event == CTRL_LOGOFF_EVENT {
             return FALSE;
         }
@@ -52,7 +52,7 @@ pub(crate) fn outlive_events() -> io::Result<()> {
             std::thread::park();
         }
     }
-    handle_events(note)
+    handle_events(record_event)
 }
 
 pub(crate) fn had_event(within: Duration) -> bool {
@@ -62,7 +62,7 @@ pub(crate) fn had_event(within: Duration) -> bool {
 
 /// Enables Ctrl-C for this process and its children. It starts out disabled in the leader of a new
 /// group (`CREATE_NEW_PROCESS_GROUP`).
-pub(crate) fn heed_ctrl_c() -> io::Result<()> {
+pub(crate) fn enable_ctrl_c() -> io::Result<()> {
     // SAFETY: The call takes no pointer.
     checked(unsafe { SetConsoleCtrlHandler(None, FALSE) })
 }

@@ -24,7 +24,7 @@ use windows_sys::Win32::System::Threading::{OpenThread, ResumeThread, THREAD_SUS
 use crate::win32::{checked, owned, size};
 
 /// The exit code of a killed member, matching what a shell reports after KILL.
-pub(crate) const KILLED: i32 = 137;
+pub(crate) const KILLED_EXIT_CODE: i32 = 137;
 
 #[derive(Debug)]
 pub(crate) struct JobObject(OwnedHandle);
@@ -81,7 +81,7 @@ impl JobObject {
 
     pub(crate) fn kill(&self) -> io::Result<()> {
         // SAFETY: The call takes no pointer.
-        checked(unsafe { TerminateJobObject(self.raw(), KILLED.cast_unsigned()) })
+        checked(unsafe { TerminateJobObject(self.raw(), KILLED_EXIT_CODE.cast_unsigned()) })
     }
 
     pub(crate) fn is_empty(&self) -> io::Result<bool> {

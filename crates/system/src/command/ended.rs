@@ -3,7 +3,7 @@
 use crate::signal::{ENDING, Signal};
 
 /// The exit code after Ctrl-C or Ctrl-Break.
-const BY_THE_CONSOLE: i32 = 0xC000_013A_u32.cast_signed();
+const STATUS_CONTROL_C_EXIT: i32 = 0xC000_013A_u32.cast_signed();
 
 /// How a command terminated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +21,7 @@ impl Ended {
         match self {
             Self::Killed(number) => ENDING.iter().any(|signal| signal.number() == number),
             // The JVM exits with `128 + TERM` after a TERM.
-            Self::Exited(code) => code == Signal::TERM.exit_code() || code == BY_THE_CONSOLE,
+            Self::Exited(code) => code == Signal::TERM.exit_code() || code == STATUS_CONTROL_C_EXIT,
         }
     }
 }

@@ -23,7 +23,7 @@ pub const SHELL: &str = "sh -c";
 const SH: &CStr = c"/bin/sh";
 
 /// These have no executable.
-const OF_THE_SHELL: [&str; 8] =
+const SHELL_BUILTINS: [&str; 8] =
     ["cd", "source", "export", "exec", "eval", "set", "ulimit", "umask"];
 
 /// The maximum size of one environment variable in bytes, including its name. This is Linux's
@@ -69,13 +69,13 @@ pub(crate) fn start(
     };
     let pid = match spawn(program, arguments) {
         // Fall back to the shell like execvp(3), which `env`, `nice`, `timeout` and `flock` use.
-        Err(Errno::ENOEXEC) => spawn(SH, &for_the_shell(program, arguments))?,
+        Err(Errno::ENOEXEC) => spawn(SH, &shell_arguments(program, arguments))?,
         started => started?,
     };
     Ok(Pid::from_raw(pid.as_raw()).ok_or(io::ErrorKind::InvalidData)?)
 }
 
-fn for_the_shell(program: &CStr, arguments: &[CString]) -> Vec<CString> {
+fn shell_arguments(program: &CStr, arguments: &[CString]) -> Vec<CString> {
     let file = find(OsStr::from_bytes(program.to_bytes()));
     let script = file.and_then(|file| CString::new(file.into_os_string().into_vec()).ok());
     let script = script.unwrap_or_else(|| program.to_owned());
@@ -92,7 +92,7 @@ pub fn explain(program: &OsStr, error: &io::Error) -> String {
         "the file exists, but its interpreter does not. Fix its first line, which must not end in \
          CR LF, or install the interpreter"
             .to_owned()
-    } else if (name.contains(' ') || OF_THE_SHELL.contains(&&*name))
+    } else if (name.contains(' ') || SHELL_BUILTINS.contains(&&*name))
         && (is_missing || error.kind() == io::ErrorKind::InvalidFilename)
     {
         // `flock -c` and `consul lock` take a shell command line, so users may pass one here.
@@ -129,22 +129,22 @@ pub fn obstacle(program: &OsStr) -> Option<io::Error> {
 /// Explains why a command cannot possibly start with `added` more bytes in its environment.
 #[must_use]
 pub fn flaw(command: &[OsString], added: usize) -> Option<String> {
-    let (most, advice) = if cfg!(target_os = "macos") {
+    let (max_size, advice) = if cfg!(target_os = "macos") {
         // `ARG_MAX` in Apple's sys/syslimits.h.
         (1 << 20, "")
     } else {
         // execve(2): the strings and their pointers share a quarter of the stack.
         let stack = getrlimit(Resource::Stack).current.and_then(|it| usize::try_from(it).ok());
-        let most = (stack.unwrap_or(usize::MAX) / 4).clamp(LONGEST_VARIABLE, 6 << 20);
-        (most, ", or raise the stack limit (ulimit -s)")
+        let max_size = (stack.unwrap_or(usize::MAX) / 4).clamp(LONGEST_VARIABLE, 6 << 20);
+        (max_size, ", or raise the stack limit (ulimit -s)")
     };
     let variables = std::env::vars_os().map(|(name, value)| name.len() + 1 + value.len());
     let texts = command.iter().map(|argument| argument.len()).chain(variables);
     let size = added + texts.map(|bytes| bytes + 1 + size_of::<usize>()).sum::<usize>();
-    (size > most).then(|| {
+    (size > max_size).then(|| {
         format!(
             "the command's arguments and environment would take {size} bytes, but the system \
-             allows {most}. Pass fewer{advice}"
+             allows {max_size}. Pass fewer{advice}"
         )
     })
 }
@@ -177,11 +177,11 @@ pub fn replace_this_process(
 }
 
 /// Runs a shell command line with no stdin, sending its output to stderr. Returns `None` if it
-/// outlasted `patience` and its process group was killed.
+/// outlasted `timeout` and its process group was killed.
 pub async fn run_script(
     script: &str,
     added: &[(&str, String)],
-    patience: Duration,
+    timeout: Duration,
 ) -> io::Result<Option<ExitStatus>> {
     let mut command = tokio::process::Command::from(control::shell(script));
     command.envs(added.iter().cloned());
@@ -190,15 +190,16 @@ pub async fn run_script(
     let mut child = command.process_group(0).kill_on_drop(true).spawn()?;
     let group = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
     if let Some(child) = group {
-        children::keep_end_of(child);
+        children::save_exit_status(child);
     }
-    let Ok(ended) = tokio::time::timeout(patience, child.wait()).await else {
+    let Ok(ended) = tokio::time::timeout(timeout, child.wait()).await else {
         if let Some(group) = group {
             let _ = kill_process_group(group, rustix::process::Signal::KILL);
         }
         return Ok(None);
     };
-    let reaped = group.and_then(children::end_of).map(|end| ExitStatus::from_raw(end.as_raw()));
+    let reaped =
+        group.and_then(children::take_exit_status).map(|end| ExitStatus::from_raw(end.as_raw()));
     reaped.map_or(ended, Ok).map(Some)
 }
 

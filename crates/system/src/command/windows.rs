@@ -21,7 +21,7 @@ use crate::{console, control};
 pub const SHELL: &str = "cmd /c";
 
 /// These have no executable.
-const OF_THE_SHELL: [&str; 16] = [
+const SHELL_BUILTINS: [&str; 16] = [
     "call", "cd", "cls", "copy", "del", "dir", "echo", "exit", "md", "mkdir", "move", "ren",
     "rmdir", "set", "start", "type",
 ];
@@ -114,7 +114,8 @@ pub fn explain(program: &OsStr, error: &io::Error) -> String {
             .into()
     } else if is_missing && is_here() {
         "it is in the current folder, but not in PATH. Put .\\ before it".into()
-    } else if is_missing && (name.contains(' ') || OF_THE_SHELL.contains(&&*name.to_lowercase())) {
+    } else if is_missing && (name.contains(' ') || SHELL_BUILTINS.contains(&&*name.to_lowercase()))
+    {
         format!("{error}. If this is a shell command line, put {SHELL} before it")
     } else {
         error.to_string()
@@ -151,7 +152,7 @@ pub fn replace_this_process(
     added: &[(&str, String)],
 ) -> io::Error {
     // The console delivers Ctrl-C to the command, which decides how to react.
-    let ended = console::outlive_events()
+    let ended = console::survive_events()
         .and_then(|()| command(program, arguments)?.envs(added.iter().cloned()).status());
     match ended {
         Ok(status) => std::process::exit(status.code().unwrap_or(1)),
@@ -160,11 +161,11 @@ pub fn replace_this_process(
 }
 
 /// Runs a cmd.exe command line with no stdin, sending its output to stderr. Returns `None` if it
-/// outlasted `patience` and its processes were killed.
+/// outlasted `timeout` and its processes were killed.
 pub async fn run_script(
     script: &str,
     added: &[(&str, String)],
-    patience: Duration,
+    timeout: Duration,
 ) -> io::Result<Option<ExitStatus>> {
     let mut command = tokio::process::Command::from(control::shell(script));
     command.envs(added.iter().cloned());
@@ -175,7 +176,7 @@ pub async fn run_script(
     let (job, mut child) = (JobObject::new()?, command.spawn()?);
     // This fails if the script has already exited.
     let _ = child.raw_handle().map(|process| job.add(process));
-    match tokio::time::timeout(patience, child.wait()).await {
+    match tokio::time::timeout(timeout, child.wait()).await {
         Ok(ended) => ended.map(Some),
         Err(_) => job.kill().map(|()| None),
     }

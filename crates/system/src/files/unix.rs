@@ -139,7 +139,7 @@ pub fn create_private_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Atomically creates an empty file at `path`, unless one exists. `aside` is an unused name in
+/// Atomically creates an empty file at `path`, unless one exists. `temp_path` is an unused name in
 /// the same directory.
 ///
 /// The mode is 0600, or 0660 in a group-writable directory with the set-group-ID bit.
@@ -147,14 +147,14 @@ pub fn create_private_directory(path: &Path) -> io::Result<()> {
 /// The file is never opened under its final name, because closing any descriptor for a database
 /// drops the POSIX locks that this process's other connections hold on it
 /// (<https://www.sqlite.org/howtocorrupt.html>, section 2.2).
-pub fn create_empty(path: &Path, aside: &Path) -> io::Result<()> {
-    let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(aside)?;
+pub fn create_empty(path: &Path, temp_path: &Path) -> io::Result<()> {
+    let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(temp_path)?;
     let shared = share_as(directory_of(path), &made);
     drop(made);
-    let moved = shared.and_then(|()| move_unless_there(aside, path));
+    let moved = shared.and_then(|()| rename_no_replace(temp_path, path));
     if moved.is_err() {
         // A leftover file is harmless.
-        let _ = fs::remove_file(aside);
+        let _ = fs::remove_file(temp_path);
     }
     match moved {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
@@ -176,7 +176,7 @@ fn share_as(directory: &Path, file: &File) -> io::Result<()> {
     file.set_permissions(Permissions::from_mode(0o660))
 }
 
-fn move_unless_there(from: &Path, to: &Path) -> io::Result<()> {
+fn rename_no_replace(from: &Path, to: &Path) -> io::Result<()> {
     match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
         Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => {}
         moved => return Ok(moved?),
@@ -230,8 +230,8 @@ pub fn open_lock_file(path: &Path) -> io::Result<File> {
     OpenOptions::new().create(true).truncate(false).write(true).open(path)
 }
 
-/// Copies the owner and permissions of `old` to the open file `new`, whose path is `_aside`.
-pub fn copy_rights(old: &Path, new: &File, _aside: &Path) -> io::Result<()> {
+/// Copies the owner and permissions of `old` to the open file `new`, whose path is `_temp_path`.
+pub fn copy_rights(old: &Path, new: &File, _temp_path: &Path) -> io::Result<()> {
     let old = fs::metadata(old)?;
     // Only root may change the owner. Setting just the group often keeps the file readable.
     if fchown(new, Some(old.uid()), Some(old.gid())).is_err() {
@@ -240,10 +240,10 @@ pub fn copy_rights(old: &Path, new: &File, _aside: &Path) -> io::Result<()> {
     new.set_permissions(old.permissions())
 }
 
-/// Renames `aside` to `path` in the same directory, replacing any existing file. The rename is
+/// Renames `temp_path` to `path` in the same directory, replacing any existing file. The rename is
 /// durable when this returns.
-pub fn replace(aside: &Path, path: &Path) -> io::Result<()> {
-    fs::rename(aside, path)?;
+pub fn replace(temp_path: &Path, path: &Path) -> io::Result<()> {
+    fs::rename(temp_path, path)?;
     File::open(directory_of(path))?.sync_all()
 }
 

@@ -27,21 +27,21 @@ use super::{Facts, FileId};
 use crate::win32::checked;
 
 /// Paths this long need the `\\?\` prefix: 260, minus room for a suffix such as `-journal`.
-const LONG: usize = 240;
+const LONG_PATH_THRESHOLD: usize = 240;
 
 /// The attempts and delay while another program has one of the files open. Virus scanners open
 /// every new file, sometimes for seconds (<https://github.com/libuv/libuv/issues/2098>).
-const IN_USE: (u32, Duration) = (500, Duration::from_millis(20));
+const RENAME_RETRIES: (u32, Duration) = (500, Duration::from_millis(20));
 
 impl Facts {
     /// Reads the metadata for `path`, following symbolic links.
     pub fn at(path: &Path) -> io::Result<Self> {
-        Self::of(&look_at(path, 0)?)
+        Self::of(&open_for_metadata(path, 0)?)
     }
 
     /// Reads the metadata for `path` without following a symbolic link.
     pub fn of_name(path: &Path) -> io::Result<Self> {
-        Self::of(&look_at(path, FILE_FLAG_OPEN_REPARSE_POINT)?)
+        Self::of(&open_for_metadata(path, FILE_FLAG_OPEN_REPARSE_POINT)?)
     }
 
     /// Reads an open file's metadata.
@@ -63,7 +63,7 @@ impl Facts {
 }
 
 /// Opens a file or directory with no access rights, so that share modes cannot interfere.
-fn look_at(path: &Path, flags: u32) -> io::Result<File> {
+fn open_for_metadata(path: &Path, flags: u32) -> io::Result<File> {
     OpenOptions::new().access_mode(0).custom_flags(flags | FILE_FLAG_BACKUP_SEMANTICS).open(path)
 }
 
@@ -119,7 +119,7 @@ fn prefix_of(path: &Path) -> Option<Prefix<'_>> {
 /// Adds `\\?\` to a long real path, for code that does not do so itself as `std` does.
 pub(crate) fn long_name(path: &Path) -> PathBuf {
     let (prefix, rest) = match (prefix_of(path), path.to_str()) {
-        (_, Some(text)) if text.len() < LONG => return path.to_owned(),
+        (_, Some(text)) if text.len() < LONG_PATH_THRESHOLD => return path.to_owned(),
         (Some(Prefix::Disk(_)), Some(text)) => (r"\\?\", text),
         (Some(Prefix::UNC(..)), Some(text)) => (r"\\?\UNC", &text[1..]),
         _ => return path.to_owned(),
@@ -138,7 +138,7 @@ pub fn create_private_directory(path: &Path) -> io::Result<()> {
 }
 
 /// Creates an empty file unless one exists. It has its final permissions from the start.
-pub fn create_empty(path: &Path, _aside: &Path) -> io::Result<()> {
+pub fn create_empty(path: &Path, _temp_path: &Path) -> io::Result<()> {
     match File::create_new(path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
         _ => Ok(()),
@@ -154,16 +154,19 @@ pub fn owner_under_sudo(_directory: &Path) -> Option<u32> {
 /// Returns whether this user is known to lack write permission for a file.
 #[must_use]
 pub fn is_write_denied(path: &Path) -> bool {
-    OpenOptions::new().write(true).open(path).is_err_and(|error| is(&error, &[ERROR_ACCESS_DENIED]))
+    OpenOptions::new()
+        .write(true)
+        .open(path)
+        .is_err_and(|error| has_error_code(&error, &[ERROR_ACCESS_DENIED]))
 }
 
 /// Returns whether an error indicates a symbolic link loop.
 #[must_use]
 pub fn is_link_loop(error: &io::Error) -> bool {
-    is(error, &[ERROR_CANT_RESOLVE_FILENAME])
+    has_error_code(error, &[ERROR_CANT_RESOLVE_FILENAME])
 }
 
-fn is(error: &io::Error, codes: &[u32]) -> bool {
+fn has_error_code(error: &io::Error, codes: &[u32]) -> bool {
     error.raw_os_error().is_some_and(|code| codes.contains(&code.cast_unsigned()))
 }
 
@@ -180,16 +183,18 @@ pub fn open_lock_file(path: &Path) -> io::Result<File> {
     options.share_mode(FILE_SHARE_READ | FILE_SHARE_WRITE).open(path)
 }
 
-/// Copies the access control list of `old` to `aside`.
-pub fn copy_rights(old: &Path, _new: &File, aside: &Path) -> io::Result<()> {
+/// Copies the access control list of `old` to `temp_path`.
+pub fn copy_rights(old: &Path, _new: &File, temp_path: &Path) -> io::Result<()> {
     const LIST: u32 = DACL_SECURITY_INFORMATION;
-    let (old, aside, mut size) = (wide(old), wide(aside), 0);
+    let (old, temp_path, mut size) = (wide(old), wide(temp_path), 0);
     // SAFETY: The path ends with NUL. Without a buffer, the call only reports the size.
     let asked = unsafe { GetFileSecurityW(old.as_ptr(), LIST, ptr::null_mut(), 0, &raw mut size) };
     match checked(asked) {
         // FAT has no access control lists.
-        Err(error) if is(&error, &[ERROR_NOT_SUPPORTED, ERROR_INVALID_FUNCTION]) => return Ok(()),
-        Err(error) if is(&error, &[ERROR_INSUFFICIENT_BUFFER]) => {}
+        Err(error) if has_error_code(&error, &[ERROR_NOT_SUPPORTED, ERROR_INVALID_FUNCTION]) => {
+            return Ok(());
+        }
+        Err(error) if has_error_code(&error, &[ERROR_INSUFFICIENT_BUFFER]) => {}
         other => return other,
     }
     let mut buffer = vec![0_u32; (size as usize).div_ceil(4)];
@@ -197,26 +202,27 @@ pub fn copy_rights(old: &Path, _new: &File, aside: &Path) -> io::Result<()> {
     // SAFETY: The paths end with NUL. The buffer is aligned, and has `size` bytes.
     unsafe {
         checked(GetFileSecurityW(old.as_ptr(), LIST, rights, size, &raw mut size))?;
-        checked(SetFileSecurityW(aside.as_ptr(), LIST, rights))
+        checked(SetFileSecurityW(temp_path.as_ptr(), LIST, rights))
     }
 }
 
-/// Renames `aside` to `path` in the same directory, replacing any existing file. The rename is
+/// Renames `temp_path` to `path` in the same directory, replacing any existing file. The rename is
 /// durable when this returns. Fails if another program keeps the old file open.
-pub fn replace(aside: &Path, path: &Path) -> io::Result<()> {
-    let (from, to) = (wide(aside), wide(path));
+pub fn replace(temp_path: &Path, path: &Path) -> io::Result<()> {
+    let (from, to) = (wide(temp_path), wide(path));
     let flags = MOVEFILE_REPLACE_EXISTING | MOVEFILE_WRITE_THROUGH;
-    for _ in 0..IN_USE.0 {
+    for _ in 0..RENAME_RETRIES.0 {
         // SAFETY: Both paths end with NUL.
         match checked(unsafe { MoveFileExW(from.as_ptr(), to.as_ptr(), flags) }) {
-            Err(error) if is(&error, &[ERROR_ACCESS_DENIED, ERROR_SHARING_VIOLATION]) => {}
+            Err(error)
+                if has_error_code(&error, &[ERROR_ACCESS_DENIED, ERROR_SHARING_VIOLATION]) => {}
             moved => return moved,
         }
         // Windows returns the same error for missing permission and for an open file.
         if is_write_denied(path) {
             return Err(io::Error::from_raw_os_error(ERROR_ACCESS_DENIED.cast_signed()));
         }
-        thread::sleep(IN_USE.1);
+        thread::sleep(RENAME_RETRIES.1);
     }
     let detail = "another program has the file open, so Windows cannot replace it. Close it in \
                   that program";

@@ -12,7 +12,7 @@ use crate::files::name_by_descriptor;
 pub fn of(path: &Path) -> io::Result<Filesystem> {
     #[expect(clippy::cast_sign_loss, reason = "a magic number is a pattern of bits")]
     let magic = rustix::fs::statfs(path)?.f_type as u64;
-    Ok(judge(magic, || type_of(path)))
+    Ok(classify(magic, || type_of(path)))
 }
 
 fn by_magic(magic: u64) -> Option<Filesystem> {
@@ -73,7 +73,7 @@ const SHARED_BY_MACHINES: [&str; 9] = [
     "fuse.gcsfuse",
 ];
 
-fn judge(magic: u64, find_type: impl FnOnce() -> Option<String>) -> Filesystem {
+fn classify(magic: u64, find_type: impl FnOnce() -> Option<String>) -> Filesystem {
     // On some machines, statfs returns a sign-extended 32-bit number.
     let magic = magic & 0xffff_ffff;
     let unsure = match by_magic(magic) {
@@ -99,16 +99,16 @@ fn type_of(path: &Path) -> Option<String> {
 #[must_use]
 pub fn mount_of(path: &Path) -> Option<u64> {
     let found = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::MNT_ID).ok();
-    let told = found.filter(|found| found.stx_mask & StatxFlags::MNT_ID.bits() != 0);
-    told.map(|found| found.stx_mnt_id).or_else(|| mount_by_descriptor(path))
+    let reported = found.filter(|found| found.stx_mask & StatxFlags::MNT_ID.bits() != 0);
+    reported.map(|found| found.stx_mnt_id).or_else(|| mount_by_descriptor(path))
 }
 
 /// The fallback for kernels before Linux 5.8, and for old containers that block statx(2).
 fn mount_by_descriptor(path: &Path) -> Option<u64> {
     let (_open, name) = name_by_descriptor(path).ok()?;
     let info = Path::new("/proc/self/fdinfo").join(name.file_name()?);
-    let told = std::fs::read_to_string(info).ok()?;
-    told.lines().find_map(|line| line.strip_prefix("mnt_id:")?.trim().parse().ok())
+    let reported = std::fs::read_to_string(info).ok()?;
+    reported.lines().find_map(|line| line.strip_prefix("mnt_id:")?.trim().parse().ok())
 }
 
 #[cfg(test)]
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn network_filesystems_are_shared_and_fuse_is_doubtful() {
-        let of = |magic| judge(magic, || None);
+        let of = |magic| classify(magic, || None);
         // NFS, SMB, CIFS, SMB2, 9P, Ceph, Lustre, BeeGFS.
         for magic in [
             0x6969,
@@ -141,7 +141,7 @@ mod tests {
     /// Otherwise two containers in Docker Desktop can hold the same lock.
     #[test]
     fn a_directory_of_the_host_is_shared_in_a_virtual_machine() {
-        let of = |magic, name: &str| judge(magic, || Some(name.to_owned()));
+        let of = |magic, name: &str| classify(magic, || Some(name.to_owned()));
         assert_eq!(of(0x6573_5546, "virtiofs"), Filesystem::Shared("virtiofs".to_owned()));
         assert!(matches!(of(0x6573_5546, "fuse.ntfs-3g"), Filesystem::Doubtful(_)));
         assert_eq!(of(0x1234, "fakeowner"), Filesystem::Shared("fakeowner".to_owned()));
@@ -151,8 +151,12 @@ mod tests {
     #[test]
     fn an_old_kernel_tells_the_same_mounts() {
         for path in ["/", "/proc", "/dev/null"].map(Path::new) {
-            let told = mount_of(path);
-            assert!(told.is_some() && mount_by_descriptor(path) == told, "{}", path.display());
+            let reported = mount_of(path);
+            assert!(
+                reported.is_some() && mount_by_descriptor(path) == reported,
+                "{}",
+                path.display()
+            );
         }
         assert_eq!(mount_by_descriptor(Path::new("/nowhere")), None);
     }

@@ -50,9 +50,9 @@ pub fn mount_of(_path: &Path) -> Option<u64> {
 pub fn free_space(path: &Path) -> Option<u64> {
     let (directory, mut free) = (wide(path.parent()?), 0);
     // SAFETY: The path ends with NUL, and the other outputs are optional.
-    let told =
+    let reported =
         unsafe { GetDiskFreeSpaceExW(directory.as_ptr(), &raw mut free, null_mut(), null_mut()) };
-    checked(told).ok().map(|()| free)
+    checked(reported).ok().map(|()| free)
 }
 
 /// Returns whether a file's volume is read-only.

@@ -11,7 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{Mode, OFlags, fchmod, mkfifoat, openat};
 use rustix::io::Errno;
 
-use super::backend::{FIFO, Folder, LOOK, PeerEnd};
+use super::backend::{FIFO_SUFFIX, Folder, OPEN_FLAGS, PeerEnd};
 
 /// Notifies other processes of a peer's exit when dropped.
 #[derive(Debug)]
@@ -27,9 +27,9 @@ impl Folder {
     /// Creates a peer's FIFO and opens it for writing.
     #[must_use]
     pub fn announce(&self, peer: &str) -> Option<Announcement> {
-        let (name, everybody) = (format!("{peer}{FIFO}"), Mode::from_raw_mode(0o666));
+        let (name, everybody) = (format!("{peer}{FIFO_SUFFIX}"), Mode::from_raw_mode(0o666));
         mkfifoat(&self.handle, &name, everybody).ok()?;
-        let fifo = openat(&self.handle, &name, LOOK | OFlags::RDWR, Mode::empty()).ok()?;
+        let fifo = openat(&self.handle, &name, OPEN_FLAGS | OFlags::RDWR, Mode::empty()).ok()?;
         fchmod(&fifo, everybody).ok()?;
         Some(Announcement { _writer: fifo })
     }
@@ -39,7 +39,7 @@ impl PeerEnd {
     /// Returns the exit notification, or `None` if the peer currently has no open FIFO.
     #[must_use]
     pub fn sign(&self) -> Option<Sign> {
-        let fifo = rustix::fs::open(&self.fifo, LOOK, Mode::empty()).ok()?;
+        let fifo = rustix::fs::open(&self.fifo, OPEN_FLAGS, Mode::empty()).ok()?;
         // Only an empty FIFO with a writer would block.
         (rustix::io::read(&fifo, &mut [0; 1]) == Err(Errno::AGAIN)).then_some(Sign(fifo))
     }

@@ -19,11 +19,12 @@ use super::LOCK;
 use crate::Lifeline;
 use crate::files::{Facts, Users};
 
-const WAKE: &str = ".wake";
-pub(super) const FIFO: &str = ".life";
+const WAKE_SUFFIX: &str = ".wake";
+pub(super) const FIFO_SUFFIX: &str = ".life";
 
 /// With these flags, `open` never blocks, whatever the file type.
-pub(super) const LOOK: OFlags = OFlags::CLOEXEC.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK);
+pub(super) const OPEN_FLAGS: OFlags =
+    OFlags::CLOEXEC.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK);
 
 /// The directory that contains the peers' files.
 #[derive(Debug)]
@@ -99,7 +100,7 @@ impl Folder {
         Some(PeerEnd {
             lock: self.open_lock(peer).ok()?,
             #[cfg(linux)]
-            fifo: self.path.join(format!("{peer}{FIFO}")),
+            fifo: self.path.join(format!("{peer}{FIFO_SUFFIX}")),
         })
     }
 
@@ -112,24 +113,24 @@ impl Folder {
     }
 
     fn open_lock(&self, peer: &str) -> Result<OwnedFd, Errno> {
-        openat(&self.handle, format!("{peer}{LOCK}"), LOOK, Mode::empty())
+        openat(&self.handle, format!("{peer}{LOCK}"), OPEN_FLAGS, Mode::empty())
     }
 
     /// Returns a peer's address for [`wake`](crate::wake).
     #[must_use]
     pub fn address(&self, peer: &str) -> PathBuf {
-        let direct = self.path.join(format!("{peer}{WAKE}"));
+        let direct = self.path.join(format!("{peer}{WAKE_SUFFIX}"));
         // Socket paths have a length limit, so reach a longer one through the open directory.
         if cfg!(linux) && direct.as_os_str().len() > 103 {
             let directory = std::os::fd::AsRawFd::as_raw_fd(&self.handle);
-            return format!("/proc/self/fd/{directory}/{peer}{WAKE}").into();
+            return format!("/proc/self/fd/{directory}/{peer}{WAKE_SUFFIX}").into();
         }
         direct
     }
 
     /// Removes a peer's files, ignoring errors.
     pub fn remove(&self, peer: &str) {
-        for suffix in [WAKE, FIFO, LOCK] {
+        for suffix in [WAKE_SUFFIX, FIFO_SUFFIX, LOCK] {
             let _ = unlinkat(&self.handle, format!("{peer}{suffix}"), AtFlags::empty());
         }
     }

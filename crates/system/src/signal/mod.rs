@@ -7,7 +7,7 @@ mod unix;
 mod windows;
 
 #[cfg(portable)]
-pub(crate) use unix::heeded;
+pub(crate) use unix::not_ignored;
 #[cfg(unix)]
 pub use unix::{ChildListener, Listener, end_at_once, prepare, raise, send_to_own_group};
 #[cfg(windows)]

@@ -12,7 +12,8 @@ use super::number::{ENDING, Signal};
 use crate::children;
 
 /// While this is set, a signal terminates the process immediately.
-static UNHEARD: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
+static HAS_NO_LISTENER: LazyLock<Arc<AtomicBool>> =
+    LazyLock::new(|| Arc::new(AtomicBool::new(true)));
 
 /// Receives the signals that arrive after [`Listener::new`].
 #[derive(Debug)]
@@ -22,10 +23,10 @@ impl Listener {
     /// Starts handling these signals. Those that the parent set to be ignored, as `nohup` or a
     /// shell's background job does, stay ignored here and in children.
     pub fn new(signals: &[Signal]) -> io::Result<Self> {
-        let streams = heeded(signals)
+        let streams = not_ignored(signals)
             .map(|of| Ok((of, signal(SignalKind::from_raw(of.number()))?)))
             .collect::<io::Result<_>>()?;
-        UNHEARD.store(false, Ordering::SeqCst);
+        HAS_NO_LISTENER.store(false, Ordering::SeqCst);
         Ok(Self(streams))
     }
 
@@ -65,15 +66,19 @@ impl ChildListener {
 /// Installs the handlers that a process needs from startup.
 pub fn prepare() -> io::Result<()> {
     // PID 1 in a container receives only the signals that it has a handler for.
-    if is_first_process() {
-        for signal in heeded(&ENDING) {
-            register_conditional_shutdown(signal.number(), signal.exit_code(), UNHEARD.clone())?;
+    if is_pid_1() {
+        for signal in not_ignored(&ENDING) {
+            register_conditional_shutdown(
+                signal.number(),
+                signal.exit_code(),
+                HAS_NO_LISTENER.clone(),
+            )?;
         }
     }
     // A write beyond the file size limit (`ulimit -f`) should fail, but by default XFSZ silently
     // kills the process even if it holds a lock. Use a handler rather than ignoring the signal,
     // which child commands would inherit.
-    for signal in heeded(&[Signal::XFSZ]) {
+    for signal in not_ignored(&[Signal::XFSZ]) {
         register(signal.number(), Arc::new(AtomicBool::new(false)))?;
     }
     Ok(())
@@ -81,10 +86,10 @@ pub fn prepare() -> io::Result<()> {
 
 /// Lets signals terminate this process again after [`Listener::new`].
 pub fn end_at_once() {
-    UNHEARD.store(true, Ordering::SeqCst);
-    for signal in heeded(&ENDING) {
+    HAS_NO_LISTENER.store(true, Ordering::SeqCst);
+    for signal in not_ignored(&ENDING) {
         // Registration cannot fail for these signals.
-        let _ = register_conditional_default(signal.number(), Arc::clone(&UNHEARD));
+        let _ = register_conditional_default(signal.number(), Arc::clone(&HAS_NO_LISTENER));
     }
 }
 
@@ -93,7 +98,7 @@ pub fn end_at_once() {
 pub fn raise(signal: Signal) {
     if signal == Signal::STOP {
         let _ = rustix::process::kill_process(rustix::process::getpid(), signal.raw());
-    } else if !is_first_process() {
+    } else if !is_pid_1() {
         // PID 1 in a container is not killed by a signal that it sends to itself.
         let _ = signal_hook::low_level::emulate_default_handler(signal.number());
     }
@@ -104,12 +109,12 @@ pub fn send_to_own_group(signal: Signal) {
     let _ = rustix::process::kill_current_process_group(signal.raw());
 }
 
-fn is_first_process() -> bool {
+fn is_pid_1() -> bool {
     std::process::id() == 1
 }
 
 #[expect(unsafe_code, reason = "no safe function reads the action of a signal")]
-pub(crate) fn heeded(signals: &[Signal]) -> impl Iterator<Item = Signal> {
+pub(crate) fn not_ignored(signals: &[Signal]) -> impl Iterator<Item = Signal> {
     signals.iter().copied().filter(|signal| {
         // SAFETY: All zeros is a valid `sigaction`. Without a new action, the call only reads.
         unsafe {

@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 
 use crate::console;
 
-const BUFFER: usize = 64 << 10;
+const BUFFER_SIZE: usize = 64 << 10;
 
 /// Returns `false`, because Windows has no background jobs.
 #[must_use]
@@ -44,16 +44,16 @@ pub fn reader_is_gone() -> bool {
 /// Threads copy the data, because the parent's pipes cannot be polled. The returned thread exits
 /// once the writer is dropped and all its bytes are written.
 pub fn channel() -> io::Result<(DuplexStream, DuplexStream, Option<JoinHandle<()>>)> {
-    let ((input, mut read), (output, mut written)) = (duplex(BUFFER), duplex(BUFFER));
+    let ((input, mut read), (output, mut written)) = (duplex(BUFFER_SIZE), duplex(BUFFER_SIZE));
     let (for_input, for_output) = (Handle::current(), Handle::current());
     Builder::new().spawn(move || {
-        let mut bytes = vec![0; BUFFER];
+        let mut bytes = vec![0; BUFFER_SIZE];
         while let Ok(length @ 1..) = io::stdin().read(&mut bytes)
             && for_input.block_on(read.write_all(&bytes[..length])).is_ok()
         {}
     })?;
     let copying = Builder::new().spawn(move || {
-        let (mut bytes, mut stdout) = (vec![0; BUFFER], io::stdout());
+        let (mut bytes, mut stdout) = (vec![0; BUFFER_SIZE], io::stdout());
         while let Ok(length @ 1..) = for_output.block_on(written.read(&mut bytes))
             && stdout.write_all(&bytes[..length]).and_then(|()| stdout.flush()).is_ok()
         {}

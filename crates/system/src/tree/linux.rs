@@ -17,14 +17,14 @@ use rustix::time::{
     Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, timerfd_create, timerfd_settime,
 };
 
-pub(super) use super::procfs::names_below;
+pub(super) use super::procfs::descendant_names;
 use super::procfs::{self, Signalled};
-use super::wait::{KEYS, poll, timespec};
+use super::wait::{TERMINAL_SIGNALS, poll, timespec};
 use crate::clock;
 use crate::signal::Signal;
 
 /// A full scan for descendants takes a few milliseconds on a machine with many processes.
-const SEARCH: Duration = Duration::from_millis(5);
+const SCAN_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(super) fn contain() -> io::Result<()> {
     Ok(set_child_subreaper(Some(getpid()))?)
@@ -45,13 +45,13 @@ pub(super) struct Members {
     signalled: Signalled,
     /// Full scans are needed because a child that dies slowly, or belongs to another user, keeps
     /// its own children.
-    search: Option<Moment>,
+    next_scan: Option<Moment>,
 }
 
 #[expect(clippy::unused_self, reason = "the portable backend needs it")]
 impl Members {
     /// No polling is needed for leftover processes, because SIGCHLD reports their exit.
-    pub(super) const LOOK: Option<Duration> = None;
+    pub(super) const DRAIN_POLL_INTERVAL: Option<Duration> = None;
 
     pub(super) fn new(_group: Pid) -> Self {
         Self::default()
@@ -59,8 +59,8 @@ impl Members {
 
     pub(super) fn add(&mut self, _command: Pid) {}
 
-    pub(super) fn note(&mut self, signal: Signal, command: Option<Pid>, is_key: bool) {
-        self.signalled.note(signal.raw(), command, is_key);
+    pub(super) fn record_signal(&mut self, signal: Signal, command: Option<Pid>, is_key: bool) {
+        self.signalled.record_signal(signal.raw(), command, is_key);
     }
 
     /// Signals all processes. They may start others in the meantime, so the caller repeats KILL
@@ -74,18 +74,18 @@ impl Members {
             return self.signalled.send_to_others(signal.raw());
         }
         let now = clock::now();
-        let search = *self.search.get_or_insert(now + SEARCH);
+        let next_scan = *self.next_scan.get_or_insert(now + SCAN_INTERVAL);
         // Some kernels do not list a process's children (CONFIG_PROC_CHILDREN).
         if let Ok(children) = procfs::children() {
             for child in children {
                 let _ = kill_process(child, signal.raw());
             }
-            if now < search {
+            if now < next_scan {
                 return Ok(());
             }
         }
         let sent = self.signalled.send_to_others(signal.raw());
-        self.search = Some(clock::now() + SEARCH);
+        self.next_scan = Some(clock::now() + SCAN_INTERVAL);
         sent
     }
 
@@ -109,7 +109,7 @@ impl Waker {
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
         let mut awaited = SigSet::from(NixSignal::SIGCHLD);
-        for key in KEYS {
+        for key in TERMINAL_SIGNALS {
             awaited.add(key.number().try_into()?);
         }
         let flags = SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK;
@@ -120,11 +120,11 @@ impl Waker {
     /// omitted, because the CLI forwards the ones that it receives.
     pub(super) fn keys(&self) -> Vec<Signal> {
         /// See sigaction(2).
-        const KERNEL: i32 = 0x80;
+        const SI_KERNEL: i32 = 0x80;
         let mut keys = Vec::new();
         while let Ok(Some(info)) = self.signals.read_signal() {
             let signal = Signal::from_number(info.ssi_signo.cast_signed());
-            keys.extend(signal.filter(|_| info.ssi_code == KERNEL));
+            keys.extend(signal.filter(|_| info.ssi_code == SI_KERNEL));
         }
         keys
     }
@@ -132,18 +132,18 @@ impl Waker {
     #[expect(clippy::unused_self, reason = "the kernel tells who has sent a signal")]
     pub(super) fn sent(&self, _: Signal) {}
 
-    /// Waits until the socket is readable, a signal arrives, or `until` or `longest` is reached.
+    /// Waits until the socket is readable, a signal arrives, or `until` or `max_wait` is reached.
     pub(super) fn wait(
         &self,
         socket: Option<BorrowedFd<'_>>,
         until: Option<Moment>,
-        longest: Option<Duration>,
+        max_wait: Option<Duration>,
     ) -> io::Result<()> {
         // Zero would disarm the timer.
         let at = Duration::from_nanos(until.map_or(0, |at| at.as_nanos().max(1)));
         let spec = Itimerspec { it_interval: timespec(Duration::ZERO), it_value: timespec(at) };
         timerfd_settime(&self.timer, TimerfdTimerFlags::ABSTIME, &spec)?;
         let files = [self.timer.as_fd(), self.signals.as_fd()].into_iter().chain(socket);
-        poll(&files.collect::<Vec<_>>(), longest)
+        poll(&files.collect::<Vec<_>>(), max_wait)
     }
 }

@@ -11,11 +11,11 @@
 
 #[cfg(linux)]
 mod linux;
-mod news;
 #[cfg(portable)]
 mod portable;
 #[cfg(linux)]
 mod procfs;
+mod types;
 #[cfg(unix)]
 mod unix;
 #[cfg(unix)]
@@ -29,7 +29,7 @@ mod windows_channel;
 #[cfg(windows)]
 mod windows_guardian;
 
-pub use news::{Attach, Attached, Change};
+pub use types::{Attach, Attached, Change};
 #[cfg(unix)]
 pub use unix::Tree;
 #[cfg(unix)]

@@ -20,9 +20,9 @@ use rustix::process::{
     waitpid,
 };
 
-use super::wait::{KEYS, poll};
+use super::wait::{TERMINAL_SIGNALS, poll};
 use crate::clock;
-use crate::signal::{Signal, heeded};
+use crate::signal::{Signal, not_ignored};
 
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on Linux")]
 pub(super) fn contain() -> io::Result<()> {
@@ -34,7 +34,7 @@ pub(super) fn this_program() -> io::Result<PathBuf> {
 }
 
 /// POSIX cannot list processes.
-pub(super) fn names_below(_: Pid) -> io::Result<Vec<String>> {
+pub(super) fn descendant_names(_: Pid) -> io::Result<Vec<String>> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
@@ -44,27 +44,27 @@ pub(super) struct Members {
     /// reused.
     groups: Vec<Pid>,
     /// Many programs abort on a second termination signal.
-    asked: bool,
+    is_terminating: bool,
 }
 
 impl Members {
     /// Leftover processes are another process's children, so no signal reports their exit.
-    pub(super) const LOOK: Option<Duration> = Some(Duration::from_millis(5));
+    pub(super) const DRAIN_POLL_INTERVAL: Option<Duration> = Some(Duration::from_millis(5));
 
     pub(super) fn new(group: Pid) -> Self {
-        Self { groups: vec![group], asked: false }
+        Self { groups: vec![group], is_terminating: false }
     }
 
     pub(super) fn add(&mut self, command: Pid) {
         self.groups.push(command);
     }
 
-    pub(super) fn note(&mut self, _: Signal, _: Option<Pid>, _: bool) {
-        self.asked = true;
+    pub(super) fn record_signal(&mut self, _: Signal, _: Option<Pid>, _: bool) {
+        self.is_terminating = true;
     }
 
     pub(super) fn send(&mut self, signal: Signal) -> io::Result<()> {
-        if signal == Signal::TERM && self.asked {
+        if signal == Signal::TERM && self.is_terminating {
             return Ok(());
         }
         let left = if signal == Signal::KILL { self.leave() } else { Ok(()) };
@@ -120,17 +120,18 @@ pub(super) struct Waker {
 impl Waker {
     /// poll(2)'s timeout does not count suspended time, so waits are capped and the caller rechecks
     /// the clock.
-    const LONGEST: Duration = Duration::from_millis(100);
+    const MAX_WAIT: Duration = Duration::from_millis(100);
 
     /// The caller must block all signals first.
     pub(super) fn new() -> io::Result<Self> {
         let (signals, writer) = UnixStream::pair()?;
         signals.set_nonblocking(true)?;
         // Handling an ignored signal would keep the command from inheriting it as ignored.
-        let keys: Vec<_> = heeded(&KEYS).map(|key| (key, Arc::default())).collect();
+        let keys: Vec<_> =
+            not_ignored(&TERMINAL_SIGNALS).map(|key| (key, Arc::default())).collect();
         let mut awaited = SigSet::from(NixSignal::SIGCHLD);
-        for (key, has_come) in &keys {
-            signal_hook::flag::register(key.number(), Arc::clone(has_come))?;
+        for (key, has_arrived) in &keys {
+            signal_hook::flag::register(key.number(), Arc::clone(has_arrived))?;
             awaited.add(key.number().try_into()?);
         }
         for signal in &awaited {
@@ -143,27 +144,28 @@ impl Waker {
     /// Returns the signals that the terminal may have sent since the last call.
     pub(super) fn keys(&self) -> Vec<Signal> {
         while (&self.signals).read(&mut [0; 64]).is_ok_and(|bytes| bytes > 0) {}
-        let come = self.keys.iter().filter(|(_, has_come)| has_come.swap(false, Ordering::SeqCst));
+        let come =
+            self.keys.iter().filter(|(_, has_arrived)| has_arrived.swap(false, Ordering::SeqCst));
         come.map(|(key, _)| *key).collect()
     }
 
     /// Discards a signal that this process sent to its own group, so that it is not mistaken for a
     /// key. Its handler ran before kill(2) returned.
     pub(super) fn sent(&self, signal: Signal) {
-        for (_, has_come) in self.keys.iter().filter(|(key, _)| *key == signal) {
-            has_come.store(false, Ordering::SeqCst);
+        for (_, has_arrived) in self.keys.iter().filter(|(key, _)| *key == signal) {
+            has_arrived.store(false, Ordering::SeqCst);
         }
     }
 
-    /// Waits until the socket is readable, a signal arrives, or `until` or `longest` is reached.
+    /// Waits until the socket is readable, a signal arrives, or `until` or `max_wait` is reached.
     pub(super) fn wait(
         &self,
         socket: Option<BorrowedFd<'_>>,
         until: Option<Moment>,
-        longest: Option<Duration>,
+        max_wait: Option<Duration>,
     ) -> io::Result<()> {
         let left = until.map(|at| at.since(clock::now()));
         let files: Vec<_> = socket.into_iter().chain([self.signals.as_fd()]).collect();
-        poll(&files, left.into_iter().chain(longest).chain([Self::LONGEST]).min())
+        poll(&files, left.into_iter().chain(max_wait).chain([Self::MAX_WAIT]).min())
     }
 }

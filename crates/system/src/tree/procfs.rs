@@ -6,7 +6,7 @@ use std::io;
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
 /// A program that creates its own group and forwards every signal to it.
-const RELAY: &str = "timeout";
+const FORWARDING_PROGRAM: &str = "timeout";
 
 /// A process's entry in /proc. The ids are from /proc's PID namespace, which may differ from ours
 /// (`unshare -pf` without `--mount-proc`).
@@ -97,13 +97,13 @@ fn processes() -> io::Result<Processes> {
 }
 
 /// The names and ids of the running descendants of `child`, which is a child of this process.
-pub(super) fn names_below(child: Pid) -> io::Result<Vec<String>> {
+pub(super) fn descendant_names(child: Pid) -> io::Result<Vec<String>> {
     let Processes { all, own, depth } = processes()?;
     let number = |status: &Status| status.numbers.get(depth).copied().unwrap_or_default();
     let is_it = |status: &Status| status.parent == own && number(status) == child.as_raw_pid();
     let root = all.iter().find(|(_, status)| is_it(status));
-    let below = root.map(|(root, _)| below(*root, &all)).unwrap_or_default();
-    let running = below.iter().map(|number| &all[number]).filter(|status| !status.ended);
+    let descendants = root.map(|(root, _)| descendants(*root, &all)).unwrap_or_default();
+    let running = descendants.iter().map(|number| &all[number]).filter(|status| !status.ended);
     Ok(running.map(|status| format!("{} ({})", status.name, number(status))).collect())
 }
 
@@ -114,29 +114,37 @@ pub(super) struct Signalled(HashSet<u32>);
 
 impl Signalled {
     /// Records the processes that just received `signal` through this process's group. This
-    /// includes `command`'s group if `has_got_it` is set or the command forwards signals.
-    pub(super) fn note(&mut self, signal: Signal, command: Option<Pid>, has_got_it: bool) {
+    /// includes `command`'s group if `reached_command` is set or the command forwards signals.
+    pub(super) fn record_signal(
+        &mut self,
+        signal: Signal,
+        command: Option<Pid>,
+        reached_command: bool,
+    ) {
         let Ok(Processes { all, own, depth }) = processes() else { return };
         let command = command.map(Pid::as_raw_pid);
         let is_reached = |group: u32| {
             let leader = all.get(&group).filter(|it| it.numbers.get(depth) == command.as_ref());
-            group == own || leader.is_some_and(|it| has_got_it || it.name == RELAY)
+            group == own
+                || leader.is_some_and(|it| reached_command || it.name == FORWARDING_PROGRAM)
         };
-        let heeds = |status: &Status| status.ignored & (1 << (signal.as_raw() - 1)) == 0;
-        let below = below(own, &all).into_iter();
-        self.0.extend(below.filter(|it| is_reached(all[it].group) && heeds(&all[it])));
+        let is_not_ignored = |status: &Status| status.ignored & (1 << (signal.as_raw() - 1)) == 0;
+        let descendants = descendants(own, &all).into_iter();
+        self.0
+            .extend(descendants.filter(|it| is_reached(all[it].group) && is_not_ignored(&all[it])));
     }
 
     /// Signals all descendants. TERM skips those that were already signaled, or that get it from
     /// another process.
     pub(super) fn send_to_others(&self, signal: Signal) -> io::Result<()> {
         let Processes { all, own, depth } = processes()?;
-        let ours = below(own, &all);
+        let ours = descendants(own, &all);
         let mut spared = HashSet::new();
         for number in ours.iter().filter(|it| signal == Signal::TERM && !all[it].ended) {
             let is_signalled = self.0.contains(number);
-            if (is_signalled || all[number].name == RELAY) && !spared.contains(number) {
-                spared.extend(below(*number, &all));
+            if (is_signalled || all[number].name == FORWARDING_PROGRAM) && !spared.contains(number)
+            {
+                spared.extend(descendants(*number, &all));
             }
             spared.extend(is_signalled.then_some(*number));
         }
@@ -145,9 +153,9 @@ impl Signalled {
     }
 }
 
-fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &HashSet<u32>) {
+fn send(signal: Signal, processes: &Processes, descendants: &HashSet<u32>, spared: &HashSet<u32>) {
     let (all, own, depth) = (&processes.all, processes.own, processes.depth);
-    for number in below.difference(spared).filter(|number| !all[number].ended) {
+    for number in descendants.difference(spared).filter(|number| !all[number].ended) {
         let pid = all[number].numbers.get(depth).copied().and_then(Pid::from_raw);
         let Some(pid) = pid else { continue };
         // A pidfd always refers to the same process.
@@ -156,7 +164,7 @@ fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &Ha
         // still a descendant.
         let is_below = status_of(*number).is_some_and(|now| {
             let same = now.numbers.get(depth) == Some(&pid.as_raw_pid());
-            same && (now.parent == own || below.contains(&now.parent))
+            same && (now.parent == own || descendants.contains(&now.parent))
         });
         if is_below {
             // The process may have exited, or belong to another user (sudo).
@@ -169,20 +177,20 @@ fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &Ha
     }
 }
 
-fn below(root: u32, all: &HashMap<u32, Status>) -> HashSet<u32> {
+fn descendants(root: u32, all: &HashMap<u32, Status>) -> HashSet<u32> {
     let mut children: HashMap<u32, Vec<u32>> = HashMap::new();
     for (&number, status) in all {
         children.entry(status.parent).or_default().push(number);
     }
-    let (mut below, mut next) = (HashSet::new(), vec![root]);
+    let (mut descendants, mut next) = (HashSet::new(), vec![root]);
     while let Some(parent) = next.pop() {
         for &child in children.get(&parent).into_iter().flatten() {
-            if child != root && below.insert(child) {
+            if child != root && descendants.insert(child) {
                 next.push(child);
             }
         }
     }
-    below
+    descendants
 }
 
 #[cfg(test)]
@@ -208,9 +216,9 @@ mod tests {
             [(1, 0), (10, 1), (11, 10), (12, 11), (13, 10), (20, 1), (21, 20)]
                 .map(|(number, parent)| (number, of(parent)))
                 .into();
-        let mut found: Vec<_> = below(10, &all).into_iter().collect();
+        let mut found: Vec<_> = descendants(10, &all).into_iter().collect();
         found.sort_unstable();
         assert_eq!(found, [11, 12, 13]);
-        assert!(below(12, &all).is_empty());
+        assert!(descendants(12, &all).is_empty());
     }
 }

@@ -17,9 +17,9 @@ use rustix::process::{Pid, getpid, kill_process, kill_process_group};
 
 #[cfg(linux)]
 use super::linux::{Members, Waker, contain};
-use super::news::{Attached, Change};
 #[cfg(portable)]
 use super::portable::{Members, Waker, contain};
+use super::types::{Attached, Change};
 use crate::children::{self, Child};
 use crate::command::{self, Ended};
 use crate::signal::{ENDING, Signal};
@@ -113,10 +113,10 @@ impl Tree {
     /// Returns the next change. Also reaps any children of this process and forwards terminal keys.
     pub fn look(&mut self) -> io::Result<Change> {
         for key in self.waker.keys() {
-            self.pass_on_key(key);
+            self.forward_key(key);
         }
         loop {
-            match children::look()? {
+            match children::try_wait()? {
                 Child::Changed(pid, status) if Some(pid) == self.command => {
                     let code = status.exit_status().map(Ended::Exited);
                     if let Some(ended) = code.or(status.terminating_signal().map(Ended::Killed)) {
@@ -127,11 +127,11 @@ impl Tree {
                     }
                 }
                 Child::Changed(..) => {}
-                Child::Nobody if !self.started || self.members.are_gone() => {
+                Child::NoneLeft if !self.started || self.members.are_gone() => {
                     self.is_draining = false;
                     return Ok(Change::Empty);
                 }
-                Child::Unchanged | Child::Nobody => return Ok(Change::Running),
+                Child::Unchanged | Child::NoneLeft => return Ok(Change::Running),
             }
         }
     }
@@ -152,21 +152,21 @@ impl Tree {
             let _ = kill_process(command, signal.raw());
         }
         if ENDING.contains(&signal) {
-            self.members.note(signal, self.command, false);
+            self.members.record_signal(signal, self.command, false);
         }
     }
 
     /// Forwards a terminal key to a command that has left the foreground group. Under a shell this
     /// is unnecessary, because the command would lead that group and `timeout` would not create a
     /// new one.
-    fn pass_on_key(&mut self, signal: Signal) {
+    fn forward_key(&mut self, signal: Signal) {
         if let Some(command) = self.command_elsewhere()
             && kill_process_group(command, signal.raw()).is_err()
         {
             let _ = kill_process(command, signal.raw());
         }
         if ENDING.contains(&signal) {
-            self.members.note(signal, self.command, true);
+            self.members.record_signal(signal, self.command, true);
         }
     }
 
@@ -196,14 +196,14 @@ impl Tree {
         }
     }
 
-    /// Waits until there may be a message or a change, or until `until` or `longest` is reached.
-    pub fn wait(&mut self, until: Option<Moment>, longest: Option<Duration>) -> io::Result<()> {
-        let longest = longest.or(Members::LOOK.filter(|_| self.is_draining));
-        self.waker.wait(Some(self.socket.as_fd()), until, longest)
+    /// Waits until there may be a message or a change, or until `until` or `max_wait` is reached.
+    pub fn wait(&mut self, until: Option<Moment>, max_wait: Option<Duration>) -> io::Result<()> {
+        let max_wait = max_wait.or(Members::DRAIN_POLL_INTERVAL.filter(|_| self.is_draining));
+        self.waker.wait(Some(self.socket.as_fd()), until, max_wait)
     }
 
-    /// Waits until there may be a change, for at most `longest`.
-    pub fn wait_for_a_change(&mut self, longest: Duration) {
-        let _ = self.waker.wait(None, None, Some(longest));
+    /// Waits until there may be a change, for at most `max_wait`.
+    pub fn wait_for_a_change(&mut self, max_wait: Duration) {
+        let _ = self.waker.wait(None, None, Some(max_wait));
     }
 }

@@ -13,10 +13,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
 
 #[cfg(linux)]
-use super::linux::{Members, contain, names_below, this_program};
-use super::news::Attach;
+use super::linux::{Members, contain, descendant_names, this_program};
 #[cfg(portable)]
-use super::portable::{Members, contain, names_below, this_program};
+use super::portable::{Members, contain, descendant_names, this_program};
+use super::types::Attach;
 use crate::children::{self, Child};
 use crate::signal::Signal;
 
@@ -139,7 +139,7 @@ impl Guardian {
 
     /// Returns the names and ids of the tree's processes, if the system can list them.
     pub fn names(&self) -> io::Result<Vec<String>> {
-        names_below(self.group)
+        descendant_names(self.group)
     }
 
     /// Signals the processes left by a dead guardian.
@@ -150,10 +150,10 @@ impl Guardian {
     /// Returns whether any process left by a dead guardian is still running.
     pub fn has_orphans(&mut self) -> io::Result<bool> {
         loop {
-            match children::look()? {
+            match children::try_wait()? {
                 Child::Changed(..) => {}
                 Child::Unchanged => return Ok(true),
-                Child::Nobody => return Ok(!self.orphans.are_gone()),
+                Child::NoneLeft => return Ok(!self.orphans.are_gone()),
             }
         }
     }

@@ -11,23 +11,23 @@ use std::time::Duration;
 
 use leasehold_core::Moment;
 
-use super::news::{Attached, Change};
-use super::windows_channel::{TRAILER, keep_from_children, read_on_a_thread, take};
+use super::types::{Attached, Change};
+use super::windows_channel::{TRAILER_SIZE, disable_inheritance, read_on_a_thread, take_handles};
 use crate::command::{self, Ended};
-use crate::job_object::{JobObject, KILLED};
+use crate::job_object::{JobObject, KILLED_EXIT_CODE};
 use crate::signal::{ENDING, Signal};
 use crate::{clock, console};
 
 /// Timeouts do not count suspended time, so waits are capped and the caller rechecks the clock.
-const LONGEST: Duration = Duration::from_millis(100);
-const LOOK: Duration = Duration::from_millis(5);
+const MAX_WAIT: Duration = Duration::from_millis(100);
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// How long a console event may take to reach this process after it reached another.
-const LATE: Duration = Duration::from_millis(30);
+const EVENT_DELAY: Duration = Duration::from_millis(30);
 /// For this long after a console event, the command gets no second termination request.
-const ECHO: Duration = Duration::from_secs(1);
+const DUPLICATE_EVENT_WINDOW: Duration = Duration::from_secs(1);
 
 /// A wait longer than this means that this process was suspended.
-const SUSPENDED: Duration = Duration::from_secs(1);
+const SUSPEND_THRESHOLD: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 enum Event {
@@ -45,8 +45,8 @@ struct Inbox {
 }
 
 impl Inbox {
-    fn fill(&mut self, patience: Duration) {
-        let first = self.events.recv_timeout(patience);
+    fn fill(&mut self, timeout: Duration) {
+        let first = self.events.recv_timeout(timeout);
         for event in first.into_iter().chain(self.events.try_iter()) {
             match event {
                 Event::Read(bytes) if bytes.is_empty() => self.is_closed = true,
@@ -69,7 +69,7 @@ impl Inbox {
             if let Some(bytes) = self.try_read(length)? {
                 return Ok(bytes);
             }
-            self.fill(LONGEST);
+            self.fill(MAX_WAIT);
         }
     }
 }
@@ -90,8 +90,8 @@ pub struct Tree {
     events: Sender<Event>,
     phase: Phase,
     /// Many programs abort on a second termination signal.
-    asked: bool,
-    has_told: bool,
+    is_terminating: bool,
+    has_reported_event: bool,
     killed: bool,
 }
 
@@ -102,17 +102,18 @@ impl Tree {
         if io::stdin().is_terminal() {
             return Err(io::ErrorKind::InvalidInput.into());
         }
-        console::outlive_events()?;
+        console::survive_events()?;
         // This fails without a console, in which case no key can arrive.
-        let _ = console::heed_ctrl_c();
-        keep_from_children(io::stdin().as_raw_handle())?;
-        keep_from_children(io::stdout().as_raw_handle())?;
+        let _ = console::enable_ctrl_c();
+        disable_inheritance(io::stdin().as_raw_handle())?;
+        disable_inheritance(io::stdout().as_raw_handle())?;
         let (events, received) = channel();
         let read = events.clone();
         read_on_a_thread(io::stdin(), move |bytes| drop(read.send(Event::Read(bytes))))?;
         let mut inbox =
             Inbox { events: received, bytes: VecDeque::new(), is_closed: false, exited: None };
-        let job = take(&inbox.read(TRAILER)?).pop().ok_or(io::ErrorKind::InvalidData)?;
+        let job =
+            take_handles(&inbox.read(TRAILER_SIZE)?).pop().ok_or(io::ErrorKind::InvalidData)?;
         let job = JobObject::from(job);
         job.is_empty()?;
         Ok(Self {
@@ -120,8 +121,8 @@ impl Tree {
             inbox,
             events,
             phase: Phase::Empty,
-            asked: false,
-            has_told: false,
+            is_terminating: false,
+            has_reported_event: false,
             killed: false,
         })
     }
@@ -129,8 +130,10 @@ impl Tree {
     /// Reads a message and its files. Returns `None` if no message is ready, and an error once the
     /// CLI has exited.
     pub fn receive<const N: usize>(&mut self) -> io::Result<Option<([u8; N], Attached)>> {
-        let bytes = self.inbox.try_read(N + TRAILER)?.unwrap_or_default();
-        Ok(bytes.split_first_chunk().map(|(message, trailer)| (*message, Attached(take(trailer)))))
+        let bytes = self.inbox.try_read(N + TRAILER_SIZE)?.unwrap_or_default();
+        Ok(bytes
+            .split_first_chunk()
+            .map(|(message, trailer)| (*message, Attached(take_handles(trailer)))))
     }
 
     /// Blocks until the bytes that follow a message have been read.
@@ -156,7 +159,7 @@ impl Tree {
             drop(child);
             // A closing console notifies its newest process first and waits for it to exit. If that
             // is why the command exited with 0, this process gets the event next.
-            std::thread::sleep(LATE);
+            std::thread::sleep(EVENT_DELAY);
             let _ = events.send(Event::Exited(code.unwrap_or(1)));
         })?;
         let mut child = command::start_suspended(packed, arguments, streams.0)?;
@@ -169,13 +172,16 @@ impl Tree {
 
     /// Returns the next change.
     pub fn look(&mut self) -> io::Result<Change> {
-        if self.inbox.exited.is_some() && !self.has_told && console::had_event(Duration::MAX) {
-            (self.has_told, self.asked) = (true, true);
+        if self.inbox.exited.is_some()
+            && !self.has_reported_event
+            && console::had_event(Duration::MAX)
+        {
+            (self.has_reported_event, self.is_terminating) = (true, true);
             return Ok(Change::Asked);
         }
         if let Some(code) = self.inbox.exited.take() {
             self.phase = Phase::Draining;
-            let is_killed = self.killed && code == KILLED;
+            let is_killed = self.killed && code == KILLED_EXIT_CODE;
             let killed = Ended::Killed(Signal::KILL.number());
             return Ok(Change::Ended(if is_killed { killed } else { Ended::Exited(code) }));
         }
@@ -191,11 +197,11 @@ impl Tree {
     /// needed because another program can send an event to the CLI's group alone.
     pub fn send(&mut self, signal: Signal) {
         if ENDING.contains(&signal) {
-            self.asked = true;
+            self.is_terminating = true;
             // If this fails, KILL follows after the grace period.
             let _ = std::thread::Builder::new().spawn(|| {
-                std::thread::sleep(LATE);
-                if !console::had_event(ECHO) {
+                std::thread::sleep(EVENT_DELAY);
+                if !console::had_event(DUPLICATE_EVENT_WINDOW) {
                     let _ = console::break_own_group();
                 }
             });
@@ -207,26 +213,26 @@ impl Tree {
         if signal == Signal::KILL {
             self.killed = true;
             let _ = self.job.kill();
-        } else if !self.asked {
+        } else if !self.is_terminating {
             self.send(signal);
         }
     }
 
-    /// Waits until there may be a message or a change, or until `until` or `longest` is reached.
-    pub fn wait(&mut self, until: Option<Moment>, longest: Option<Duration>) -> io::Result<()> {
-        let usual = if self.phase == Phase::Draining { LOOK } else { LONGEST };
+    /// Waits until there may be a message or a change, or until `until` or `max_wait` is reached.
+    pub fn wait(&mut self, until: Option<Moment>, max_wait: Option<Duration>) -> io::Result<()> {
+        let usual = if self.phase == Phase::Draining { DRAIN_POLL_INTERVAL } else { MAX_WAIT };
         let left = until.map(|at| at.since(clock::now()));
         let begun = clock::now();
-        self.inbox.fill(left.into_iter().chain(longest).fold(usual, Duration::min));
-        if clock::now().since(begun) > SUSPENDED {
+        self.inbox.fill(left.into_iter().chain(max_wait).fold(usual, Duration::min));
+        if clock::now().since(begun) > SUSPEND_THRESHOLD {
             // The pipe may contain later deadlines that the reader thread has not seen yet.
-            std::thread::sleep(LATE);
+            std::thread::sleep(EVENT_DELAY);
         }
         Ok(())
     }
 
-    /// Waits until there may be a change, for at most `longest`.
-    pub fn wait_for_a_change(&mut self, longest: Duration) {
-        self.inbox.fill(longest);
+    /// Waits until there may be a change, for at most `max_wait`.
+    pub fn wait_for_a_change(&mut self, max_wait: Duration) {
+        self.inbox.fill(max_wait);
     }
 }

@@ -19,11 +19,14 @@ use windows_sys::Win32::System::Threading::{GetCurrentProcess, INFINITE, WaitFor
 use crate::win32::checked;
 
 /// A trailer has three handle values, where zero means no handle.
-pub(super) const TRAILER: usize = 3 * size_of::<usize>();
+pub(super) const TRAILER_SIZE: usize = 3 * size_of::<usize>();
 
 /// Duplicates up to three handles into a child, and returns the trailer for them.
-pub(super) fn give(child: &Child, handles: &[BorrowedHandle<'_>]) -> io::Result<[u8; TRAILER]> {
-    let mut trailer = [0; TRAILER];
+pub(super) fn duplicate_handles(
+    child: &Child,
+    handles: &[BorrowedHandle<'_>],
+) -> io::Result<[u8; TRAILER_SIZE]> {
+    let mut trailer = [0; TRAILER_SIZE];
     for (handle, number) in handles.iter().zip(trailer.as_chunks_mut().0) {
         let (handle, child) = (handle.as_raw_handle(), child.as_raw_handle());
         let (mut there, options) = (std::ptr::null_mut(), DUPLICATE_SAME_ACCESS);
@@ -36,15 +39,15 @@ pub(super) fn give(child: &Child, handles: &[BorrowedHandle<'_>]) -> io::Result<
     Ok(trailer)
 }
 
-/// Takes ownership of the handles that [`give`] duplicated into this process.
-pub(super) fn take(trailer: &[u8]) -> Vec<OwnedHandle> {
+/// Takes ownership of the handles that [`duplicate_handles`] duplicated into this process.
+pub(super) fn take_handles(trailer: &[u8]) -> Vec<OwnedHandle> {
     let numbers = trailer.as_chunks().0.iter().copied().map(usize::from_le_bytes);
     let handles = numbers.filter(|number| *number != 0).map(std::ptr::without_provenance_mut);
     // SAFETY: The CLI created each handle for this message, and nothing else here refers to it.
     handles.map(|handle| unsafe { OwnedHandle::from_raw_handle(handle) }).collect()
 }
 
-pub(super) fn keep_from_children(handle: RawHandle) -> io::Result<()> {
+pub(super) fn disable_inheritance(handle: RawHandle) -> io::Result<()> {
     // SAFETY: The call takes no pointer, and checks the handle.
     checked(unsafe { SetHandleInformation(handle, HANDLE_FLAG_INHERIT, 0) })
 }

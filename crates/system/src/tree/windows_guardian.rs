@@ -14,8 +14,8 @@ use std::sync::mpsc::{Sender, channel};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use windows_sys::Win32::System::Threading::{CREATE_NEW_PROCESS_GROUP, CREATE_NO_WINDOW};
 
-use super::news::Attach;
-use super::windows_channel::{give, read_on_a_thread, wait_for};
+use super::types::Attach;
+use super::windows_channel::{duplicate_handles, read_on_a_thread, wait_for};
 use crate::job_object::JobObject;
 use crate::signal::Signal;
 use crate::{console, win32};
@@ -105,7 +105,7 @@ impl Guardian {
     }
 
     fn send_handles(&self, message: &[u8], handles: &[BorrowedHandle<'_>]) -> io::Result<()> {
-        self.write([message, &give(&self.process, handles)?].concat())
+        self.write([message, &duplicate_handles(&self.process, handles)?].concat())
     }
 
     fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
