@@ -38,7 +38,7 @@ impl Backend {
         settings: &Settings,
         set: impl FnOnce(ClientBuilder) -> ClientBuilder,
     ) -> Result<Self, Failure> {
-        if !settings.names_gateway() {
+        if !settings.is_gateway() {
             return settings.client(set).map(Self::Store);
         }
         // This client takes no locks. It only validates the timing and provides this process's
@@ -46,7 +46,9 @@ impl Backend {
         let template = set(Client::builder().url("memory:").ttl(settings.ttl.value)).build();
         let is_timing_valid = template.is_ok();
         let remote = Remote::new(&settings.store.value, settings.provider().as_ref(), template);
-        remote.map(Self::Gateway).map_err(|error| settings.blame_store_if(is_timing_valid, error))
+        remote
+            .map(Self::Gateway)
+            .map_err(|error| settings.with_store_origin_if(is_timing_valid, error))
     }
 
     pub(crate) const fn client(&self) -> Option<&Client> {
@@ -123,19 +125,21 @@ impl Backend {
         Ok(keys)
     }
 
-    /// Reads at most `most` holders and `most` waiters.
-    pub(crate) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+    /// Reads at most `max_entries` holders and `max_entries` waiters.
+    pub(crate) async fn head(&self, key: &Key, max_entries: usize) -> Result<LineHead> {
         match self {
-            Self::Store(client) => client.store().head(key, most).await,
-            Self::Gateway(remote) => Ok(remote.inspect(key, most).await?.0),
+            Self::Store(client) => client.store().head(key, max_entries).await,
+            Self::Gateway(remote) => Ok(remote.inspect(key, max_entries).await?.0),
         }
     }
 
     /// Like [`Self::head`], but also returns whether the key is a completed idempotency key.
-    pub(crate) async fn inspect(&self, key: &Key, most: usize) -> Result<(LineHead, bool)> {
+    pub(crate) async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
         match self {
-            Self::Store(client) => Ok((self.head(key, most).await?, client.is_done(key).await?)),
-            Self::Gateway(remote) => remote.inspect(key, most).await,
+            Self::Store(client) => {
+                Ok((self.head(key, max_entries).await?, client.is_done(key).await?))
+            }
+            Self::Gateway(remote) => remote.inspect(key, max_entries).await,
         }
     }
 

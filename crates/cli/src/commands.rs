@@ -42,7 +42,7 @@ use crate::exit::{self, Failure};
 use crate::output::Output;
 
 pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exit::Result {
-    for warning in verb.names().into_iter().filter_map(typos::of_a_name) {
+    for warning in verb.names().into_iter().filter_map(typos::name_warning) {
         output.warn(warning);
     }
     match verb {
@@ -96,20 +96,20 @@ fn plain_client(common: &Common) -> Result<Client, Failure> {
 
 /// Like [`plain_client`], but names `what` in the error if the store is a gateway.
 fn client_for(what: &str, common: &Common) -> Result<Client, Failure> {
-    let settings = Settings::without_a_lock(common, Flags::default())?;
-    settings.refuse_gateway(what)?;
+    let settings = Settings::checked_leniently(common, Flags::default())?;
+    settings.reject_gateway(what)?;
     settings.client(|client| client.detached(true))
 }
 
 /// Like [`plain_client`], for a subcommand that also works through a gateway.
 fn plain_backend(common: &Common) -> Result<Backend, Failure> {
-    let settings = Settings::without_a_lock(common, Flags::default())?;
+    let settings = Settings::checked_leniently(common, Flags::default())?;
     Backend::open(&settings, |client| client.detached(true))
 }
 
 /// Describes an empty list. It names the store, because an operator's shell may lack the
 /// applications' store setting and fall back to the default store.
-fn found_nothing(what: &str, prefix: &str, store: &dyn Display) -> String {
+fn describe_empty_list(what: &str, prefix: &str, store: &dyn Display) -> String {
     let beginning = if prefix.is_empty() {
         String::new()
     } else {

@@ -6,14 +6,14 @@ pub(crate) use leasehold::duration::parse;
 use leasehold::{Moment, clock};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Patience {
+pub(crate) enum WaitTime {
     None,
     For(Duration),
     Forever,
 }
 
-impl Patience {
-    pub(crate) const fn length(self) -> Duration {
+impl WaitTime {
+    pub(crate) const fn as_duration(self) -> Duration {
         match self {
             Self::None => Duration::ZERO,
             Self::For(wait) => wait,
@@ -22,7 +22,7 @@ impl Patience {
     }
 
     /// The time left after `waited`, or `None` if the wait is over.
-    pub(crate) fn after(self, waited: Duration) -> Option<Self> {
+    pub(crate) fn remaining_after(self, waited: Duration) -> Option<Self> {
         match self {
             Self::None => None,
             Self::For(wait) => Some(Self::For(wait.checked_sub(waited)?)),
@@ -32,14 +32,14 @@ impl Patience {
 }
 
 /// Parses a duration or `forever`. Zero means not to wait.
-pub(crate) fn parse_patience(text: &str) -> Result<Patience, String> {
+pub(crate) fn parse_wait_time(text: &str) -> Result<WaitTime, String> {
     if text.trim() == "forever" {
-        return Ok(Patience::Forever);
+        return Ok(WaitTime::Forever);
     }
-    let patience = |wait: Duration| {
-        if wait.is_zero() { Patience::None } else { Patience::For(wait) }
+    let wait_time = |wait: Duration| {
+        if wait.is_zero() { WaitTime::None } else { WaitTime::For(wait) }
     };
-    parse(text).map(patience).map_err(|error| format!("{error} (or \"forever\")"))
+    parse(text).map(wait_time).map_err(|error| format!("{error} (or \"forever\")"))
 }
 
 /// Formats a duration, rounded down, as in `350ms`, `1.2s`, `1m30s` or `2h5m`.
@@ -67,8 +67,8 @@ pub(crate) fn unix_millis(moment: Moment) -> u128 {
 }
 
 /// Formats a store timestamp as RFC 3339, in whole seconds.
-pub(crate) fn show_time(since_1970: Duration) -> String {
-    let seconds = i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX);
+pub(crate) fn show_time(since_epoch: Duration) -> String {
+    let seconds = i64::try_from(since_epoch.as_secs()).unwrap_or(i64::MAX);
     jiff::Timestamp::from_second(seconds)
         .map_or_else(|_| format!("{seconds} s since 1970"), |time| time.to_string())
 }
@@ -105,20 +105,20 @@ mod tests {
 
     #[test]
     fn forever_is_a_time_to_wait() {
-        assert_eq!(parse_patience("forever"), Ok(Patience::Forever));
-        assert_eq!(parse_patience("1s"), Ok(Patience::For(Duration::from_secs(1))));
-        assert_eq!(parse_patience("0s"), Ok(Patience::None));
-        assert!(parse_patience("never").unwrap_err().contains("forever"));
+        assert_eq!(parse_wait_time("forever"), Ok(WaitTime::Forever));
+        assert_eq!(parse_wait_time("1s"), Ok(WaitTime::For(Duration::from_secs(1))));
+        assert_eq!(parse_wait_time("0s"), Ok(WaitTime::None));
+        assert!(parse_wait_time("never").unwrap_err().contains("forever"));
     }
 
     #[test]
     fn a_wait_has_a_rest_until_it_is_over() {
         let seconds = Duration::from_secs;
-        let wait = Patience::For(seconds(5));
-        assert_eq!(wait.after(seconds(3)), Some(Patience::For(seconds(2))));
-        assert_eq!(wait.after(seconds(6)), None);
-        assert_eq!(Patience::None.after(Duration::ZERO), None);
-        assert_eq!(Patience::Forever.after(seconds(6)), Some(Patience::Forever));
+        let wait = WaitTime::For(seconds(5));
+        assert_eq!(wait.remaining_after(seconds(3)), Some(WaitTime::For(seconds(2))));
+        assert_eq!(wait.remaining_after(seconds(6)), None);
+        assert_eq!(WaitTime::None.remaining_after(Duration::ZERO), None);
+        assert_eq!(WaitTime::Forever.remaining_after(seconds(6)), Some(WaitTime::Forever));
     }
 
     #[test]

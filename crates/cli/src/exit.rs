@@ -8,7 +8,7 @@ use leasehold_operations::{ErrorCodes, SettingError};
 use leasehold_system::signal::Signal;
 
 /// Shown in the help and the man page.
-const TABLE: [(u8, &str); 19] = [
+const CODE_MEANINGS: [(u8, &str); 19] = [
     (
         DOUBTFUL,
         "`doctor`: there is a warning, or something could not be read;\n\
@@ -47,7 +47,7 @@ pub(crate) fn help() -> String {
     let mut text = "Exit codes:\n  0..255  if a command was run: its exit code, or 128+n if \
                     signal n killed it"
         .to_owned();
-    for row in TABLE {
+    for row in CODE_MEANINGS {
         push(&mut text, row);
     }
     text.push_str(
@@ -77,7 +77,7 @@ pub(crate) fn some_help(codes: &[u8]) -> String {
     if codes.contains(&CANNOT_RUN) {
         text.push_str("\n  0..255  the command's exit code, or 128+n if signal n killed it");
     }
-    for row in TABLE.into_iter().filter(|(code, _)| codes.contains(code)) {
+    for row in CODE_MEANINGS.into_iter().filter(|(code, _)| codes.contains(code)) {
         push(&mut text, row);
     }
     text.push_str("\n  others  see leasehold help exit-codes");
@@ -98,7 +98,7 @@ pub(crate) enum Outcome {
     Interrupted(Signal),
     /// Send this keyboard signal to our process group, as the terminal would have done if the
     /// command had not owned it.
-    Typed(Signal),
+    KeyboardSignal(Signal),
 }
 
 impl Outcome {
@@ -109,13 +109,15 @@ pub(crate) fn code(ended: &Result) -> u8 {
     match ended {
         Ok(Outcome::Code(code) | Outcome::Lost(code)) => *code,
         Ok(Outcome::WideCode(_)) => u8::MAX,
-        Ok(Outcome::Interrupted(signal) | Outcome::Typed(signal)) => of_signal(signal.number()),
+        Ok(Outcome::Interrupted(signal) | Outcome::KeyboardSignal(signal)) => {
+            of_signal(signal.number())
+        }
         Err(failure) => failure.code,
     }
 }
 
 /// Like [`code`], but never reports a lost lock as 0, which a monitor would treat as success.
-pub(crate) fn for_a_monitor(ended: &Result) -> u8 {
+pub(crate) fn monitor_code(ended: &Result) -> u8 {
     if matches!(ended, Ok(Outcome::Lost(0))) { LOST } else { code(ended) }
 }
 
@@ -127,22 +129,22 @@ pub(crate) struct Failure {
     pub(crate) message: String,
     /// The failure is an expected "no", such as a busy lock. It is printed as a note instead of an
     /// error, so `--quiet` hides it.
-    pub(crate) is_answer: bool,
+    pub(crate) is_expected: bool,
 }
 
 impl Failure {
     pub(crate) fn new(code: u8, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), is_answer: false }
+        Self { code, message: message.into(), is_expected: false }
     }
 
     /// The lock is busy, and the caller chose not to wait.
     pub(crate) fn busy(message: impl Into<String>) -> Self {
-        Self { is_answer: true, ..Self::new(BUSY, message) }
+        Self { is_expected: true, ..Self::new(BUSY, message) }
     }
 
     /// Changes `LOST` to `NOT_BEGUN`, to distinguish a loss before the command started from a loss
     /// while it ran.
-    pub(crate) fn before_the_command(mut self) -> Self {
+    pub(crate) fn before_command_start(mut self) -> Self {
         if self.code == LOST {
             self.code = NOT_BEGUN;
         }
@@ -185,6 +187,6 @@ mod tests {
 
     #[test]
     fn each_code_has_one_row_and_rows_ascend() {
-        assert!(TABLE.windows(2).all(|pair| pair[0].0 < pair[1].0));
+        assert!(CODE_MEANINGS.windows(2).all(|pair| pair[0].0 < pair[1].0));
     }
 }

@@ -13,26 +13,26 @@ pub(crate) fn check(option: &str, file: &Path) -> Result<(), Failure> {
         if file.is_dir() {
             return Err(ErrorKind::IsADirectory.into());
         }
-        if stays(file) {
+        if must_write_in_place(file) {
             return Ok(());
         }
         // Try a real write, because access(2) allows root even writes that the filesystem rejects.
-        let draft = draft(file);
-        fs::write(&draft, "")?;
-        fs::remove_file(&draft)
+        let temp_path = temp_path(file);
+        fs::write(&temp_path, "")?;
+        fs::remove_file(&temp_path)
     };
     try_it().map_err(|error| cannot_write(option, file, &error))
 }
 
 /// Atomically replaces the file passed to `option`. Links, devices and pipes are written in place.
 pub(crate) fn write(option: &str, file: &Path, text: &str) -> Result<(), Failure> {
-    let written = if stays(file) {
+    let written = if must_write_in_place(file) {
         fs::write(file, text)
     } else {
-        let draft = draft(file);
-        let written = fs::write(&draft, text).and_then(|()| fs::rename(&draft, file));
+        let temp_path = temp_path(file);
+        let written = fs::write(&temp_path, text).and_then(|()| fs::rename(&temp_path, file));
         // Remove the partial file, which would keep a full disk full.
-        written.inspect_err(|_| drop(fs::remove_file(&draft)))
+        written.inspect_err(|_| drop(fs::remove_file(&temp_path)))
     };
     written.map_err(|error| cannot_write(option, file, &error))
 }
@@ -48,12 +48,12 @@ fn cannot_write(option: &str, file: &Path, error: &io::Error) -> Failure {
 ///
 /// Links are opened rather than resolved first, so that the kernel can reject one that another user
 /// planted in /tmp (`protected_symlinks` in proc(5)).
-fn stays(file: &Path) -> bool {
+fn must_write_in_place(file: &Path) -> bool {
     fs::symlink_metadata(file).is_ok_and(|it| !it.is_file() && !it.is_dir())
 }
 
 /// The temporary file's path. It does not end in `.prom`, so `node_exporter` ignores it.
-fn draft(file: &Path) -> PathBuf {
+fn temp_path(file: &Path) -> PathBuf {
     file.with_added_extension(std::process::id().to_string())
 }
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 use ureq::Agent;
 use ureq::http::Uri;
 
-const PERIOD: Duration = Duration::from_secs(1);
-const PATIENCE: Duration = Duration::from_secs(2);
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of consecutive failed probes that makes the application unhealthy.
-const FAILURES: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 
 /// The value of `--health-url`.
 #[derive(Debug, Clone)]
@@ -20,12 +20,12 @@ impl HealthUrl {
         url.map(Self).ok_or("expected a URL without TLS, such as http://127.0.0.1:8080/healthz")
     }
 
-    /// Waits for a successful probe. If the first probe fails, `tell` receives the reason.
-    pub(crate) async fn healthy(&self, tell: impl FnOnce(String)) {
+    /// Waits for a successful probe. If the first probe fails, `on_failure` receives the reason.
+    pub(crate) async fn healthy(&self, on_failure: impl FnOnce(String)) {
         let Err(why) = self.probe().await else { return };
-        tell(why);
+        on_failure(why);
         loop {
-            tokio::time::sleep(PERIOD).await;
+            tokio::time::sleep(PROBE_INTERVAL).await;
             if self.probe().await.is_ok() {
                 return;
             }
@@ -36,10 +36,10 @@ impl HealthUrl {
     pub(crate) async fn failing(&self) -> String {
         let mut failures = 0;
         loop {
-            tokio::time::sleep(PERIOD).await;
+            tokio::time::sleep(PROBE_INTERVAL).await;
             match self.probe().await {
                 Ok(()) => failures = 0,
-                Err(why) if failures + 1 == FAILURES => return why,
+                Err(why) if failures + 1 == FAILURE_THRESHOLD => return why,
                 Err(_) => failures += 1,
             }
         }
@@ -49,8 +49,8 @@ impl HealthUrl {
     async fn probe(&self) -> Result<(), String> {
         let agent = Agent::config_builder().proxy(None).max_redirects(0);
         let (agent, url) =
-            (agent.timeout_global(Some(PATIENCE)).build().new_agent(), self.0.clone());
-        let answer = tokio::task::spawn_blocking(move || agent.get(url).call()).await;
-        answer.map_err(|error| error.to_string())?.map(drop).map_err(|error| error.to_string())
+            (agent.timeout_global(Some(PROBE_TIMEOUT)).build().new_agent(), self.0.clone());
+        let response = tokio::task::spawn_blocking(move || agent.get(url).call()).await;
+        response.map_err(|error| error.to_string())?.map(drop).map_err(|error| error.to_string())
     }
 }

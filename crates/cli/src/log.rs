@@ -17,14 +17,14 @@ use crate::otel;
 use crate::output::Output;
 use crate::stderr::LogWriter;
 
-static LOSS: Mutex<Option<String>> = Mutex::new(None);
+static LAST_LOSS_CAUSE: Mutex<Option<String>> = Mutex::new(None);
 
 pub(crate) fn cause_of_loss() -> String {
     // After being stopped, this process may notice the deadline before the library does.
-    LOSS.lock().clone().unwrap_or_else(|| "not renewed in time".to_owned())
+    LAST_LOSS_CAUSE.lock().clone().unwrap_or_else(|| "not renewed in time".to_owned())
 }
 
-pub(crate) fn begin(Args { common, verb, .. }: &Args, output: Output) {
+pub(crate) fn init(Args { common, verb, .. }: &Args, output: Output) {
     let level = match (common.quiet, common.verbose) {
         (true, _) => LevelFilter::ERROR,
         (false, 0) => LevelFilter::WARN,
@@ -35,7 +35,7 @@ pub(crate) fn begin(Args { common, verb, .. }: &Args, output: Output) {
     let mut warnings = Vec::new();
     let traces = otel::layer(&mut warnings);
     let registry = tracing_subscriber::registry().with(traces);
-    let registry = registry.with(Losses.with_filter(LevelFilter::WARN));
+    let registry = registry.with(LossRecorder.with_filter(LevelFilter::WARN));
     if common.verbose == 0 {
         // `torture` opens the store many times, and each handle warns about the same settings.
         let printed = matches!(verb, Verb::Torture(_)).then(Mutex::default);
@@ -63,7 +63,7 @@ struct ShortMessages {
 
 impl<S: Subscriber> Layer<S> for ShortMessages {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
-        let Said { message, details, cause } = Said::by(event);
+        let EventFields { message, details, cause } = EventFields::from_event(event);
         if cause.is_some() {
             // The supervisor reports the loss, with its cause and consequence.
             return;
@@ -81,33 +81,33 @@ impl<S: Subscriber> Layer<S> for ShortMessages {
 }
 
 /// Records the cause of each loss, even with `--quiet`.
-struct Losses;
+struct LossRecorder;
 
-impl<S: Subscriber> Layer<S> for Losses {
+impl<S: Subscriber> Layer<S> for LossRecorder {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
-        if let Some(cause) = Said::by(event).cause {
-            *LOSS.lock() = Some(cause);
+        if let Some(cause) = EventFields::from_event(event).cause {
+            *LAST_LOSS_CAUSE.lock() = Some(cause);
         }
     }
 }
 
 #[derive(Default)]
-struct Said {
+struct EventFields {
     message: String,
     details: String,
     /// Why a lock was lost. Only loss warnings have this field.
     cause: Option<String>,
 }
 
-impl Said {
-    fn by(event: &Event<'_>) -> Self {
-        let mut said = Self::default();
-        event.record(&mut said);
-        said
+impl EventFields {
+    fn from_event(event: &Event<'_>) -> Self {
+        let mut fields = Self::default();
+        event.record(&mut fields);
+        fields
     }
 }
 
-impl Visit for Said {
+impl Visit for EventFields {
     fn record_str(&mut self, field: &Field, value: &str) {
         if field.name() == "cause" {
             self.cause = Some(value.to_owned());

@@ -33,7 +33,7 @@ use crate::output::Output;
 
 fn main() -> ExitCode {
     // Check this first, because every command waits for a guardian to start.
-    if guardian::is_wanted() {
+    if guardian::is_this_process() {
         return guardian::main();
     }
     if let Some(ended) =
@@ -47,11 +47,11 @@ fn main() -> ExitCode {
     };
     let output = Output::new(&args.common);
     if !args.verb.has_own_log() {
-        log::begin(&args, output);
+        log::init(&args, output);
     }
     let is_for_eval = matches!(&args.verb, Verb::Acquire(acquire) if acquire.shell);
     let outcome = start(args, output);
-    otel::end();
+    otel::shutdown();
     let code = exit::code(&outcome);
     if is_for_eval && code != 0 {
         // `eval "$(leasehold acquire …)"` succeeds on empty output, so the script would continue
@@ -61,7 +61,7 @@ fn main() -> ExitCode {
         let _ = output.print(&format!("(exit {code})\n"));
     }
     if let Err(failure) = &outcome {
-        if failure.is_answer {
+        if failure.is_expected {
             output.note(failure);
         } else {
             output.error(failure);
@@ -73,7 +73,7 @@ fn main() -> ExitCode {
         Ok(Outcome::WideCode(code)) => std::process::exit(code),
         // Re-raise the signal, so that the parent reacts as if it had never been caught.
         Ok(Outcome::Interrupted(by)) => signal::raise(by),
-        Ok(Outcome::Typed(by)) => {
+        Ok(Outcome::KeyboardSignal(by)) => {
             signal::send_to_own_group(by);
             signal::raise(by);
         }

@@ -22,46 +22,49 @@ use crate::output::Output;
 
 const OPTION: &str = "--metrics-file";
 
-const EVERY: Duration = Duration::from_secs(15);
+const WRITE_INTERVAL: Duration = Duration::from_secs(15);
 
-const LAST: Duration = Duration::from_secs(2);
+const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 
-const EXIT_CODE: (&str, &str) = ("leasehold_last_exit_code", "The exit code of the last run");
-const END: (&str, &str) = ("leasehold_last_end_timestamp_seconds", "When the last run finished");
-const START: &str = "leasehold_last_start_timestamp_seconds";
+const EXIT_CODE_GAUGE: (&str, &str) = ("leasehold_last_exit_code", "The exit code of the last run");
+const END_GAUGE: (&str, &str) =
+    ("leasehold_last_end_timestamp_seconds", "When the last run finished");
+const START_GAUGE: &str = "leasehold_last_start_timestamp_seconds";
 
 /// Installs the global metrics recorder. If `key` is set, it labels every metric.
 pub(crate) fn record(key: Option<&Key>) -> Result<PrometheusHandle, Failure> {
     let failure = |error| Failure::new(exit::INTERNAL, format!("cannot record metrics: {error}"));
     let mut recorder = PrometheusBuilder::new();
     if let Some(key) = key {
-        recorder = recorder.add_global_label("key", literal(key.as_str()));
+        recorder = recorder.add_global_label("key", escape_backslashes(key.as_str()));
     }
     let recorder = recorder.set_buckets(&leasehold::metrics::BUCKETS);
     let recorder = recorder.map_err(|error| failure(error.to_string()))?.build_recorder();
     let handle = recorder.handle();
-    metrics::set_global_recorder(Literal(recorder)).map_err(|error| failure(error.to_string()))?;
+    metrics::set_global_recorder(EscapingRecorder(recorder))
+        .map_err(|error| failure(error.to_string()))?;
     leasehold::metrics::describe();
     Ok(handle)
 }
 
 /// Doubles backslashes, because the exporter treats one before a backslash or a quote as an escape
 /// and drops it.
-fn literal(value: &str) -> String {
+fn escape_backslashes(value: &str) -> String {
     value.replace('\\', r"\\")
 }
 
-struct Literal(PrometheusRecorder);
+struct EscapingRecorder(PrometheusRecorder);
 
-fn with_literal_labels(key: &metrics::Key) -> metrics::Key {
+fn with_escaped_labels(key: &metrics::Key) -> metrics::Key {
     if !key.labels().any(|label| label.value().contains('\\')) {
         return key.clone();
     }
-    let labels = key.labels().map(|it| Label::new(it.key().to_owned(), literal(it.value())));
+    let labels =
+        key.labels().map(|it| Label::new(it.key().to_owned(), escape_backslashes(it.value())));
     metrics::Key::from_parts(key.name().to_owned(), labels.collect::<Vec<_>>())
 }
 
-impl Recorder for Literal {
+impl Recorder for EscapingRecorder {
     fn describe_counter(&self, name: KeyName, unit: Option<Unit>, text: SharedString) {
         self.0.describe_counter(name, unit, text);
     }
@@ -75,15 +78,15 @@ impl Recorder for Literal {
     }
 
     fn register_counter(&self, key: &metrics::Key, metadata: &Metadata<'_>) -> Counter {
-        self.0.register_counter(&with_literal_labels(key), metadata)
+        self.0.register_counter(&with_escaped_labels(key), metadata)
     }
 
     fn register_gauge(&self, key: &metrics::Key, metadata: &Metadata<'_>) -> Gauge {
-        self.0.register_gauge(&with_literal_labels(key), metadata)
+        self.0.register_gauge(&with_escaped_labels(key), metadata)
     }
 
     fn register_histogram(&self, key: &metrics::Key, metadata: &Metadata<'_>) -> Histogram {
-        self.0.register_histogram(&with_literal_labels(key), metadata)
+        self.0.register_histogram(&with_escaped_labels(key), metadata)
     }
 }
 
@@ -102,8 +105,8 @@ impl MetricsFile {
     pub(crate) fn open(path: &Path, key: &Key, output: Output) -> Result<Self, Failure> {
         file::check(OPTION, path)?;
         let recorder = record(Some(key))?;
-        describe_gauge!(START, "When the latest run started");
-        for (name, text) in [EXIT_CODE, END] {
+        describe_gauge!(START_GAUGE, "When the latest run started");
+        for (name, text) in [EXIT_CODE_GAUGE, END_GAUGE] {
             describe_gauge!(name, text);
         }
         Ok(Self { path: path.to_owned(), key: key.clone(), recorder, output })
@@ -112,10 +115,10 @@ impl MetricsFile {
     /// Writes the file periodically while `work` runs, and once more when it finishes.
     pub(crate) async fn during(&self, work: impl Future<Output = exit::Result>) -> exit::Result {
         let mut work = std::pin::pin!(work);
-        gauge!(START).set(unix_seconds());
+        gauge!(START_GAUGE).set(unix_seconds());
         let mut writing = self.write();
         let ended = loop {
-            if let Ok(ended) = tokio::time::timeout(EVERY, &mut work).await {
+            if let Ok(ended) = tokio::time::timeout(WRITE_INTERVAL, &mut work).await {
                 break ended;
             }
             // Skip this write if the previous one is stuck on a hung disk.
@@ -123,14 +126,14 @@ impl MetricsFile {
                 writing = self.write();
             }
         };
-        gauge!(EXIT_CODE.0).set(f64::from(exit::for_a_monitor(&ended)));
-        gauge!(END.0).set(unix_seconds());
+        gauge!(EXIT_CODE_GAUGE.0).set(f64::from(exit::monitor_code(&ended)));
+        gauge!(END_GAUGE.0).set(unix_seconds());
         let last = async {
             // Neither write panics.
             let _ = writing.await;
             let _ = self.write().await;
         };
-        if tokio::time::timeout(LAST, last).await.is_err() {
+        if tokio::time::timeout(FINAL_WRITE_TIMEOUT, last).await.is_err() {
             let path = self.path.display();
             self.output.warn(format_args!(
                 "the disk is not responding, so the latest metrics were not written to {path}"
@@ -164,8 +167,11 @@ fn keep_last_end(path: &Path, key: &Key, text: &mut String) {
     let Some(Ok(before)) = path.is_file().then(|| leasehold::input::read_file(path)) else {
         return;
     };
-    for (name, help) in [EXIT_CODE, END] {
-        let series = format!("{name}{{key=\"{}\"}} ", sanitize_label_value(&literal(key.as_str())));
+    for (name, help) in [EXIT_CODE_GAUGE, END_GAUGE] {
+        let series = format!(
+            "{name}{{key=\"{}\"}} ",
+            sanitize_label_value(&escape_backslashes(key.as_str()))
+        );
         let value = |page: &str| {
             page.lines().find_map(|line| line.strip_prefix(&series)?.parse::<f64>().ok())
         };

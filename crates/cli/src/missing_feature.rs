@@ -10,11 +10,11 @@ use crate::args::usage;
 use crate::config::settings::{Flags, Settings};
 
 /// If this is set, the CLI only prints the missing feature, if any.
-const VARIABLE: &str = "__LEASEHOLD_MISSING_FEATURE";
+const QUERY_VARIABLE: &str = "__LEASEHOLD_MISSING_FEATURE";
 
-/// Responds to the script if [`VARIABLE`] is set. Errors are left for the real run to report.
+/// Responds to the script if [`QUERY_VARIABLE`] is set. Errors are left for the real run to report.
 pub(crate) fn main() -> Option<ExitCode> {
-    std::env::var_os(VARIABLE)?;
+    std::env::var_os(QUERY_VARIABLE)?;
     if let Some(feature) = missing() {
         let _ = writeln!(std::io::stdout(), "{feature}");
     }

@@ -4,9 +4,9 @@
 mod variables;
 
 #[cfg(not(feature = "otel"))]
-pub(crate) use absent::{end, for_the_command, for_the_note, in_trace, layer, link};
+pub(crate) use absent::{command_environment, in_trace, layer, link, shutdown, span_note};
 #[cfg(feature = "otel")]
-pub(crate) use present::{end, for_the_command, for_the_note, in_trace, layer, link};
+pub(crate) use present::{command_environment, in_trace, layer, link, shutdown, span_note};
 
 #[cfg(feature = "otel")]
 mod present {
@@ -36,10 +36,10 @@ mod present {
     use super::variables::{self, process};
     use crate::{exit, web};
 
-    const FINISH: Duration = Duration::from_secs(1);
+    const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
     /// The W3C trace context variables, with the corresponding header names.
-    const CONTEXT: [(&str, &str); 2] =
+    const CONTEXT_VARIABLES: [(&str, &str); 2] =
         [("TRACEPARENT", "traceparent"), ("TRACESTATE", "tracestate")];
 
     /// Exports spans from its own thread.
@@ -89,7 +89,7 @@ mod present {
         }
         let span = info_span!("run", key = key.as_str());
         if variables::propagates(&process) {
-            let context = CONTEXT.into_iter().filter_map(|(variable, header)| {
+            let context = CONTEXT_VARIABLES.into_iter().filter_map(|(variable, header)| {
                 Some((header.to_owned(), env::var(variable).ok()?))
             });
             let context: HashMap<String, String> = context.collect();
@@ -97,9 +97,9 @@ mod present {
             let _ = span.set_parent(TraceContextPropagator::new().extract(&context));
         }
         let ended = work.instrument(span.clone()).await;
-        let code = exit::for_a_monitor(&ended);
+        let code = exit::monitor_code(&ended);
         // A lock that is busy under `--try` is a result, not an error.
-        if code != 0 && !ended.as_ref().is_err_and(|failure| failure.is_answer) {
+        if code != 0 && !ended.as_ref().is_err_and(|failure| failure.is_expected) {
             span.set_attribute("error.type", code.to_string());
             span.set_status(Status::error(""));
         }
@@ -107,19 +107,19 @@ mod present {
     }
 
     /// The variables that propagate the current trace to the command.
-    pub(crate) fn for_the_command() -> Vec<(&'static str, String)> {
+    pub(crate) fn command_environment() -> Vec<(&'static str, String)> {
         if PROVIDER.get().is_none() || !variables::propagates(&process) {
             return Vec::new();
         }
         let mut context = HashMap::new();
         TraceContextPropagator::new().inject_context(&Span::current().context(), &mut context);
         let named = |(variable, header): (_, &str)| Some((variable, context.remove(header)?));
-        CONTEXT.into_iter().filter_map(named).collect()
+        CONTEXT_VARIABLES.into_iter().filter_map(named).collect()
     }
 
     /// A default note that identifies the current span, so that waiters can link to it. Empty if
     /// the span is not sampled.
-    pub(crate) fn for_the_note() -> String {
+    pub(crate) fn span_note() -> String {
         let span = Span::current().context().span().span_context().clone();
         if !span.is_sampled() {
             return String::new();
@@ -136,10 +136,10 @@ mod present {
         Span::current().add_link(holder.span().span_context().clone());
     }
 
-    pub(crate) fn end() {
+    pub(crate) fn shutdown() {
         if let Some(provider) = PROVIDER.get() {
             // The timeout keeps an unreachable collector from delaying the exit.
-            let _ = provider.shutdown_with_timeout(FINISH);
+            let _ = provider.shutdown_with_timeout(FLUSH_TIMEOUT);
         }
     }
 
@@ -163,14 +163,14 @@ mod present {
                 let request = request.map(|body| body.to_vec());
                 let request = self.0.configure_request(request).http_status_as_error(false).build();
                 // These events are below WARN, so they are not exported.
-                let answer = self.0.run(request).inspect_err(|error| {
+                let response = self.0.run(request).inspect_err(|error| {
                     tracing::debug!(host, port, %error, "tracing is disabled");
                 })?;
-                if !answer.status().is_success() {
-                    let error = answer.status();
+                if !response.status().is_success() {
+                    let error = response.status();
                     tracing::debug!(host, port, %error, "tracing is disabled");
                 }
-                let (parts, mut body) = answer.into_parts();
+                let (parts, mut body) = response.into_parts();
                 Ok(Response::from_parts(parts, body.read_to_vec()?.into()))
             })
         }
@@ -192,15 +192,15 @@ mod absent {
         work
     }
 
-    pub(crate) const fn for_the_command() -> [(&'static str, String); 0] {
+    pub(crate) const fn command_environment() -> [(&'static str, String); 0] {
         []
     }
 
-    pub(crate) const fn for_the_note() -> String {
+    pub(crate) const fn span_note() -> String {
         String::new()
     }
 
     pub(crate) const fn link(_: &str) {}
 
-    pub(crate) const fn end() {}
+    pub(crate) const fn shutdown() {}
 }

@@ -23,9 +23,9 @@ pub(crate) const STRONG: Style = Style::new().bold();
 pub(crate) const FAINT: Style = Style::new().dimmed();
 
 /// How often to check stdout for free space or a closed reader.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-static DRAWN: AtomicBool = AtomicBool::new(false);
+static STATUS_LINE_SHOWN: AtomicBool = AtomicBool::new(false);
 
 /// The reader of stdout has closed it, as `| head` does.
 static READER_GONE: AtomicBool = AtomicBool::new(false);
@@ -57,7 +57,7 @@ impl Output {
 
     /// Whether a status line can be redrawn on stderr. A background job must not redraw, because it
     /// would erase what the user is typing.
-    pub(crate) fn is_live(self) -> bool {
+    pub(crate) fn can_redraw(self) -> bool {
         !self.quiet
             && io::stderr().is_terminal()
             && stdio::has_escapes()
@@ -67,7 +67,7 @@ impl Output {
 
     pub(crate) fn note(self, message: impl Display) {
         if !self.quiet {
-            self.say("", Style::new(), message);
+            self.write_message("", Style::new(), message);
         }
     }
 
@@ -79,16 +79,16 @@ impl Output {
 
     /// Prints a warning even with `--quiet`, for problems that the user has no other way to notice.
     pub(crate) fn warn_anyway(self, message: impl Display) {
-        self.say("warning: ", WARNING, message);
+        self.write_message("warning: ", WARNING, message);
     }
 
     pub(crate) fn error(self, message: impl Display) {
-        self.say("error: ", ERROR, message);
+        self.write_message("error: ", ERROR, message);
     }
 
     /// Writes the line at once, so that lines from several processes do not interleave. The message
     /// may contain arbitrary input, so it is escaped and limited in length.
-    fn say(self, label: &str, style: Style, message: impl Display) {
+    fn write_message(self, label: &str, style: Style, message: impl Display) {
         let message = leasehold::input::message(&message.to_string());
         let line = format!("leasehold: {style}{label}{style:#}{message}\n");
         self.draw(&line);
@@ -104,16 +104,16 @@ impl Output {
 
     /// Replaces the status line. Cursor movement does not depend on the colour setting.
     pub(crate) fn redraw(line: &str) {
-        if !line.is_empty() && stderr::is_behind() {
+        if !line.is_empty() && stderr::has_backlog() {
             // The line would be replaced before anyone saw it.
             return;
         }
-        DRAWN.store(!line.is_empty(), Ordering::Relaxed);
+        STATUS_LINE_SHOWN.store(!line.is_empty(), Ordering::Relaxed);
         stderr::write(format!("\r\x1b[K{line}").into_bytes());
     }
 
     pub(crate) fn erase() {
-        if DRAWN.load(Ordering::Relaxed) {
+        if STATUS_LINE_SHOWN.load(Ordering::Relaxed) {
             Self::redraw("");
         }
     }
@@ -133,9 +133,9 @@ impl Output {
     }
 
     /// The reader of a full pipe may be stalled.
-    pub(crate) async fn has_room() {
+    pub(crate) async fn wait_until_writable() {
         while !stdio::has_room() {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -146,9 +146,9 @@ impl Output {
 
     /// Waits until the reader closes stdout, as in `leader --follow | head -n 1`. Otherwise, the
     /// shell would wait until the next event, which may be months away.
-    pub(crate) async fn reader_leaves() {
+    pub(crate) async fn wait_for_reader_exit() {
         while !Self::reader_is_gone() && !stdio::reader_is_gone() {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 

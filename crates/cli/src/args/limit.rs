@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Args as Group, ValueEnum};
 use leasehold::{Away, Key, Properties, Rate};
 
-use crate::duration::{self, Patience};
+use crate::duration::{self, WaitTime};
 use crate::exit;
 
 /// Run a command if a shared rate limit allows it
@@ -43,11 +43,11 @@ pub(crate) struct LimitArgs {
     #[arg(
         long,
         value_name = "DURATION",
-        value_parser = duration::parse_patience,
+        value_parser = duration::parse_wait_time,
         num_args = 0..=1,
         default_missing_value = "forever"
     )]
-    pub(crate) wait: Option<Patience>,
+    pub(crate) wait: Option<WaitTime>,
     /// What to do when the store is unavailable: closed runs nothing and exits with 69, and open
     /// runs CMD anyway, because a single command is within any rate. An unresponsive store is
     /// treated as unavailable after at most 4 seconds

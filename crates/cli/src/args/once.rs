@@ -6,7 +6,7 @@ use clap::Args as Group;
 use leasehold::Key;
 
 use super::{CommandArgs, LockArgs};
-use crate::duration::{self, Patience};
+use crate::duration::{self, WaitTime};
 use crate::exit;
 
 /// Run a command on one host, once per period or version
@@ -71,8 +71,8 @@ pub(crate) struct OnceArgs {
     /// missed (exit code 99). With `forever`, a first call at noon still runs last night's job,
     /// which is the default in the library, the gateway and its clients [default: 5m with --cron,
     /// forever with --every]
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse_patience)]
-    pub(crate) no_later_than: Option<Patience>,
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_wait_time)]
+    pub(crate) no_later_than: Option<WaitTime>,
     /// Same as --no-later-than forever. The job only becomes overdue once its period is over
     #[arg(long, conflicts_with = "no_later_than")]
     pub(crate) catch_up: bool,
@@ -88,11 +88,11 @@ pub(crate) struct OnceArgs {
     #[arg(
         long,
         value_name = "DURATION",
-        value_parser = duration::parse_patience,
+        value_parser = duration::parse_wait_time,
         num_args = 0..=1,
         default_missing_value = "forever"
     )]
-    pub(crate) wait: Option<Patience>,
+    pub(crate) wait: Option<WaitTime>,
     #[command(flatten)]
     pub(crate) lock: LockArgs,
     #[command(flatten)]

@@ -7,8 +7,8 @@ use std::time::Duration;
 use clap::Args as Group;
 use leasehold::{Key, Properties};
 
-use super::{Another, ExitCodeArgs, Sharing, sharing};
-use crate::duration::{self, Patience};
+use super::{ExitCodeArgs, KeyWithSharing, Sharing, sharing};
+use crate::duration::{self, WaitTime};
 use crate::exit;
 
 /// The flags of the verbs that wait for their lock.
@@ -16,8 +16,8 @@ use crate::exit;
 pub(crate) struct WaitArgs {
     /// How long to wait for the lock, including while the store is unavailable [env:
     /// LEASEHOLD_WAIT] [default: forever]
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse_patience)]
-    pub(crate) wait: Option<Patience>,
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_wait_time)]
+    pub(crate) wait: Option<WaitTime>,
     /// Fail immediately if the lock is held. If a restarted store is not granting locks yet (a
     /// quarantine), wait for up to a minute
     #[arg(long = "try", conflicts_with = "wait")]
@@ -26,8 +26,8 @@ pub(crate) struct WaitArgs {
 
 impl WaitArgs {
     /// How long to wait, if a flag specifies it.
-    pub(crate) fn patience(&self) -> Option<Patience> {
-        if self.no_wait { Some(Patience::None) } else { self.wait }
+    pub(crate) fn wait_time(&self) -> Option<WaitTime> {
+        if self.no_wait { Some(WaitTime::None) } else { self.wait }
     }
 }
 
@@ -175,7 +175,7 @@ pub(crate) struct RunArgs {
     /// extra bytes per key.
     #[arg(long = "and", value_name = "KEY", value_parser = sharing::another)]
     #[arg(conflicts_with_all = ["any", "newest", "sequence"])]
-    pub(crate) and: Vec<Another>,
+    pub(crate) and: Vec<KeyWithSharing>,
     /// Like --and, but the whole value is the key, even if it ends in :shared or :slots=N. The lock
     /// is exclusive
     #[arg(long, value_name = "KEY", hide_short_help = true)]

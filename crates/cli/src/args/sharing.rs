@@ -22,7 +22,7 @@ pub(crate) struct Sharing {
 }
 
 impl Sharing {
-    pub(crate) const ALONE: Self = Self { shared: false, slots: None, units: 1 };
+    pub(crate) const EXCLUSIVE: Self = Self { shared: false, slots: None, units: 1 };
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,17 +40,19 @@ fn slots(text: &str) -> Result<SlotCount, &'static str> {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Another {
+pub(crate) struct KeyWithSharing {
     pub(crate) key: Key,
     pub(crate) sharing: Sharing,
 }
 
 /// Parses `KEY`, `KEY:shared`, `KEY:slots=N` or `KEY:slots=N,units=M`. Any other text after a colon
 /// is part of the key.
-pub(super) fn another(text: &str) -> Result<Another, String> {
+pub(super) fn another(text: &str) -> Result<KeyWithSharing, String> {
     let (name, sharing) = match text.rsplit_once(':') {
-        Some((name, "shared")) => (name, Sharing { shared: true, ..Sharing::ALONE }),
-        Some((name, counted)) if counted.starts_with("slots=") => (name, counting(counted)?),
+        Some((name, "shared")) => (name, Sharing { shared: true, ..Sharing::EXCLUSIVE }),
+        Some((name, counted)) if counted.starts_with("slots=") => {
+            (name, parse_slots_and_units(counted)?)
+        }
         // A typo that became part of the key would bypass the intended limit.
         Some((_, end)) if ["slot=", "unit=", "units="].iter().any(|typo| end.starts_with(typo)) => {
             return Err(
@@ -59,19 +61,19 @@ pub(super) fn another(text: &str) -> Result<Another, String> {
                     .into(),
             );
         }
-        _ => (text, Sharing::ALONE),
+        _ => (text, Sharing::EXCLUSIVE),
     };
     let key = Key::new(name).map_err(|error| error.to_string())?;
-    Ok(Another { key, sharing })
+    Ok(KeyWithSharing { key, sharing })
 }
 
-fn counting(text: &str) -> Result<Sharing, String> {
+fn parse_slots_and_units(text: &str) -> Result<Sharing, String> {
     let (limit, units) = text.split_once(",units=").unwrap_or((text, "1"));
     let limit = slots(limit.trim_start_matches("slots="))
         .map_err(|why| format!("slots: {why}. If this is part of the key, use --and-key"))?;
     let units = units.parse().ok().filter(|units| *units > 0);
     let units = units.ok_or("units must be a number of at least 1")?;
-    Ok(Sharing { slots: Some(limit), units, ..Sharing::ALONE })
+    Ok(Sharing { slots: Some(limit), units, ..Sharing::EXCLUSIVE })
 }
 
 /// Show or set the number of slots in a semaphore
@@ -98,11 +100,11 @@ mod tests {
     fn another_key_says_its_own_share() {
         let read =
             |text: &str| another(text).map(|another| (another.key.to_string(), another.sharing));
-        let counted = |slots, units| Sharing { slots: Some(slots), units, ..Sharing::ALONE };
-        let shared = Sharing { shared: true, ..Sharing::ALONE };
+        let counted = |slots, units| Sharing { slots: Some(slots), units, ..Sharing::EXCLUSIVE };
+        let shared = Sharing { shared: true, ..Sharing::EXCLUSIVE };
         for (text, key, sharing) in [
-            ("pool", "pool", Sharing::ALONE),
-            ("a:b", "a:b", Sharing::ALONE),
+            ("pool", "pool", Sharing::EXCLUSIVE),
+            ("a:b", "a:b", Sharing::EXCLUSIVE),
             ("pool:shared", "pool", shared),
             ("a:b:slots=20", "a:b", counted(SlotCount::Of(20), 1)),
             ("pool:slots=20,units=3", "pool", counted(SlotCount::Of(20), 3)),

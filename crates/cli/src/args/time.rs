@@ -9,10 +9,10 @@ use jiff::{SignedDuration, Timestamp, Zoned};
 
 use crate::duration;
 
-const FORMS: &str = "expected a time such as 03:00, \"yesterday 03:00\", \"2026-03-01 03:00 UTC\" \
-                     or 2026-03-01T03:00:00Z, or a duration before now such as 2h";
-const ZONES: &str = "unknown or ambiguous time zone. Use a form such as UTC, Europe/Berlin or \
-                     +01:00";
+const INVALID_TIME: &str = "expected a time such as 03:00, \"yesterday 03:00\", \
+    \"2026-03-01 03:00 UTC\" or 2026-03-01T03:00:00Z, or a duration before now such as 2h";
+const INVALID_ZONE: &str = "unknown or ambiguous time zone. Use a form such as UTC, \
+    Europe/Berlin or +01:00";
 
 /// Common unambiguous time zone abbreviations, with their offsets in hours.
 const ABBREVIATIONS: [(&[&str], i8); 12] = [
@@ -51,9 +51,9 @@ impl PastTime {
     }
 
     fn of(first: Timestamp, end: Timestamp) -> Self {
-        let since_1970 = |time: SignedDuration| time.try_into().unwrap_or_default();
+        let since_epoch = |time: SignedDuration| time.try_into().unwrap_or_default();
         let last = (end.as_duration() - MILLISECOND).max(first.as_duration());
-        Self::Span(since_1970(first.as_duration()), since_1970(last))
+        Self::Span(since_epoch(first.as_duration()), since_epoch(last))
     }
 }
 
@@ -67,18 +67,22 @@ fn read(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     if text.eq_ignore_ascii_case("now") {
         return Ok(PastTime::Ago(Duration::ZERO));
     } else if digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        let compact = || written(text, now).ok();
+        let compact = || parse_calendar_time(text, now).ok();
         let unix = unix_time(digits);
         // Ten digits can also be a date and hour such as 2026030103, which is in the future as Unix
         // time.
         let past = unix.filter(|(time, _)| *time <= now.timestamp() + DAY);
         let span =
             |(time, unit): (Timestamp, _)| Some(PastTime::of(time, time.checked_add(unit).ok()?));
-        return past.and_then(span).or_else(compact).or_else(|| unix.and_then(span)).ok_or(FORMS);
+        return past
+            .and_then(span)
+            .or_else(compact)
+            .or_else(|| unix.and_then(span))
+            .ok_or(INVALID_TIME);
     } else if let (Ok(span), false) = (duration::parse(span), span.contains(':')) {
         return Ok(PastTime::Ago(span));
     }
-    written(text, now)
+    parse_calendar_time(text, now)
 }
 
 /// Parses a Unix time, whose unit follows from its length. Twelve and fourteen digits are excluded,
@@ -96,15 +100,15 @@ fn unix_time(digits: &str) -> Option<(Timestamp, SignedDuration)> {
 }
 
 /// Parses a date, a time of day or both, with an optional time zone.
-fn written(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
+fn parse_calendar_time(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
     let (text, name) = split_zone(text);
-    let (day, rest) = split_day(text).ok_or(FORMS)?;
+    let (day, rest) = split_day(text).ok_or(INVALID_TIME)?;
     let (clock, offset) = rest.split_at(rest.find(['+', '-', 'Z', 'z']).unwrap_or(rest.len()));
     let (time, unit) = match (clock.trim(), &day) {
-        ("", Day::Last) => return Err(FORMS),
+        ("", Day::Last) => return Err(INVALID_TIME),
         ("", _) => (Time::midnight(), DAY),
-        (clock, Day::Last) if !clock.contains(':') => return Err(FORMS),
-        (clock, _) => time_of_day(clock).ok_or(FORMS)?,
+        (clock, Day::Last) if !clock.contains(':') => return Err(INVALID_TIME),
+        (clock, _) => time_of_day(clock).ok_or(INVALID_TIME)?,
     };
     let in_zone = |zone: &TimeZone| {
         let there = now.with_time_zone(zone.clone());
@@ -114,14 +118,16 @@ fn written(text: &str, now: &Zoned) -> Result<PastTime, &'static str> {
             Day::Yesterday => there.date().yesterday(),
             Day::Today | Day::Last => Ok(there.date()),
         };
-        date.map(|date| date.to_datetime(time)).map_err(|_| FORMS)
+        date.map(|date| date.to_datetime(time)).map_err(|_| INVALID_TIME)
     };
     let zone = match name {
-        _ if !offset.is_empty() => TimeZone::fixed(read_offset(offset).ok_or(FORMS)?),
-        Some(name) => zone_of(name, now.time_zone(), in_zone(now.time_zone())?).ok_or(ZONES)?,
+        _ if !offset.is_empty() => TimeZone::fixed(read_offset(offset).ok_or(INVALID_TIME)?),
+        Some(name) => {
+            zone_of(name, now.time_zone(), in_zone(now.time_zone())?).ok_or(INVALID_ZONE)?
+        }
         None => now.time_zone().clone(),
     };
-    span_of(in_zone(&zone)?, unit, &zone).ok_or(FORMS)
+    span_of(in_zone(&zone)?, unit, &zone).ok_or(INVALID_TIME)
 }
 
 /// A time that occurs twice when daylight saving ends spans both occurrences.
@@ -262,10 +268,10 @@ mod tests {
         for text in
             ["", "3", "0300", "25:00", "25:00:00", "soon", "2026-13-01", "178000000012", "ä"]
         {
-            assert_eq!(read_in_berlin(text), Err(FORMS), "{text}");
+            assert_eq!(read_in_berlin(text), Err(INVALID_TIME), "{text}");
         }
         for text in ["03:00 IST", "03:00 pm", "2026-03-01T11:00[Asia/Tokio]"] {
-            assert_eq!(read_in_berlin(text), Err(ZONES), "{text}");
+            assert_eq!(read_in_berlin(text), Err(INVALID_ZONE), "{text}");
         }
     }
 }

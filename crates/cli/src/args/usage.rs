@@ -8,13 +8,13 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args as _, ColorChoice, Command, CommandFactory as _, FromArgMatches as _};
 use leasehold::input::shown;
 
-use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, foreign, help};
+use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, help, suggestions};
 use crate::exit;
 
 type WithFlags = fn(Command) -> Command;
 
 /// The subcommands that scripts call frequently, which get a fast path.
-const OFTEN: [(&str, WithFlags); 6] = [
+const FAST_PATH_VERBS: [(&str, WithFlags); 6] = [
     ("run", RunArgs::augment_args),
     ("limit", LimitArgs::augment_args),
     ("acquire", AcquireArgs::augment_args),
@@ -29,7 +29,7 @@ const VERBS_WITH_A_COMMAND: [&str; 4] = ["run", "once", "elect", "limit"];
 /// Parses the command line. `--color` is read separately, so that it also applies to usage errors.
 pub(crate) fn parse() -> Result<Args, clap::Error> {
     let line: Vec<_> = std::env::args_os().collect();
-    if let Some(args) = parse_often(&line) {
+    if let Some(args) = parse_fast_path(&line) {
         return Ok(args);
     }
     // Try without the help layout first, because only help and errors need it.
@@ -93,16 +93,16 @@ fn text_of(error: &clap::Error, what: ContextKind) -> String {
 }
 
 /// Formats an argument for a message, hiding a misplaced URL that contains a password.
-fn harmless(argument: &str) -> String {
+fn redacted(argument: &str) -> String {
     if leasehold::stores::has_password(argument) { "URL".to_owned() } else { shown(argument) }
 }
 
 /// Builds the flags of only one subcommand, because building all of them takes a millisecond,
 /// longer than acquiring a lock. Returns `None` for other subcommands and for errors, whose
 /// explanation may need the full definition.
-fn parse_often(line: &[OsString]) -> Option<Args> {
+fn parse_fast_path(line: &[OsString]) -> Option<Args> {
     let given = line.get(1)?;
-    let (name, with_flags) = OFTEN.into_iter().find(|(name, _)| given == name)?;
+    let (name, with_flags) = FAST_PATH_VERBS.into_iter().find(|(name, _)| given == name)?;
     let program = Common::augment_args(Command::new("leasehold"));
     let program = program.subcommand(with_flags(Command::new(name)));
     Args::from_arg_matches(&program.try_get_matches_from(line).ok()?).ok()
@@ -115,8 +115,8 @@ pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
     for what in [ContextKind::InvalidArg, ContextKind::InvalidValue, ContextKind::InvalidSubcommand]
     {
         let given = text_of(&error, what);
-        if harmless(&given) != given {
-            error.insert(what, ContextValue::String(harmless(&given)));
+        if redacted(&given) != given {
+            error.insert(what, ContextValue::String(redacted(&given)));
             // clap's tips would repeat the argument.
             error.remove(ContextKind::Suggested);
         }
@@ -149,7 +149,8 @@ pub(crate) fn explain(mut error: clap::Error) -> ExitCode {
 /// misplaced command or key.
 fn advice(error: &mut clap::Error) -> Option<String> {
     if let Some(ContextValue::String(verb)) = error.get(ContextKind::InvalidSubcommand)
-        && let Some((_, advice)) = foreign::VERBS.iter().find(|(other, _)| other == verb)
+        && let Some((_, advice)) =
+            suggestions::GUESSED_VERBS.iter().find(|(other, _)| other == verb)
     {
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::Suggested);
@@ -175,7 +176,7 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         _ => whole.split('=').next() == Some(&stray),
     };
     let whole = arguments.find(is_in).unwrap_or(&stray);
-    if let Some(advice) = foreign::flags(whole, verb.as_deref().unwrap_or("run"))
+    if let Some(advice) = suggestions::flags(whole, verb.as_deref().unwrap_or("run"))
         && !may_be_the_key(whole)
     {
         error.remove(ContextKind::SuggestedArg);
@@ -189,12 +190,12 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         let is_flag = error.get(ContextKind::SuggestedArg).is_some() || !may_be_the_key(whole);
         // clap would suggest putting the key after `--`, where the command belongs.
         error.remove(ContextKind::Suggested);
-        let whole = harmless(whole);
+        let whole = redacted(whole);
         let advice = format!("if {whole} is a key, add a prefix to it, such as job/{whole}");
         return (!is_flag).then_some(advice);
     }
     // In `run KEY CMD`, CMD's arguments would be parsed as leasehold's flags.
-    let stray = harmless(&stray);
+    let stray = redacted(&stray);
     let advice = format!("put the command after --: leasehold {verb} KEY -- {stray} …");
     (!line.iter().any(|argument| argument == "--")).then_some(advice)
 }
@@ -228,7 +229,7 @@ mod tests {
             let line: Vec<_> = format!("leasehold {line}").split(' ').map(OsString::from).collect();
             let among_all = command().try_get_matches_from(&line).unwrap();
             let among_all = Args::from_arg_matches(&among_all).unwrap();
-            let alone = parse_often(&line).unwrap();
+            let alone = parse_fast_path(&line).unwrap();
             assert_eq!(format!("{alone:?}"), format!("{among_all:?}"));
         }
     }

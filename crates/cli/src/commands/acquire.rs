@@ -11,7 +11,7 @@ use crate::config::settings::{Flags, Settings};
 use crate::duration::unix_millis;
 use crate::exec::holds::Hold;
 use crate::exec::signals::Signals;
-use crate::exec::waiting::{self, Asked};
+use crate::exec::waiting::{self, WaitOutcome};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::Need;
@@ -33,7 +33,7 @@ pub(crate) async fn acquire(args: AcquireArgs, common: &Common, output: Output) 
 }
 
 /// Formats the grant as a shell `export`, with the values safely quoted.
-fn for_a_shell(grant: &GrantOutput<'_>, names_key: bool) -> String {
+fn shell_exports(grant: &GrantOutput<'_>, names_key: bool) -> String {
     let [token, key] = [&*grant.token, grant.key].map(|word| word.replace('\'', r"'\''"));
     let key = if names_key { format!(" LEASEHOLD_KEY='{key}'") } else { String::new() };
     format!("export LEASEHOLD_TOKEN='{token}' LEASEHOLD_FENCE='{}'{key}\n", grant.fence)
@@ -52,63 +52,66 @@ async fn grant(args: &AcquireArgs, common: &Common, output: Output) -> exit::Res
                        continue without it. Choose a different exit code";
         return Err(Failure::new(exit::USAGE, message));
     }
-    let flags = Flags::of_a_lock(&args.lock, args.wait.patience());
+    let flags = Flags::for_lock(&args.lock, args.wait.wait_time());
     let settings = Settings::checked(common, flags)?;
-    settings.refuse_gateway_settings(true)?;
+    settings.reject_gateway_settings(true)?;
     let backend =
         Backend::open(&settings, |client| client.detached(true).demand(settings.demanded()))?;
     let note = if settings.note.is_empty() { default_note() } else { settings.note.clone() };
-    let request = waiting::request_of(&args.sharing, Some(&args.choice), &note);
+    let request = waiting::lock_request(&args.sharing, Some(&args.choice), &note);
     let keys = args.key.iter().chain(&args.choice.any);
     let wanted: Vec<_> = keys.map(|key| (key.clone(), request.clone())).collect();
     let need = if args.key.is_some() { Need::All } else { Need::Any };
     let mut signals = Signals::listen()?;
-    if let Some(signal) = unless_ended(signals.end(), settings.prefetch()).await {
+    if let Some(signal) = unless_terminated(signals.terminated(), settings.prefetch()).await {
         return Ok(Outcome::Interrupted(signal));
     }
-    let asked = match &backend {
+    let wait_result = match &backend {
         Backend::Store(client) => {
             let locks = wanted.into_iter().map(|(key, request)| request.lock(client, key));
             let locks = locks.collect::<leasehold::Result<_>>()?;
-            let asked =
-                waiting::ask(client, locks, need, settings.wait, &mut signals, output).await;
-            asked.map(|asked| asked.map(|guards| guards.into_iter().map(Hold::Store).collect()))
+            let wait_result =
+                waiting::wait_for_locks(client, locks, need, settings.wait, &mut signals, output)
+                    .await;
+            wait_result.map(|wait_result| {
+                wait_result.map(|guards| guards.into_iter().map(Hold::Store).collect())
+            })
         }
         Backend::Gateway(remote) => {
-            waiting::ask_for_leases(remote, (&wanted, need), settings.wait, &mut signals, output)
+            waiting::wait_for_leases(remote, (&wanted, need), settings.wait, &mut signals, output)
                 .await
         }
     };
-    let outcome = match asked {
-        Ok(Asked::Held(mut guards)) => {
+    let outcome = match wait_result {
+        Ok(WaitOutcome::Held(mut guards)) => {
             let (guard, ttl) = (guards.remove(0), settings.ttl.value);
             // The reader of stdout may be stalled. Keep renewing until stdout is writable, and
             // release the lock if a signal arrives.
-            match unless_ended(signals.end(), Output::has_room()).await {
+            match unless_terminated(signals.terminated(), Output::wait_until_writable()).await {
                 None => hand_over(args, guard, ttl, &backend, output).await,
                 Some(signal) => {
-                    let _ = signals.last(guard.release()).await;
+                    let _ = signals.run_cleanup(guard.release()).await;
                     Ok(Outcome::Interrupted(signal))
                 }
             }
         }
-        Ok(Asked::GaveUp(signal)) => Ok(Outcome::Interrupted(signal)),
-        Err(failure) => Err(failure.before_the_command()),
+        Ok(WaitOutcome::Interrupted(signal)) => Ok(Outcome::Interrupted(signal)),
+        Err(failure) => Err(failure.before_command_start()),
     };
-    signals.last(backend.close()).await;
+    signals.run_cleanup(backend.close()).await;
     outcome
 }
 
-/// Waits for `room`, or returns the signal. The signal wins if both are ready, because it may have
+/// Waits for `work`, or returns the signal. The signal wins if both are ready, because it may have
 /// arrived together with the grant.
-async fn unless_ended(
+async fn unless_terminated(
     signal: impl Future<Output = Signal>,
-    room: impl Future<Output = ()>,
+    work: impl Future<Output = ()>,
 ) -> Option<Signal> {
     tokio::select! {
         biased;
         signal = signal => Some(signal),
-        () = room => None,
+        () = work => None,
     }
 }
 
@@ -138,7 +141,7 @@ async fn hand_over(
         store: backend.to_string(),
     };
     let printed = if args.shell {
-        output.print(&for_a_shell(&granted, args.key.is_none()))
+        output.print(&shell_exports(&granted, args.key.is_none()))
     } else {
         output.json(&granted)
     };
@@ -161,9 +164,9 @@ mod tests {
     #[tokio::test]
     async fn a_signal_counts_more_than_room_for_the_grant() {
         for _ in 0..64 {
-            let ended = unless_ended(ready(Signal::TERM), ready(())).await;
+            let ended = unless_terminated(ready(Signal::TERM), ready(())).await;
             assert_eq!(ended, Some(Signal::TERM));
         }
-        assert_eq!(unless_ended(std::future::pending(), ready(())).await, None);
+        assert_eq!(unless_terminated(std::future::pending(), ready(())).await, None);
     }
 }

@@ -18,42 +18,43 @@ const HOUR: Duration = Duration::from_hours(1);
 /// A lock with its recorded statistics and the resulting advice.
 struct AdvisedLock {
     key: Key,
-    seen: Experience,
-    present: Duration,
+    stats: Experience,
+    current_ttl: Duration,
     advised: Option<Duration>,
     choices: Vec<Choice>,
 }
 
 pub(crate) async fn advise(args: &AdviseArgs, common: &Common, output: Output) -> exit::Result {
     let flags = Flags { ttl: args.ttl, ..Flags::default() };
-    let settings = Settings::without_a_lock(common, flags)?;
+    let settings = Settings::checked_leniently(common, flags)?;
     let client = settings.client(|client| client)?;
     let found = match &args.key {
         Some(key) => vec![(key.clone(), client.experience(key.clone()).await?)],
         None => client.experiences(&args.among).await?,
     };
     let guarantees = client.store().guarantees();
-    let judge = |(key, seen): (Key, Experience)| {
+    let judge = |(key, stats): (Key, Experience)| {
         // Prefer the TTL that the holders recorded to this process's configuration.
-        let present = args.ttl.or(seen.ttl).unwrap_or(settings.ttl.value);
-        let advised = seen.advice(guarantees.min_ttl, present);
-        let choices = seen.choices(guarantees.min_ttl, present, guarantees.lapse_delay);
-        AdvisedLock { key, seen, present, advised, choices }
+        let current_ttl = args.ttl.or(stats.ttl).unwrap_or(settings.ttl.value);
+        let advised = stats.advice(guarantees.min_ttl, current_ttl);
+        let choices = stats.choices(guarantees.min_ttl, current_ttl, guarantees.lapse_delay);
+        AdvisedLock { key, stats, current_ttl, advised, choices }
     };
     let mut locks: Vec<_> = found.into_iter().map(judge).collect();
-    let lost =
-        |lock: &AdvisedLock| lock.choice(lock.present).map_or(0.0, |choice| choice.risk.expected);
+    let lost = |lock: &AdvisedLock| {
+        lock.choice(lock.current_ttl).map_or(0.0, |choice| choice.risk.expected)
+    };
     locks.sort_by(|one, other| lost(other).total_cmp(&lost(one)));
     match (&*locks, &args.key) {
         (locks, _) if args.json => {
             locks.iter().try_for_each(|lock| output.json(&lock.json()))?;
         }
-        ([lock], Some(key)) if lock.seen.holds == 0 => {
-            let (name, why) = (printable(key.as_str()), why_unknown(&client, Some(key)).await);
+        ([lock], Some(key)) if lock.stats.holds == 0 => {
+            let (name, why) = (printable(key.as_str()), explain_no_data(&client, Some(key)).await);
             output.print(&format!("{STRONG}{name}{STRONG:#}  {why}\n"))?;
         }
         ([lock], Some(_)) => output.print(&lock.human())?,
-        ([], _) => output.print(&format!("{}\n", why_unknown(&client, None).await))?,
+        ([], _) => output.print(&format!("{}\n", explain_no_data(&client, None).await))?,
         (locks, _) => output.print(&table(locks))?,
     }
     let is_known = locks.iter().any(|lock| lock.advised.is_some());
@@ -61,7 +62,7 @@ pub(crate) async fn advise(args: &AdviseArgs, common: &Common, output: Output) -
 }
 
 /// Explains why there is no data for a key, or for any key, even if a lock is currently held.
-async fn why_unknown(client: &Client, key: Option<&Key>) -> String {
+async fn explain_no_data(client: &Client, key: Option<&Key>) -> String {
     if !client.store().guarantees().has(Property::Records) {
         return "no data, because this store does not keep records".to_owned();
     }
@@ -81,17 +82,17 @@ async fn why_unknown(client: &Client, key: Option<&Key>) -> String {
 
 impl AdvisedLock {
     fn json(&self) -> Advice {
-        let Self { key, seen, present, advised, choices } = self;
-        Advice::new(key, seen, *present, *advised, choices)
+        let Self { key, stats, current_ttl, advised, choices } = self;
+        Advice::new(key, stats, *current_ttl, *advised, choices)
     }
 
-    fn hold(&self) -> Duration {
-        self.seen.held / u32::try_from(self.seen.holds).unwrap_or(u32::MAX).max(1)
+    fn average_hold(&self) -> Duration {
+        self.stats.held / u32::try_from(self.stats.holds).unwrap_or(u32::MAX).max(1)
     }
 
     /// Both words have the same length, to keep tables aligned.
-    fn each(&self) -> &'static str {
-        if self.hold() > HOUR { "hours" } else { "holds" }
+    fn loss_unit(&self) -> &'static str {
+        if self.average_hold() > HOUR { "hours" } else { "holds" }
     }
 
     /// The estimates for `ttl`, or `None` if no renewals were recorded.
@@ -100,32 +101,32 @@ impl AdvisedLock {
     }
 
     fn human(&self) -> String {
-        let Self { key, seen, present, advised, choices } = self;
-        let (renewals, name) = (seen.delays.count(), printable(key.as_str()));
+        let Self { key, stats, current_ttl, advised, choices } = self;
+        let (renewals, name) = (stats.delays.count(), printable(key.as_str()));
         let mut text = format!(
             "{STRONG}{name}{STRONG:#}  held {} times, for {} on average; {renewals} renewals, \
              none more than {} late\nlosses from late renewals: {}; renewals that were retried: \
              {}\n",
-            seen.holds,
-            show(self.hold()),
-            show(seen.delays.greatest()),
-            seen.losses,
-            seen.recoveries
+            stats.holds,
+            show(self.average_hold()),
+            show(stats.delays.greatest()),
+            stats.losses,
+            stats.recoveries
         );
         if !choices.is_empty() {
             let _ = writeln!(
                 text,
                 "\n     TTL   longest grace   lost by mistake, of 1000 {}   others wait after a \
                  crash",
-                self.each()
+                self.loss_unit()
             );
         }
         // TTLs above both the recommended and the current one add no information.
-        let last = advised.unwrap_or_default().max(*present);
+        let last = advised.unwrap_or_default().max(*current_ttl);
         for Choice { ttl, risk, others_wait, longest_grace, .. } in
             choices.iter().filter(|choice| choice.ttl <= last)
         {
-            let mark = match (ttl == present, Some(*ttl) == *advised) {
+            let mark = match (ttl == current_ttl, Some(*ttl) == *advised) {
                 (true, true) => "  now and advised",
                 (true, false) => "  now",
                 (false, true) => "  advised",
@@ -140,7 +141,7 @@ impl AdvisedLock {
                 show(*others_wait)
             );
         }
-        let max_hold = match seen.max_hold() {
+        let max_hold = match stats.max_hold() {
             Some(limit) => format!(
                 "Use --max-hold {} to guard against hangs: 99% of holds finished in half that \
                  time.",
@@ -155,7 +156,7 @@ impl AdvisedLock {
 
     /// Describes the longest store outage that the current TTL survives, as `doctor` does.
     fn outage(&self) -> Option<String> {
-        let (ttl, grace) = (self.present, Timing::grace_of_a_command(self.present));
+        let (ttl, grace) = (self.current_ttl, Timing::grace_of_a_command(self.current_ttl));
         let outage = Timing::custom(ttl, None, None, Some(grace)).ok()?.outage();
         let [ttl, grace, outage] = [ttl, grace, outage].map(show);
         Some(format!(
@@ -166,13 +167,13 @@ impl AdvisedLock {
 
     fn advice(&self) -> String {
         match self.advised {
-            Some(ttl) if ttl == self.present => "The current TTL suits this lock.\n".to_owned(),
+            Some(ttl) if ttl == self.current_ttl => "The current TTL suits this lock.\n".to_owned(),
             Some(ttl) => {
                 let every = self.choice(ttl).map_or(ttl, |choice| choice.renew_every);
                 let [ttl, every] = [ttl, every].map(show);
                 format!("Use --ttl {ttl}. The lock is then renewed every {every}.\n")
             }
-            None if self.seen.delays.greatest() < self.present => {
+            None if self.stats.delays.greatest() < self.current_ttl => {
                 "The current TTL looks fine. There were too few renewals to recommend a shorter \
                  one.\n"
                     .to_owned()
@@ -186,12 +187,12 @@ impl AdvisedLock {
 fn table(locks: &[AdvisedLock]) -> String {
     let mut text = "     TTL   advised   lost by mistake, of 1000         key\n".to_owned();
     for lock in locks {
-        let now = lock.choice(lock.present);
-        let lost = now.map(|choice| format!("{} {}", losses(choice.risk), lock.each()));
+        let now = lock.choice(lock.current_ttl);
+        let lost = now.map(|choice| format!("{} {}", losses(choice.risk), lock.loss_unit()));
         let _ = writeln!(
             text,
             "{:>8}   {:>7}   {:<30}   {STRONG}{}{STRONG:#}",
-            show(lock.present),
+            show(lock.current_ttl),
             lock.advised.map_or_else(|| "-".to_owned(), show),
             lost.unwrap_or_else(|| "too little data".to_owned()),
             printable(lock.key.as_str())
@@ -201,10 +202,10 @@ fn table(locks: &[AdvisedLock]) -> String {
 }
 
 fn losses(risk: Risk) -> String {
-    format!("{}, at most {}", share(risk.expected), share(risk.at_most))
+    format!("{}, at most {}", format_count(risk.expected), format_count(risk.at_most))
 }
 
 /// Formats a number of holds, with one decimal place if it is small.
-fn share(number: f64) -> String {
+fn format_count(number: f64) -> String {
     if number == 0.0 || number >= 10.0 { format!("{number:.0}") } else { format!("{number:.1}") }
 }

@@ -10,7 +10,7 @@ use crate::exit::{self, Outcome};
 use crate::output::Output;
 
 /// The first line of the bash and zsh functions, after which the patches below are inserted.
-const FUNCTION: &str = "_leasehold() {\n";
+const FUNCTION_HEADER: &str = "_leasehold() {\n";
 
 /// `_command_offset` comes from the bash-completion package.
 const BASH: &str = r#"    local at
@@ -55,8 +55,8 @@ pub(crate) fn completions(shell: Shell, output: Output) -> exit::Result {
     clap_complete::generate(shell, &mut program, "leasehold", &mut script);
     let script = String::from_utf8_lossy(&script);
     output.print(&match shell {
-        Shell::Bash => script.replacen(FUNCTION, &format!("{FUNCTION}{BASH}"), 1),
-        Shell::Zsh => script.replacen(FUNCTION, &format!("{FUNCTION}{ZSH}"), 1),
+        Shell::Bash => script.replacen(FUNCTION_HEADER, &format!("{FUNCTION_HEADER}{BASH}"), 1),
+        Shell::Zsh => script.replacen(FUNCTION_HEADER, &format!("{FUNCTION_HEADER}{ZSH}"), 1),
         Shell::Fish => format!("{script}{FISH}"),
         _ => script.into_owned(),
     })?;

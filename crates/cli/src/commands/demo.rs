@@ -1,6 +1,6 @@
 //! `leasehold demo`: demonstrates a distributed lock with real processes.
 
-mod duties;
+mod election_and_job;
 mod locking;
 mod svg;
 mod timeline;
@@ -24,16 +24,17 @@ use crate::file;
 use crate::output::Output;
 
 /// A delay before each write, so that viewers can follow along.
-const WORK: Duration = Duration::from_millis(250);
+const WORK_TIME: Duration = Duration::from_millis(250);
 
 pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Result {
     let settings = Settings::checked(common, Flags::default())?;
-    settings.refuse_gateway("this subcommand")?;
-    settings.refuse_credentials_command("demo")?;
+    settings.reject_gateway("this subcommand")?;
+    settings.reject_credentials_command("demo")?;
     let store = &settings.store.value;
-    let connected = leasehold::stores::connect(store).map_err(|error| settings.blame(error))?;
+    let connected =
+        leasehold::stores::connect(store).map_err(|error| settings.with_origins(error))?;
     let shown = connected.to_string();
-    let remembers = connected.guarantees().has(Property::Records);
+    let has_records = connected.guarantees().has(Property::Records);
     let ttl = args.ttl;
     // Validate the TTL here, because a node that rejects it would look like a store failure.
     blocking::Client::build(Client::builder().shared_store(connected).ttl(ttl))?;
@@ -41,12 +42,12 @@ pub(crate) fn demo(args: &DemoArgs, common: &Common, output: Output) -> exit::Re
     output.note(format_args!(
         "two nodes, one lock, TTL {ttl:?}, on {shown}; fencing tokens (fences) are numbered from 1"
     ));
-    if !remembers {
+    if !has_records {
         output.note(format_args!(
             "skipping the election and the job, because this store does not keep records"
         ));
     }
-    let drawn = match play(store, &shown, ttl, remembers, output) {
+    let drawn = match play(store, &shown, ttl, has_records, output) {
         Ok(drawn) => drawn,
         Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(Outcome::OK),
         Err(error) => {
@@ -63,7 +64,7 @@ fn play(
     store: &str,
     shown: &str,
     ttl: Duration,
-    remembers: bool,
+    has_records: bool,
     output: Output,
 ) -> io::Result<String> {
     let key = format!("leasehold-demo/{}", std::process::id());
@@ -78,7 +79,7 @@ fn play(
         ttl,
     };
     stage.lock_scenes()?;
-    if remembers {
+    if has_records {
         stage.election()?;
         stage.job()?;
         stage.clean_up()?;
@@ -117,33 +118,38 @@ const fn actor(node: usize) -> Actor {
 
 impl Stage<'_> {
     /// Waits until a node's request is granted, and returns the fencing token.
-    fn awaited(&mut self, node: usize) -> io::Result<u64> {
+    fn await_grant(&mut self, node: usize) -> io::Result<u64> {
         match self.nodes[node].report()? {
             NodeReport::Granted { fence } => Ok(fence),
             other => Err(unexpected(&other)),
         }
     }
 
-    fn granted(&mut self, node: usize, fence: u64, how: &str) -> io::Result<()> {
-        let text = format!("{how}, fence {}", self.short(fence));
-        self.answer(node, Tone::Good, text)
+    fn draw_grant(&mut self, node: usize, fence: u64, how: &str) -> io::Result<()> {
+        let text = format!("{how}, fence {}", self.short_fence(fence));
+        self.draw_response(node, Tone::Good, text)
     }
 
-    fn request(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
+    fn draw_request(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
         self.timeline.arrow(actor(node), Actor::Service, Tone::Plain, text)
     }
 
-    fn waits(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
-        self.timeline.arrow(actor(node), Actor::Service, Tone::Refused, text)
+    fn draw_wait(&mut self, node: usize, text: impl Into<String>) -> io::Result<()> {
+        self.timeline.arrow(actor(node), Actor::Service, Tone::Rejected, text)
     }
 
-    fn answer(&mut self, node: usize, tone: Tone, text: impl Into<String>) -> io::Result<()> {
+    fn draw_response(
+        &mut self,
+        node: usize,
+        tone: Tone,
+        text: impl Into<String>,
+    ) -> io::Result<()> {
         self.timeline.arrow(Actor::Service, actor(node), tone, text)
     }
 
     /// Renumbers a fencing token so that the first is 1. Real tokens are based on microseconds or
     /// revisions, and sixteen digits are hard to compare at a glance.
-    fn short(&mut self, fence: u64) -> u64 {
+    fn short_fence(&mut self, fence: u64) -> u64 {
         let first = *self.first.get_or_insert(fence);
         fence.saturating_sub(first) + 1
     }
@@ -172,7 +178,7 @@ impl Stage<'_> {
                 return Ok(());
             }
             self.victim(node).resume()?;
-            std::thread::sleep(WORK);
+            std::thread::sleep(WORK_TIME);
         }
     }
 

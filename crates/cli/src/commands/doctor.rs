@@ -17,11 +17,11 @@ use crate::output::{Output, columns};
 
 pub(crate) async fn doctor(args: &DoctorArgs, common: &Common, output: Output) -> exit::Result {
     let flags = Flags { ttl: args.ttl, demand: args.demand, ..Flags::default() };
-    let settings = Settings::of_process(common, flags)?;
-    // `check_reach` rejects in-memory stores, which `doctor` may examine, so only call it for
+    let settings = Settings::load_and_warn(common, flags)?;
+    // `check_store_scope` rejects in-memory stores, which `doctor` may examine, so only call it for
     // `--system`.
     if common.system {
-        settings.check_reach()?;
+        settings.check_store_scope()?;
     }
     // Use the same timing as `run`, because that is the timing being assessed.
     let client =

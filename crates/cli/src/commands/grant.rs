@@ -13,7 +13,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
 /// `renew` only needs the fencing token for its output.
-const FOR_THE_FENCE: Duration = Duration::from_secs(2);
+const FENCE_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The output of `check` and `renew` with `--json`. The field names are part of the interface.
 #[derive(Serialize)]
@@ -35,7 +35,7 @@ pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> 
         })?;
     } else if let Some(standing) = standing {
         match standing.left {
-            Some(left) => say_left(args, left, output),
+            Some(left) => report_remaining(args, left, output),
             None => output.note(format_args!(
                 "{:?} is still held. This store does not report the remaining time, but `renew` \
                  does",
@@ -43,7 +43,7 @@ pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> 
             )),
         }
     }
-    ours_or_lost(args, standing.is_some(), "")
+    held_or_lost(args, standing.is_some(), "")
 }
 
 /// Reports the remaining time that the renewal guarantees. A later query could only report less.
@@ -54,22 +54,24 @@ pub(crate) async fn renew(args: &GrantArgs, common: &Common, output: Output) -> 
     let time_left = || deadline.map(|at| at.since(clock::now())).filter(|left| !left.is_zero());
     let mut fence = None;
     if let Some(left) = time_left().filter(|_| args.json) {
-        let asked =
-            tokio::time::timeout(FOR_THE_FENCE.min(left / 4), backend.check(&args.key, &token))
-                .await;
-        fence = asked.ok().and_then(|standing| standing.ok()??.fence).map(Fence::get);
+        let lookup = tokio::time::timeout(
+            FENCE_LOOKUP_TIMEOUT.min(left / 4),
+            backend.check(&args.key, &token),
+        )
+        .await;
+        fence = lookup.ok().and_then(|standing| standing.ok()??.fence).map(Fence::get);
     }
     let left = time_left();
     if args.json {
         let (key, left_ms) = (args.key.as_str(), left.map(|left| left.as_millis()));
         output.json(&CheckOutput { key, held: left.is_some(), fence, left_ms })?;
     } else if let Some(left) = left {
-        say_left(args, left, output);
+        report_remaining(args, left, output);
     }
-    ours_or_lost(args, left.is_some(), "")
+    held_or_lost(args, left.is_some(), "")
 }
 
-fn say_left(args: &GrantArgs, left: Duration, output: Output) {
+fn report_remaining(args: &GrantArgs, left: Duration, output: Output) {
     output.note(format_args!("{:?} is held for another {}", args.key.as_str(), show(left)));
 }
 
@@ -82,11 +84,11 @@ pub(crate) async fn release(args: &GrantArgs, common: &Common, output: Output) -
     }
     let meaning = ": either it was already released, or it was lost and another client may have \
                    held it";
-    ours_or_lost(args, ended.held, meaning)
+    held_or_lost(args, ended.held, meaning)
 }
 
 /// Converts `held` to an exit code. JSON output already reports a loss, so it gets no message.
-fn ours_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
+fn held_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
     match held {
         true => Ok(Outcome::OK),
         false if args.json => Ok(Outcome::Code(exit::LOST)),

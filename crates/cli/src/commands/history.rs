@@ -15,7 +15,7 @@ use self::table::{DAY_AND_TIME, broken, local, table};
 use super::{client_for, plain_backend};
 use crate::args::{Common, HistoryArgs};
 use crate::duration::show;
-use crate::exec::job::{because, killed, not_started, shown_code};
+use crate::exec::job::{not_started, reason_suffix, shown_code, signal_suffix};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
@@ -35,22 +35,24 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     let whole = backend.history(key).await?;
     let has_entries = !whole.holds.is_empty() || !whole.runs.is_empty();
     let [at, since] = [args.at, args.since].map(|time| time.map(|time| time.span(whole.now)));
-    let asked = at.or(since.map(|(first, _)| (first, Duration::MAX)));
+    let requested = at.or(since.map(|(first, _)| (first, Duration::MAX)));
     // Unrecorded runs make a job's whole earlier history incomplete, but that only fails `--since`.
     let recorded = whole.runs.iter().find(|run| run.state != RunState::Missed);
     let is_covered =
         at.zip(recorded).is_some_and(|((at, _), run)| (run.started..=whole.now).contains(&at));
-    let history = match asked {
+    let history = match requested {
         Some((first, last)) => whole.during(first, last),
         None => whole,
     };
-    let is_in_doubt = asked.is_some() && !history.is_complete && !is_covered;
+    let is_in_doubt = requested.is_some() && !history.is_complete && !is_covered;
     if args.json {
         output.json(&History::from(history))?;
     } else if !history.holds.is_empty() || !history.runs.is_empty() {
         output.print(&human(&history, at))?;
-    } else if let Some(asked) = asked.filter(|_| has_entries) {
-        output.print(&(nothing_then(&history, asked) + &actions::section(&history.actions)))?;
+    } else if let Some(requested) = requested.filter(|_| has_entries) {
+        output.print(
+            &(describe_no_holds(&history, requested) + &actions::section(&history.actions)),
+        )?;
     } else if !history.actions.is_empty() {
         let (key, zone) = (printable(key.as_str()), local(history.now, "%Z"));
         let heading = format!("{STRONG}{key}{STRONG:#}  no recorded holds; times are in {zone}\n");
@@ -76,17 +78,17 @@ fn when((first, last): TimeSpan) -> String {
 }
 
 /// Describes a span without recorded holds, with a caveat if the history does not cover it.
-fn nothing_then(history: &KeyHistory, asked: TimeSpan) -> String {
+fn describe_no_holds(history: &KeyHistory, requested: TimeSpan) -> String {
     let key = printable(history.key.as_str());
-    let doubt = match reach(history) {
-        _ if history.now < asked.0 => "; this time is in the future".to_owned(),
-        reach => reach.map(|reach| format!("; {reach}")).unwrap_or_default(),
+    let doubt = match coverage(history) {
+        _ if history.now < requested.0 => "; this time is in the future".to_owned(),
+        coverage => coverage.map(|coverage| format!("; {coverage}")).unwrap_or_default(),
     };
-    format!("{STRONG}{key}{STRONG:#} has no recorded holds {}{doubt}\n", when(asked))
+    format!("{STRONG}{key}{STRONG:#} has no recorded holds {}{doubt}\n", when(requested))
 }
 
 /// Describes how far back the history goes, if it is incomplete.
-fn reach(history: &KeyHistory) -> Option<String> {
+fn coverage(history: &KeyHistory) -> Option<String> {
     let since = local(history.complete_since, DAY_AND_TIME);
     (!history.is_complete).then(|| format!("the history is only complete since {since}"))
 }
@@ -136,8 +138,8 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
             "{owner} was last seen at {seen}, and may not have held the lock at this time"
         );
     }
-    if let Some(reach) = reach(history) {
-        let _ = writeln!(text, "{reach}");
+    if let Some(coverage) = coverage(history) {
+        let _ = writeln!(text, "{coverage}");
     }
     text += &actions::section(&history.actions);
     if at.is_none() {
@@ -195,7 +197,7 @@ fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
     }
     let state = run.state.as_str();
     let result = match (run.state, shown_code(run.code, run.failure_reason.as_deref())) {
-        (RunState::Succeeded, _) | (_, None) => format!("{state}{}", killed(run.signal)),
+        (RunState::Succeeded, _) | (_, None) => format!("{state}{}", signal_suffix(run.signal)),
         (RunState::Interrupted, Some(code)) => not_started(code),
         (_, Some(code)) => format!("{state} with exit code {code}"),
     };
@@ -205,6 +207,6 @@ fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
         printable(&run.owner),
         run.duration(now).map_or_else(|| "-".to_owned(), show),
         run.tries.to_string(),
-        result + &because(run.failure_reason.as_deref()),
+        result + &reason_suffix(run.failure_reason.as_deref()),
     ]
 }

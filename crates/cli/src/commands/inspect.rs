@@ -16,7 +16,7 @@ use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
 /// Applies to holders and waiters separately. A long queue would push the holder off the screen.
-pub(crate) const ON_SCREEN: usize = 20;
+pub(crate) const MAX_ON_SCREEN: usize = 20;
 
 /// A key's holders and waiters for `--json`. The field names are part of the interface.
 #[derive(Serialize)]
@@ -38,8 +38,8 @@ impl<'a> LineOutput<'a> {
         Self {
             key,
             store,
-            holders: line.holders.iter().map(shown).collect(),
-            waiters: line.waiters.iter().map(shown).collect(),
+            holders: line.holders.iter().map(party_json).collect(),
+            waiters: line.waiters.iter().map(party_json).collect(),
             quarantine_ms: line.quarantine.map(leasehold_json::millis_up),
             callers_by_owner: None,
             done,
@@ -52,14 +52,14 @@ impl<'a> LineOutput<'a> {
 }
 
 /// Converts a holder or waiter with its full note, which may contain a span for tracing tools.
-pub(crate) fn shown(party: &Party) -> leasehold_json::Party {
+pub(crate) fn party_json(party: &Party) -> leasehold_json::Party {
     leasehold_json::Party::new(party, party.note.as_str().to_owned())
 }
 
 pub(crate) async fn inspect(args: &InspectArgs, common: &Common, output: Output) -> exit::Result {
     let backend = plain_backend(common)?;
     let name = backend.to_string();
-    let (head, is_done) = backend.inspect(&args.key, most(args.json)).await?;
+    let (head, is_done) = backend.inspect(&args.key, max_entries(args.json)).await?;
     if args.json {
         output.json(&LineOutput::new(args.key.as_str(), &name, &head.line, is_done))?;
     } else {
@@ -80,8 +80,8 @@ pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>, is_done:
 }
 
 /// How many holders and waiters to print. JSON and redirected output include all of them.
-pub(crate) fn most(json: bool) -> usize {
-    if !json && io::stdout().is_terminal() { ON_SCREEN } else { usize::MAX }
+pub(crate) fn max_entries(json: bool) -> usize {
+    if !json && io::stdout().is_terminal() { MAX_ON_SCREEN } else { usize::MAX }
 }
 
 pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> String {
@@ -92,12 +92,12 @@ pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> S
     }
     text.push('\n');
     for holder in &line.holders {
-        let _ = writeln!(text, "  held by {}{}", describe(holder), facts(holder, "for"));
+        let _ = writeln!(text, "  held by {}{}", describe(holder), party_details(holder, "for"));
     }
     text.push_str(&others(*more_holders));
     for (place, waiter) in line.waiters.iter().enumerate() {
-        let facts = facts(waiter, "waiting");
-        let _ = writeln!(text, "  {}. {}{facts}", place + 1, describe(waiter));
+        let details = party_details(waiter, "waiting");
+        let _ = writeln!(text, "  {}. {}{details}", place + 1, describe(waiter));
     }
     text + &others(*more_waiters)
 }
@@ -117,39 +117,39 @@ pub(crate) fn human_callers(all: &[Callers]) -> String {
         1 => "  1 caller is known to be waiting\n".to_owned(),
         count => format!("  {count} callers are known to be waiting\n"),
     };
-    for Callers { owner, count, longest_wait, .. } in all.iter().take(ON_SCREEN) {
+    for Callers { owner, count, longest_wait, .. } in all.iter().take(MAX_ON_SCREEN) {
         let owner = Some(owner.as_str()).filter(|name| !name.is_empty());
         let owner = printable(owner.unwrap_or("unnamed clients"));
         let wait = longest_wait.map(|wait| format!("  longest wait {}", show(wait)));
         let _ = writeln!(text, "    {count} in {owner}{}", wait.unwrap_or_default());
     }
-    text + &others(all.iter().skip(ON_SCREEN).map(|callers| callers.count).sum())
+    text + &others(all.iter().skip(MAX_ON_SCREEN).map(|callers| callers.count).sum())
 }
 
 fn others(number: usize) -> String {
     if number == 0 { String::new() } else { format!("  and {number} more\n") }
 }
 
-pub(crate) fn facts(party: &Party, verb: &str) -> String {
-    let mut facts = Vec::new();
-    facts.extend(party.age.map(|age| format!("{verb} {}", show(age))));
+pub(crate) fn party_details(party: &Party, verb: &str) -> String {
+    let mut details = Vec::new();
+    details.extend(party.age.map(|age| format!("{verb} {}", show(age))));
     match party.left {
-        Some(left) if party.is_freeze() => facts.push(format!("expires in {}", show(left))),
-        Some(left) => facts.push(format!("expires in {} unless renewed", show(left))),
+        Some(left) if party.is_freeze() => details.push(format!("expires in {}", show(left))),
+        Some(left) => details.push(format!("expires in {} unless renewed", show(left))),
         // Another program's claim expires with its session in ZooKeeper, and may have no TTL in
         // Redis.
-        None if party.claim.is_none() => facts.push("may never expire".to_owned()),
+        None if party.claim.is_none() => details.push("may never expire".to_owned()),
         None => {}
     }
-    facts.extend(party.fence.map(|fence| format!("fence {fence}")));
-    facts.extend(
+    details.extend(party.fence.map(|fence| format!("fence {fence}")));
+    details.extend(
         party.other_fence.map(|fence| format!("or {fence}, depending on its leasehold version")),
     );
-    facts.extend(share(party.units, party.limit));
-    if facts.is_empty() {
+    details.extend(share(party.units, party.limit));
+    if details.is_empty() {
         return String::new();
     }
-    format!("  {FAINT}{}{FAINT:#}", facts.join(", "))
+    format!("  {FAINT}{}{FAINT:#}", details.join(", "))
 }
 
 /// Describes a party's share of the key. Returns `None` for a mutex.
@@ -188,8 +188,8 @@ mod tests {
         let mut holder = party("a:1");
         holder.fence = Some(Fence::new(7));
         let line = Line::new(vec![holder], vec![party("b:2"), party("c\x1b:3")]);
-        let shown = |most| {
-            let head = line.clone().head(most);
+        let shown = |max_entries| {
+            let head = line.clone().head(max_entries);
             anstream::adapter::strip_str(&human("jobs\n", "memory:", &head, false)).to_string()
         };
         let first = "jobs\\n\n  \

@@ -10,22 +10,22 @@ use leasehold::{JobHealth, JobStatus, JobVerdict, Listing, Run, RunState};
 use leasehold_json::{OperatorAction, PastRun};
 use serde::Serialize;
 
-use super::found_nothing;
+use super::describe_empty_list;
 use super::history::actions::describe;
 use crate::args::{Common, JobsArgs};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
 use crate::duration::{show, show_time};
-use crate::exec::job::{killed, not_started, own_reason, paused, shown_code};
+use crate::exec::job::{describe_pause, not_started, own_reason, shown_code, signal_suffix};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-const TROUBLE: Style = AnsiColor::Red.on_default().bold();
+const ALARM_STYLE: Style = AnsiColor::Red.on_default().bold();
 
-const STRIP: usize = 50;
-const GAPS: usize = 10;
+const MAX_STRIP_LENGTH: usize = 50;
+const MAX_GAPS_SHOWN: usize = 10;
 /// How many operator actions are shown for a job, and for how long.
-const ACTIONS: (usize, Duration) = (3, Duration::from_hours(24 * 30));
+const ACTION_LIMITS: (usize, Duration) = (3, Duration::from_hours(24 * 30));
 
 /// A job, as `--json` prints it. The field names are part of the interface.
 #[derive(Serialize)]
@@ -66,12 +66,12 @@ struct PauseOutput<'a> {
 
 /// Returns the jobs, and the message to show if there are none.
 async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, String), Failure> {
-    let settings = Settings::without_a_lock(common, Flags::default())?;
+    let settings = Settings::checked_leniently(common, Flags::default())?;
     let backend = Backend::open(&settings, |client| client.detached(true))?;
     let nothing = if args.exact {
         format!("found no job {} at {backend}", quoted(&args.prefix))
     } else {
-        found_nothing("job", &args.prefix, &backend)
+        describe_empty_list("job", &args.prefix, &backend)
     };
     // A monitor must not create the file: the path may be wrong, and the runners may be other users.
     #[cfg(feature = "sqlite")]
@@ -137,11 +137,14 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
             output.print(&(human(job) + &recent_actions(job)))?;
         }
     }
-    for gap in jobs.gaps.iter().take(GAPS) {
+    for gap in jobs.gaps.iter().take(MAX_GAPS_SHOWN) {
         output.warn_anyway(format_args!("the list is incomplete: {gap}"));
     }
-    if jobs.gaps.len() > GAPS {
-        output.warn_anyway(format_args!("the list has {} more gaps", jobs.gaps.len() - GAPS));
+    if jobs.gaps.len() > MAX_GAPS_SHOWN {
+        output.warn_anyway(format_args!(
+            "the list has {} more gaps",
+            jobs.gaps.len() - MAX_GAPS_SHOWN
+        ));
     }
     let is_wrong = !jobs.is_complete() || (args.check && jobs.verdict() != JobVerdict::Ok);
     Ok(if is_wrong { Outcome::Code(exit::DOUBTFUL) } else { Outcome::OK })
@@ -159,7 +162,7 @@ fn human(job: &JobStatus) -> String {
         (RunState::Succeeded, _) if job.is_overdue() => format!("last run succeeded in {took}"),
         (RunState::Succeeded, _) => format!("done in {took}"),
         (RunState::Failed, Some(code)) => format!("failed with exit code {code} after {took}"),
-        (RunState::Failed, None) => format!("failed after {took}{}", killed(run.signal)),
+        (RunState::Failed, None) => format!("failed after {took}{}", signal_suffix(run.signal)),
         (RunState::Interrupted, Some(code)) => not_started(code),
         (RunState::Interrupted, None) => format!("interrupted after {took}"),
         (RunState::Missed, _) if job.pause.is_some() => "no recorded runs".to_owned(),
@@ -179,7 +182,7 @@ fn human(job: &JobStatus) -> String {
     };
     let (is_overdue, is_due) = (job.health() == JobHealth::Overdue, job.due_at < Some(job.now));
     let state = match (&job.pause, job.due_at.map(show_time)) {
-        (Some(pause), _) => format!("{}; {how}", paused(pause)),
+        (Some(pause), _) => format!("{}; {how}", describe_pause(pause)),
         (_, Some(due)) if is_overdue && is_due => format!("overdue: it was due {due}; {how}"),
         _ if is_overdue => format!("overdue; {how}"),
         (_, Some(due)) if is_due => format!("{how}, due since {due}"),
@@ -187,7 +190,7 @@ fn human(job: &JobStatus) -> String {
         (_, None) => how,
     };
     let began = if run.state == RunState::Missed { "first requested" } else { "started" };
-    let style = if job.health().is_alarm() { TROUBLE } else { Style::new() };
+    let style = if job.health().is_alarm() { ALARM_STYLE } else { Style::new() };
     let reason = own_reason(run.failure_reason.as_deref());
     let reason = reason.map(|reason| format!("  reason: {reason}\n")).unwrap_or_default();
     format!(
@@ -205,8 +208,8 @@ fn human(job: &JobStatus) -> String {
 
 /// One line for each recent operator action, oldest first.
 fn recent_actions(job: &JobStatus) -> String {
-    let (most, age) = ACTIONS;
-    let last = job.actions.iter().skip(job.actions.len().saturating_sub(most));
+    let (max_count, age) = ACTION_LIMITS;
+    let last = job.actions.iter().skip(job.actions.len().saturating_sub(max_count));
     let recent = last.filter(|it| job.now.saturating_sub(it.until.unwrap_or(it.at)) < age);
     let lines = recent.map(|it| {
         format!("  {} by {}: {}\n", show_time(it.at), printable(&it.by), describe(it, show_time))
@@ -217,8 +220,8 @@ fn recent_actions(job: &JobStatus) -> String {
 /// Shows each recent run as a symbol, followed by a count per state.
 fn strip(job: &JobStatus) -> String {
     /// Caps consecutive missed periods, so that they do not push real runs out of the strip.
-    const MISSED: u64 = 10;
-    const SIGNS: [(RunState, char); 6] = [
+    const MAX_MISSED_SYMBOLS: u64 = 10;
+    const SYMBOLS: [(RunState, char); 6] = [
         (RunState::Succeeded, '+'),
         (RunState::Failed, 'x'),
         (RunState::Died, '!'),
@@ -229,17 +232,18 @@ fn strip(job: &JobStatus) -> String {
     if job.runs.is_empty() {
         return format!("{FAINT}no recorded runs{FAINT:#}");
     }
-    let signs = job.runs.iter().flat_map(|run| {
-        let sign = SIGNS.iter().find(|(state, _)| *state == run.state).map_or('?', |it| it.1);
-        (0..run.missed.clamp(1, MISSED)).map(move |_| sign)
+    let symbols = job.runs.iter().flat_map(|run| {
+        let symbol = SYMBOLS.iter().find(|(state, _)| *state == run.state).map_or('?', |it| it.1);
+        (0..run.missed.clamp(1, MAX_MISSED_SYMBOLS)).map(move |_| symbol)
     });
-    let signs: Vec<char> = signs.collect();
-    let signs: String = signs[signs.len().saturating_sub(STRIP)..].iter().collect();
-    let counts = SIGNS.iter().filter_map(|(state, _)| {
+    let symbols: Vec<char> = symbols.collect();
+    let symbols: String =
+        symbols[symbols.len().saturating_sub(MAX_STRIP_LENGTH)..].iter().collect();
+    let counts = SYMBOLS.iter().filter_map(|(state, _)| {
         let runs = job.runs.iter().filter(|run| run.state == *state);
         let bound = if runs.clone().all(|run| run.missed_is_exact) { "" } else { "at least " };
         let count = runs.map(|run| run.missed.max(1)).fold(0, u64::saturating_add);
         (count > 0).then(|| format!("{bound}{count} {}", state.as_str()))
     });
-    format!("[{signs}]  {FAINT}{}{FAINT:#}", counts.collect::<Vec<_>>().join(", "))
+    format!("[{symbols}]  {FAINT}{}{FAINT:#}", counts.collect::<Vec<_>>().join(", "))
 }

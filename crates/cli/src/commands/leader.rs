@@ -26,9 +26,9 @@ struct LeaderOutput<'a> {
 /// Holds no locks, so a signal may kill the process immediately, even while stdout is blocked.
 pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
-    let office = client.election(args.name.clone())?;
+    let election = client.election(args.name.clone())?;
     if !args.follow {
-        let now = office.leader().await?.map_or(Observed::Vacant, Observed::Leads);
+        let now = election.leader().await?.map_or(Observed::Vacant, Observed::Leads);
         // In text mode, only the exit code reports that there is no leader.
         if args.json || now != Observed::Vacant {
             print(args, &now, output)?;
@@ -36,20 +36,20 @@ pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -
         let vacant = now == Observed::Vacant;
         return Ok(if vacant { Outcome::Code(exit::DOUBTFUL) } else { Outcome::OK });
     }
-    let mut changes = office.observe();
-    let mut in_trouble = false;
+    let mut changes = election.observe();
+    let mut is_failing = false;
     loop {
         let change = tokio::select! {
             change = changes.next() => change,
-            () = Output::reader_leaves() => return Ok(Outcome::OK),
+            () = Output::wait_for_reader_exit() => return Ok(Outcome::OK),
         };
         match change {
             Some(Ok(change)) => {
-                in_trouble = false;
+                is_failing = false;
                 print(args, &change, output)?;
             }
             Some(Err(error)) if error.is_transient() => {
-                if !std::mem::replace(&mut in_trouble, true) {
+                if !std::mem::replace(&mut is_failing, true) {
                     // This is the only sign that the last line may be out of date.
                     output.warn_anyway(format_args!("{error:?}. Retrying"));
                 }
@@ -69,7 +69,7 @@ fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failur
         return output.json(&LeaderOutput { event, name, term, address, owner, changes });
     }
     match now {
-        Observed::Leads(leadership) => output.print(&format!("{}\n", called(leadership))),
+        Observed::Leads(leadership) => output.print(&format!("{}\n", leader_name(leadership))),
         Observed::Missed(changes) => {
             output.warn(format_args!("missed {changes} leader changes"));
             Ok(())
@@ -78,7 +78,7 @@ fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failur
     }
 }
 
-fn called(leadership: &Leadership) -> String {
+fn leader_name(leadership: &Leadership) -> String {
     let Leadership { note, owner, .. } = leadership;
     let is_address = !note.as_str().is_empty() && !names_span(note.as_str());
     printable(if is_address { note.as_str() } else { owner.as_str() })

@@ -13,15 +13,15 @@ use crate::args::{Common, LimitArgs};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
 use crate::config::store_url;
-use crate::duration::{Patience, show};
-use crate::exec::child::{cannot_start, obstacle};
+use crate::duration::{WaitTime, show};
+use crate::exec::child::{cannot_start, predict_start_failure};
 use crate::exec::signals;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::{Permits, Remote};
 
 /// The help text quotes the sum of this and the limiter's one-second timeout.
-const CONNECT: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The output of `--json`. The field names are part of the interface.
 #[derive(Serialize)]
@@ -43,19 +43,19 @@ enum Source<'a> {
 pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> exit::Result {
     let flags = Flags { demand: args.demand, ..Flags::default() };
     let settings = Settings::checked(common, flags)?;
-    settings.refuse_gateway_settings(false)?;
+    settings.reject_gateway_settings(false)?;
     if args.peek {
-        settings.refuse_gateway("`limit --peek`")?;
+        settings.reject_gateway("`limit --peek`")?;
     }
     let backend = Backend::open(&settings, |client| client.demand(settings.demanded()))?;
     let source = match &backend {
-        Backend::Store(client) => {
-            Source::Store(limiter(args, client).map_err(|it| settings.blame_if_unsupported(it))?)
-        }
+        Backend::Store(client) => Source::Store(
+            limiter(args, client).map_err(|it| settings.with_origins_if_unsupported(it))?,
+        ),
         Backend::Gateway(remote) => Source::Gateway(remote),
     };
     // Check the command first, because a used permit cannot be returned.
-    if let Some(failure) = args.command.first().and_then(|program| obstacle(program)) {
+    if let Some(failure) = args.command.first().and_then(|program| predict_start_failure(program)) {
         return Err(failure);
     }
     // Connect in advance, because connecting to a distant store can exceed the limiter's one-second
@@ -63,33 +63,34 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
     let begun = clock::now();
     settings.prefetch().await;
     if let Some(client) = backend.client() {
-        let _ = tokio::time::timeout(CONNECT, client.store().read(&args.key)).await;
+        let _ = tokio::time::timeout(CONNECT_TIMEOUT, client.store().read(&args.key)).await;
     }
     // Round to whole seconds, because errors show the remaining wait.
     let waited = Duration::from_secs(clock::now().since(begun).as_secs());
     // Handle signals while waiting, so that `close` can return any reserved permits.
-    let mut ending = args.wait.map(|_| signals::end_beside_children().map(Box::pin)).transpose()?;
-    let asked = tokio::select! {
+    let mut termination =
+        args.wait.map(|_| signals::terminated_without_reaping().map(Box::pin)).transpose()?;
+    let result = tokio::select! {
         biased;
-        Some(signal) = OptionFuture::from(ending.as_mut()) => {
+        Some(signal) = OptionFuture::from(termination.as_mut()) => {
             backend.close().await;
             return Ok(Outcome::Interrupted(signal));
         }
-        asked = ask(args, &source, waited) => asked,
+        result = request_permits(args, &source, waited) => result,
     };
     let shown = backend.to_string();
     // Close the client now, because the command replaces this process.
     backend.close().await;
-    if let Some(ending) = ending {
+    if let Some(termination) = termination {
         signals::end_at_once();
         // Let the runtime deliver any signal received since the wait, so that it prevents the
         // start.
         tokio::task::yield_now().await;
-        if let Some(signal) = ending.now_or_never() {
+        if let Some(signal) = termination.now_or_never() {
             return Ok(Outcome::Interrupted(signal));
         }
     }
-    let decision = asked?;
+    let decision = result?;
     if decision.alone {
         output.note("decided without the store");
     }
@@ -99,7 +100,7 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
     {
         // Nothing needs releasing afterwards, so the command can replace this process and take over
         // its signals, terminal and exit code.
-        let mut added = store_url::for_the_command(
+        let mut added = store_url::command_environment(
             &settings.store.value,
             &shown,
             settings.credentials_command.as_ref(),
@@ -107,7 +108,7 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
         added.push(("LEASEHOLD_KEY", args.key.as_str().to_owned()));
         return Err(cannot_start(program, &replace_this_process(program, arguments, &added)));
     }
-    tell(args, &decision, output)?;
+    print_decision(args, &decision, output)?;
     Ok(if decision.allowed { Outcome::OK } else { Outcome::Code(exit::BUSY) })
 }
 
@@ -121,7 +122,7 @@ fn limiter(args: &LimitArgs, client: &Client) -> leasehold::Result<Limiter> {
     args.burst.into_iter().try_fold(limiter, Limiter::burst)
 }
 
-async fn ask(
+async fn request_permits(
     args: &LimitArgs,
     source: &Source<'_>,
     waited: Duration,
@@ -129,7 +130,7 @@ async fn ask(
     let limiter = match source {
         Source::Store(limiter) => limiter,
         Source::Gateway(remote) => {
-            let wait = args.wait.map_or(Duration::ZERO, Patience::length);
+            let wait = args.wait.map_or(Duration::ZERO, WaitTime::as_duration);
             return remote
                 .take(&args.key, &request(args), wait, args.when_unavailable.into())
                 .await;
@@ -137,16 +138,16 @@ async fn ask(
     };
     let decision = match args.wait {
         _ if args.peek => limiter.peek().await,
-        None | Some(Patience::None) => limiter.try_acquire(args.units).await,
-        Some(Patience::For(wait)) => {
+        None | Some(WaitTime::None) => limiter.try_acquire(args.units).await,
+        Some(WaitTime::For(wait)) => {
             limiter.acquire_within(args.units, wait.saturating_sub(waited)).await
         }
-        Some(Patience::Forever) => limiter.acquire(args.units).await,
+        Some(WaitTime::Forever) => limiter.acquire(args.units).await,
     };
     decision.map(Permits::from)
 }
 
-fn tell(args: &LimitArgs, decision: &Permits, output: Output) -> Result<(), Failure> {
+fn print_decision(args: &LimitArgs, decision: &Permits, output: Output) -> Result<(), Failure> {
     let Permits { allowed, limit, remaining, retry_after_ms, reset_after_ms, alone } = *decision;
     if args.json {
         return output.json(&LimitOutput {

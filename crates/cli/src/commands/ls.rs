@@ -6,14 +6,14 @@ use futures::stream::{self, StreamExt as _};
 use leasehold::{Callers, Contention, Key, LineHead};
 use serde::Serialize;
 
-use super::{found_nothing, inspect, plain_backend};
+use super::{describe_empty_list, inspect, plain_backend};
 use crate::args::{Common, LsArgs};
 use crate::backend::Backend;
 use crate::exec::waiting::describe_quarantine;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, printable};
 
-const AT_ONCE: usize = 8;
+const READ_CONCURRENCY: usize = 8;
 
 /// The output of `--json` for each key. The field names are part of the interface.
 #[derive(Serialize)]
@@ -26,7 +26,7 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
     let name = backend.to_string();
     let keys = backend.keys(&args.prefix).await?;
     if keys.is_empty() && !args.json {
-        output.note(found_nothing("leasehold lock", &args.prefix, &backend));
+        output.note(describe_empty_list("leasehold lock", &args.prefix, &backend));
     }
     if let Some(left) = quarantine(&backend, &args.prefix, &keys).await {
         output.warn(format_args!("the list may be incomplete: {}", describe_quarantine(left)));
@@ -46,7 +46,7 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
         None => Contention::default(),
     };
     let reading = keys.iter().map(|key| details(&backend, &contention, key, args.json));
-    let mut all = stream::iter(reading).buffered(AT_ONCE).zip(stream::iter(&keys));
+    let mut all = stream::iter(reading).buffered(READ_CONCURRENCY).zip(stream::iter(&keys));
     while let Some((read, key)) = all.next().await.filter(|_| !Output::reader_is_gone()) {
         let ((head, is_done, callers), key) = (read?, key.as_str());
         if args.json {
@@ -68,17 +68,17 @@ async fn details(
     key: &Key,
     json: bool,
 ) -> leasehold::Result<(LineHead, bool, Vec<Callers>)> {
-    let (client, most) = match backend {
-        Backend::Store(client) => (client, inspect::most(json)),
+    let (client, max_entries) = match backend {
+        Backend::Store(client) => (client, inspect::max_entries(json)),
         Backend::Gateway(remote) => {
-            let (head, is_done) = remote.inspect(key, inspect::most(json)).await?;
+            let (head, is_done) = remote.inspect(key, inspect::max_entries(json)).await?;
             let callers = remote.why(key).await?.callers;
             let count: usize = callers.iter().map(|callers| callers.count).sum();
             let is_shown = json || count > head.line.waiters.len() + head.more_waiters;
             return Ok((head, is_done, if is_shown { callers } else { Vec::new() }));
         }
     };
-    let head = backend.head(key, most).await?;
+    let head = backend.head(key, max_entries).await?;
     // An idempotency key may have been completed since it was listed.
     let is_done = head.line.holders.is_empty() && client.is_done(key).await?;
     let callers = match contention.queued(key) {

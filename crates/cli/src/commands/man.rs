@@ -14,7 +14,7 @@ pub(crate) fn man(verb: Option<&str>, dir: Option<&Path>, output: Output) -> exi
     let program = program();
     if let Some(dir) = dir {
         let written =
-            std::fs::create_dir_all(dir).and_then(|()| write_family(&program, "leasehold", dir));
+            std::fs::create_dir_all(dir).and_then(|()| write_pages(&program, "leasehold", dir));
         return written.map(|()| Outcome::OK).map_err(|error| {
             let dir = dir.display();
             let message =
@@ -102,9 +102,9 @@ fn after_rows(line: &str) -> String {
     }
 }
 
-fn write_family(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
+fn write_pages(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
     for verb in command.get_subcommands().filter(|verb| verb.get_name() != "help") {
-        write_family(verb, &format!("{name}-{}", verb.get_name()), dir)?;
+        write_pages(verb, &format!("{name}-{}", verb.get_name()), dir)?;
     }
     std::fs::write(dir.join(format!("{name}.1")), page(command.clone())?)
 }

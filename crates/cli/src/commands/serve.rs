@@ -19,8 +19,8 @@ use crate::exit::{self, Failure, Outcome};
 use crate::metrics;
 use crate::output::Output;
 
-const PROBE: Duration = Duration::from_secs(5);
-const LAST_LINES: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> exit::Result {
     if args.probe {
@@ -81,15 +81,15 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     }
     // Ignore HUP. It conventionally requests a reload, and the gateway reloads its files by itself.
     let stop = async move {
-        while signals.end().await == Signal::HUP {}
-        tell_systemd("STOPPING=1");
+        while signals.terminated().await == Signal::HUP {}
+        notify_systemd("STOPPING=1");
     };
-    tell_systemd("READY=1");
+    notify_systemd("READY=1");
     tokio::select! {
         () = leasehold_gateway::serve_with(listener, client, gateway, options, stop) => {}
         () = feed_watchdog() => {}
     }
-    if printed.is_some_and(|done| done.recv_timeout(LAST_LINES).is_err()) {
+    if printed.is_some_and(|done| done.recv_timeout(LOG_FLUSH_TIMEOUT).is_err()) {
         output.warn("the last lines of --log-holds were dropped because stdout was not being read");
     }
     Ok(Outcome::OK)
@@ -128,7 +128,7 @@ fn print_holds(events: HoldEvents, output: Output) -> io::Result<mpsc::Receiver<
     Ok(is_done)
 }
 
-fn tell_systemd(state: &str) {
+fn notify_systemd(state: &str) {
     if let Err(error) = service::notify(state) {
         tracing::warn!(%error, "cannot notify systemd");
     }
@@ -138,7 +138,7 @@ fn tell_systemd(state: &str) {
 async fn feed_watchdog() {
     let Some(limit) = service::watchdog() else { return std::future::pending().await };
     loop {
-        tell_systemd("WATCHDOG=1");
+        notify_systemd("WATCHDOG=1");
         tokio::time::sleep(limit / 2).await;
     }
 }
@@ -147,12 +147,15 @@ async fn feed_watchdog() {
 /// set in the environment. A TLS gateway rejects plain HTTP with a recognizable error, so the probe
 /// needs no certificate.
 fn probe(address: SocketAddr) -> exit::Result {
-    let agent = Agent::config_builder().proxy(None).max_redirects(0).timeout_global(Some(PROBE));
+    let agent =
+        Agent::config_builder().proxy(None).max_redirects(0).timeout_global(Some(PROBE_TIMEOUT));
     let agent = agent.http_status_as_error(false).build().new_agent();
     let why = match agent.get(format!("http://{address}/healthz")).call() {
-        Ok(mut answer) => {
-            let is_refusal = |text: String| text.contains("/problems#needs-tls");
-            if answer.status() == 200 || answer.body_mut().read_to_string().is_ok_and(is_refusal) {
+        Ok(mut response) => {
+            let is_tls_rejection = |text: String| text.contains("/problems#needs-tls");
+            if response.status() == 200
+                || response.body_mut().read_to_string().is_ok_and(is_tls_rejection)
+            {
                 return Ok(Outcome::OK);
             }
             "a different service is listening there".to_owned()

@@ -23,8 +23,8 @@ pub(crate) async fn sidecar(
     output: Output,
 ) -> exit::Result {
     let settings = Settings::checked(common, flags)?;
-    settings.refuse_gateway("`elect --listen`")?;
-    let client = settings.client(|client| settings.holding(client))?;
+    settings.reject_gateway("`elect --listen`")?;
+    let client = settings.client(|client| settings.apply_hold_options(client))?;
     let sidecar = Sidecar::new(&client, name)?;
     let mut signals = Signals::listen()?;
     let listener = Sidecar::listen(address).await.map_err(|error| {
@@ -58,7 +58,7 @@ pub(crate) async fn sidecar(
         let outcome = loop {
             let why = tokio::select! {
                 ended = while_healthy() => ended,
-                _ = signals.end() => break Ok(Outcome::OK),
+                _ = signals.terminated() => break Ok(Outcome::OK),
             };
             match why {
                 Ok(why) => {
@@ -69,8 +69,8 @@ pub(crate) async fn sidecar(
             // Signals must not cut this short, because an earlier response may still be valid.
             sidecar.resign().await;
         };
-        signals.last(sidecar.resign()).await;
-        signals.last(Backend::Store(client).close()).await;
+        signals.run_cleanup(sidecar.resign()).await;
+        signals.run_cleanup(Backend::Store(client).close()).await;
         outcome
     };
     tokio::select! {

@@ -3,8 +3,8 @@
 
 mod bench;
 mod mixed;
-mod picture;
 mod summary;
+mod svg;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,12 +25,12 @@ use crate::exit::{self, Failure, Outcome};
 use crate::file;
 use crate::output::Output;
 
-const CLEAN_UP: Duration = Duration::from_mins(2);
-const QUICK_CLEAN_UP: Duration = Duration::from_secs(3);
+const CLEANUP_TIMEOUT: Duration = Duration::from_mins(2);
+const INTERRUPTED_CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output) -> exit::Result {
     let settings = Settings::checked(common, Flags::default())?;
-    settings.refuse_credentials_command("torture")?;
+    settings.reject_credentials_command("torture")?;
     if settings.store.value.starts_with("shard:") {
         // The test's keys need a prefix, which would have to be added to each shard's URL.
         let message = "`torture` cannot test a sharded store. Test each shard's URL separately";
@@ -58,7 +58,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
         file::check("--svg", file)?;
     }
     try_once(bench.handle(), plan.ttl).await?;
-    let interrupted = signals::end_beside_children()?;
+    let interrupted = signals::terminated_without_reaping()?;
     let programs = mixed::programs(args, &bench.url)?;
     output.note(format_args!(
         "testing {store} for {} with {} processes, TTL {}, --seed {seed}",
@@ -75,7 +75,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     signals::end_at_once();
     if programs.is_some() {
         drop(programs);
-        let timeout = if ended.is_ok() { CLEAN_UP } else { QUICK_CLEAN_UP };
+        let timeout = if ended.is_ok() { CLEANUP_TIMEOUT } else { INTERRUPTED_CLEANUP_TIMEOUT };
         mixed::clean_up(&*bench.handle(), timeout, output).await;
     }
     let (mut report, mut coverage) = match ended {
@@ -165,12 +165,12 @@ async fn try_once(store: Arc<dyn Store>, ttl: Duration) -> leasehold::Result<()>
 /// Rejects a TTL below the store's minimum, and a linger that the workers would reject.
 fn check_times(
     store: &str,
-    shortest: Duration,
+    minimum: Duration,
     ttl: Duration,
     linger: Duration,
 ) -> Result<(), Failure> {
-    let message = if ttl < shortest {
-        format!("--ttl {} is too short. {store} needs at least {}", show(ttl), show(shortest))
+    let message = if ttl < minimum {
+        format!("--ttl {} is too short. {store} needs at least {}", show(ttl), show(minimum))
     } else if linger >= ttl {
         format!("--linger {} must be shorter than the TTL of {}", show(linger), show(ttl))
     } else {
@@ -187,7 +187,7 @@ fn write_files(args: &TortureArgs, report: &Report, output: Output) -> Result<()
     }
     match (&args.svg, &report.worst) {
         (Some(file), Some(scene)) => {
-            file::write("--svg", file, &picture::draw(scene))?;
+            file::write("--svg", file, &svg::draw(scene))?;
             output.note(format_args!("wrote the timeline to {}", file.display()));
         }
         (Some(_), None) => {

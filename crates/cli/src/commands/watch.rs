@@ -18,10 +18,10 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG};
 
 /// Polling faster would only add load on the store.
-const SHORTEST: Duration = Duration::from_millis(10);
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Each search reads every non-empty queue.
-const SEARCH: Duration = Duration::from_secs(10);
+const MIN_DEADLOCK_SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// An event, as `--json` prints it. The field names are part of the interface.
 #[derive(Serialize)]
@@ -43,13 +43,13 @@ pub(crate) async fn watch(args: &WatchArgs, common: &Common, output: Output) -> 
     let awaited = Notify::new();
     // Search concurrently, because a deadlock search may take longer than the polling interval.
     tokio::select! {
-        ended = tell_changes(&client, args, &printer, &awaited) => ended,
-        failure = tell_deadlocks(&client, &printer, &awaited) => Err(failure),
+        ended = print_changes(&client, args, &printer, &awaited) => ended,
+        failure = print_deadlocks(&client, &printer, &awaited) => Err(failure),
     }
 }
 
 /// Polls the key and prints its changes. Notifies `awaited` while the key has waiters.
-async fn tell_changes(
+async fn print_changes(
     client: &Client,
     args: &WatchArgs,
     printer: &Printer<'_>,
@@ -57,17 +57,22 @@ async fn tell_changes(
 ) -> exit::Result {
     let store = client.store().to_string();
     let mut seen: Option<Line> = None;
-    let mut in_trouble = false;
+    let mut is_failing = false;
     loop {
         match poll(client, &args.key, seen.as_ref()).await {
             Ok((line, is_done)) => {
-                if std::mem::take(&mut in_trouble) {
+                if std::mem::take(&mut is_failing) {
                     printer.print("recovered", None, false, "the store is responding again")?;
                 }
                 for change in changes(seen.as_ref(), &line) {
                     let (event, party) = event_of(change);
                     let is_done = is_done && matches!(change, Change::Free);
-                    printer.print(event, party, is_done, &in_words(change, &store, is_done))?;
+                    printer.print(
+                        event,
+                        party,
+                        is_done,
+                        &describe_change(change, &store, is_done),
+                    )?;
                 }
                 if !line.waiters.is_empty() {
                     awaited.notify_one();
@@ -75,15 +80,15 @@ async fn tell_changes(
                 seen = Some(line);
             }
             Err(error) if error.is_transient() => {
-                if !std::mem::replace(&mut in_trouble, true) {
+                if !std::mem::replace(&mut is_failing, true) {
                     printer.print("trouble", None, false, &format!("store error: {error:?}"))?;
                 }
             }
             Err(error) => return Err(error.into()),
         }
         tokio::select! {
-            () = tokio::time::sleep(args.every.max(SHORTEST)) => {}
-            () = Output::reader_leaves() => return Ok(Outcome::OK),
+            () = tokio::time::sleep(args.every.max(MIN_POLL_INTERVAL)) => {}
+            () = Output::wait_for_reader_exit() => return Ok(Outcome::OK),
         }
     }
 }
@@ -97,27 +102,27 @@ async fn poll(client: &Client, key: &Key, seen: Option<&Line>) -> leasehold::Res
 }
 
 /// Prints each deadlock once. Only returns if printing fails.
-async fn tell_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notify) -> Failure {
-    let mut last_told = None;
+async fn print_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notify) -> Failure {
+    let mut last_printed = None;
     loop {
         awaited.notified().await;
         let began = clock::now();
         // Ignore errors, because a server may not allow listing all keys.
         if let Ok(why) = client.why(printer.key, "").await
             && let Some((last, text)) = why.last_of_deadlock().zip(describe_deadlock(&why))
-            && last.claim != last_told
+            && last.claim != last_printed
         {
             if let Err(failure) = printer.print("deadlock", Some(last), false, &text) {
                 return failure;
             }
-            last_told = last.claim;
+            last_printed = last.claim;
         }
         let took = clock::now().since(began);
-        tokio::time::sleep(SEARCH.max(took * 10)).await;
+        tokio::time::sleep(MIN_DEADLOCK_SEARCH_INTERVAL.max(took * 10)).await;
     }
 }
 
-fn in_words(change: Change<'_>, store: &str, is_done: bool) -> String {
+fn describe_change(change: Change<'_>, store: &str, is_done: bool) -> String {
     let held = |words: &str, party: &Party| {
         let fence = party.fence.map(|fence| format!("  {FAINT}fence {fence}{FAINT:#}"));
         format!("{words} {}{}", describe(party), fence.unwrap_or_default())

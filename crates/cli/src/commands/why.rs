@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use leasehold::{Callers, Why};
 use serde::Serialize;
 
-use super::inspect::{contention, facts, human_callers, shown, without_holder};
+use super::inspect::{contention, human_callers, party_details, party_json, without_holder};
 use crate::args::{Common, WhyArgs};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
@@ -23,9 +23,9 @@ struct WhyOutput<'a> {
 }
 
 pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit::Result {
-    let settings = Settings::without_a_lock(common, Flags::default())?;
+    let settings = Settings::checked_leniently(common, Flags::default())?;
     if !args.among.is_empty() {
-        settings.refuse_gateway("`why --among`")?;
+        settings.reject_gateway("`why --among`")?;
     }
     let backend = Backend::open(&settings, |client| client.detached(true))?;
     let Explanation { why, mut callers } = match &backend {
@@ -44,7 +44,7 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
         holders = line.holders.len();
     }
     if args.json {
-        let answer = leasehold_json::Why::new(&why, shown, None).with_callers(&callers);
+        let answer = leasehold_json::Why::new(&why, party_json, None).with_callers(&callers);
         output.json(&WhyOutput { key: args.key.as_str(), answer })?;
     } else {
         output.print(&human(args.key.as_str(), &backend.to_string(), &why, holders, &callers))?;
@@ -73,10 +73,10 @@ fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers])
             writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine, why.is_done));
     }
     for link in &why.links {
-        let holder = format!("{}{}", describe(&link.holder), facts(&link.holder, "for"));
+        let holder = format!("{}{}", describe(&link.holder), party_details(&link.holder, "for"));
         let _ = writeln!(text, "{}\n  held by {holder}", name(link.key.as_str()));
         if let Some(waiter) = &link.waiter {
-            let _ = writeln!(text, "  its work is waiting{}", facts(waiter, "for"));
+            let _ = writeln!(text, "  its work is waiting{}", party_details(waiter, "for"));
         }
     }
     if why.links.len() > 1 && !callers.is_empty() {
@@ -96,7 +96,7 @@ fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers])
     // A freeze only becomes the holder once the earlier holder has finished.
     let holder = why.links.first().map(|link| &link.holder);
     if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
-        let freeze = describe(freeze) + &facts(freeze, "waiting");
+        let freeze = describe(freeze) + &party_details(freeze, "waiting");
         let _ = writeln!(text, "{} goes next to {freeze}", name(key));
     }
     if let Some(number) = why.greatest_sequence {

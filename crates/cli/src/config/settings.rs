@@ -12,7 +12,7 @@ use leasehold_system::folders::system_state;
 use leasehold_system::{BACKEND, Backend};
 
 use crate::args::{Common, LockArgs};
-use crate::duration::{self, Patience};
+use crate::duration::{self, WaitTime};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
@@ -21,7 +21,7 @@ pub(crate) struct Flags {
     pub(crate) ttl: Option<Duration>,
     pub(crate) grace: Option<Duration>,
     pub(crate) max_hold: Option<Duration>,
-    pub(crate) wait: Option<Patience>,
+    pub(crate) wait: Option<WaitTime>,
     pub(crate) note: Option<String>,
     pub(crate) demand: Option<Properties>,
     pub(crate) no_history: bool,
@@ -33,7 +33,7 @@ pub(crate) type TlsPaths<T> = [Option<T>; 3];
 
 impl Flags {
     /// The flags of a subcommand that takes a lock.
-    pub(crate) fn of_a_lock(args: &LockArgs, wait: Option<Patience>) -> Self {
+    pub(crate) fn for_lock(args: &LockArgs, wait: Option<WaitTime>) -> Self {
         let (ttl, note, demand) = (args.ttl, args.note.clone(), args.demand);
         Self { ttl, wait, note, demand, no_history: args.no_history, ..Self::default() }
     }
@@ -48,7 +48,7 @@ pub(crate) struct Settings {
     pub(crate) ttl: Sourced<Duration>,
     pub(crate) grace: Sourced<Duration>,
     pub(crate) max_hold: Option<Sourced<Duration>>,
-    pub(crate) wait: Patience,
+    pub(crate) wait: WaitTime,
     pub(crate) note: String,
     pub(crate) demand: Option<Sourced<Properties>>,
     /// Whether holds and runs are recorded in the history.
@@ -62,7 +62,7 @@ pub(crate) struct Settings {
 impl Settings {
     /// `--quiet` does not hide these warnings, because they are the only sign that the lock may not
     /// exclude other clients.
-    pub(crate) fn of_process(common: &Common, flags: Flags) -> Result<Self, Failure> {
+    pub(crate) fn load_and_warn(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::load(common, flags, &process_environment)?;
         for warning in &settings.warnings {
             Output::new(common).warn_anyway(warning);
@@ -72,8 +72,8 @@ impl Settings {
 
     /// Loads and checks the settings for a subcommand that takes a lock.
     pub(crate) fn checked(common: &Common, flags: Flags) -> Result<Self, Failure> {
-        let settings = Self::of_process(common, flags)?;
-        settings.check_reach()?;
+        let settings = Self::load_and_warn(common, flags)?;
+        settings.check_store_scope()?;
         check_default(&settings.store, &process_environment)?;
         Ok(settings)
     }
@@ -81,9 +81,9 @@ impl Settings {
     /// Like [`Self::checked`], but only warns if the user has a second default store. That store
     /// may have appeared after a lock was acquired, and the holder must not lose the lock because
     /// of it.
-    pub(crate) fn without_a_lock(common: &Common, flags: Flags) -> Result<Self, Failure> {
-        let settings = Self::of_process(common, flags)?;
-        settings.check_reach()?;
+    pub(crate) fn checked_leniently(common: &Common, flags: Flags) -> Result<Self, Failure> {
+        let settings = Self::load_and_warn(common, flags)?;
+        settings.check_store_scope()?;
         if let Err(second) = check_default(&settings.store, &process_environment) {
             tracing::warn!("{}", second.message);
         }
@@ -95,19 +95,19 @@ impl Settings {
         &self,
         set: impl FnOnce(ClientBuilder) -> ClientBuilder,
     ) -> Result<Client, Failure> {
-        self.refuse_gateway("this subcommand")?;
+        self.reject_gateway("this subcommand")?;
         let builder = Client::builder().url(&self.store.value).ttl(self.ttl.value);
         let builder = self.provider().into_iter().fold(builder, ClientBuilder::credentials);
-        set(builder.history(self.history.value)).build().map_err(|error| self.blame(error))
+        set(builder.history(self.history.value)).build().map_err(|error| self.with_origins(error))
     }
 
-    pub(crate) fn names_gateway(&self) -> bool {
+    pub(crate) fn is_gateway(&self) -> bool {
         ["http://", "https://"].iter().any(|scheme| self.store.value.starts_with(scheme))
     }
 
     /// Rejects a subcommand or an option for which a gateway has no route.
-    pub(crate) fn refuse_gateway(&self, what: &str) -> Result<(), Failure> {
-        if !self.names_gateway() {
+    pub(crate) fn reject_gateway(&self, what: &str) -> Result<(), Failure> {
+        if !self.is_gateway() {
             return Ok(());
         }
         let message = format!(
@@ -120,9 +120,9 @@ impl Settings {
 
     /// Rejects the settings that only the gateway's operator can choose. `has_history` is whether
     /// the subcommand records history.
-    pub(crate) fn refuse_gateway_settings(&self, has_history: bool) -> Result<(), Failure> {
+    pub(crate) fn reject_gateway_settings(&self, has_history: bool) -> Result<(), Failure> {
         let (flag, origin) = match &self.demand {
-            _ if !self.names_gateway() => return Ok(()),
+            _ if !self.is_gateway() => return Ok(()),
             Some(demand) if !demand.value.is_empty() => ("--demand", &demand.origin),
             _ if has_history && !self.history.value => ("--no-history", &self.history.origin),
             _ => return Ok(()),
@@ -149,7 +149,7 @@ impl Settings {
 
     /// Rejects a credentials command for a subcommand whose many short-lived processes would each
     /// run it.
-    pub(crate) fn refuse_credentials_command(&self, verb: &str) -> Result<(), Failure> {
+    pub(crate) fn reject_credentials_command(&self, verb: &str) -> Result<(), Failure> {
         let Some(Sourced { origin, .. }) = &self.credentials_command else { return Ok(()) };
         let message = format!(
             "`{verb}` does not support a credentials command (from {origin}), because it starts \
@@ -160,7 +160,7 @@ impl Settings {
     }
 
     /// Applies the settings for holds that this process renews itself.
-    pub(crate) fn holding(&self, client: ClientBuilder) -> ClientBuilder {
+    pub(crate) fn apply_hold_options(&self, client: ClientBuilder) -> ClientBuilder {
         let client = client.grace(self.grace.value).demand(self.demanded());
         self.max_hold.iter().fold(client, |client, longest| client.max_hold(longest.value))
     }
@@ -197,15 +197,16 @@ impl Settings {
             from.pick("--max-hold", given, variable, |file| &file.max_hold, duration::parse)?;
         let (given, variable) = (flags.wait, "LEASEHOLD_WAIT");
         let wait = from
-            .pick("--wait", given, variable, |file| &file.wait, duration::parse_patience)?
-            .map_or(Patience::Forever, |wait| wait.value);
+            .pick("--wait", given, variable, |file| &file.wait, duration::parse_wait_time)?
+            .map_or(WaitTime::Forever, |wait| wait.value);
         let note = from
             .pick("--note", flags.note, "LEASEHOLD_NOTE", |file| &file.note, str::parse)?
             .map_or_else(String::new, |note| note.value);
         let (given, variable) = (flags.demand, "LEASEHOLD_DEMAND");
         let demand = from.pick("--demand", given, variable, |file| &file.demand, str::parse)?;
         let (given, variable) = (flags.no_history.then_some(false), "LEASEHOLD_HISTORY");
-        let history = from.pick("--no-history", given, variable, |file| &file.history, switch)?;
+        let history =
+            from.pick("--no-history", given, variable, |file| &file.history, parse_on_off)?;
         let history = history.unwrap_or(Sourced { value: true, origin: Origin::Default });
         let [cert, key, ca] = flags.tls;
         let tls = [
@@ -237,7 +238,7 @@ impl Settings {
     }
 
     /// Rejects a store whose locks would exclude fewer processes than the user expects.
-    pub(crate) fn check_reach(&self) -> Result<(), Failure> {
+    pub(crate) fn check_store_scope(&self) -> Result<(), Failure> {
         if self.store.origin == Origin::Flag("--system") && !system_state().is_dir() {
             // The store would suggest a plain `mkdir`, but other users could not write to that
             // directory.
@@ -259,20 +260,24 @@ impl Settings {
 
     /// Converts an error from creating a lock, a job or a limiter. If the store does not support
     /// it, the message names where the settings came from.
-    pub(crate) fn blame_if_unsupported(&self, error: leasehold::Error) -> Failure {
-        if error.kind() == ErrorKind::Unsupported { self.blame(error) } else { error.into() }
+    pub(crate) fn with_origins_if_unsupported(&self, error: leasehold::Error) -> Failure {
+        if error.kind() == ErrorKind::Unsupported { self.with_origins(error) } else { error.into() }
     }
 
     /// Converts an error about settings that may each be valid but do not work together. The
     /// message names where they came from, and the most direct origin determines the exit code.
-    pub(crate) fn blame(&self, error: leasehold::Error) -> Failure {
-        let of_the_url = leasehold::stores::connect(&self.store.value).err();
-        let is_the_store = of_the_url.is_some_and(|it| it.to_string() == error.to_string());
-        self.blame_store_if(is_the_store, error)
+    pub(crate) fn with_origins(&self, error: leasehold::Error) -> Failure {
+        let url_error = leasehold::stores::connect(&self.store.value).err();
+        let is_the_store = url_error.is_some_and(|it| it.to_string() == error.to_string());
+        self.with_store_origin_if(is_the_store, error)
     }
 
     /// Use this if the caller knows whether the store's URL alone is at fault.
-    pub(crate) fn blame_store_if(&self, is_the_store: bool, error: leasehold::Error) -> Failure {
+    pub(crate) fn with_store_origin_if(
+        &self,
+        is_the_store: bool,
+        error: leasehold::Error,
+    ) -> Failure {
         let mut failure = Failure::from(error);
         if failure.code != exit::USAGE {
             return failure;
@@ -307,7 +312,7 @@ impl Settings {
     }
 }
 
-fn switch(text: &str) -> Result<bool, &'static str> {
+fn parse_on_off(text: &str) -> Result<bool, &'static str> {
     match text.trim() {
         "on" | "true" | "1" => Ok(true),
         "off" | "false" | "0" => Ok(false),

@@ -41,7 +41,7 @@ fn flags_go_over_the_environment_and_that_over_the_file() {
     assert_eq!(settings.ttl.value, 7 * second);
     assert!(settings.ttl.origin.to_string().ends_with("config.toml:3"), "{}", settings.ttl.origin);
     assert_eq!(settings.store.value, "memory:");
-    assert_eq!(settings.wait, Patience::For(3 * second));
+    assert_eq!(settings.wait, WaitTime::For(3 * second));
 
     let variables = [("LEASEHOLD_TTL", "8s"), ("LEASEHOLD_STORE", "sqlite:/x")];
     let settings = load(FILE, &variables, None, Flags::default()).unwrap();
@@ -176,7 +176,7 @@ fn a_store_without_its_password_is_not_guessed() {
 
 #[test]
 fn the_command_is_told_when_a_password_was_taken_out() {
-    let redacted = |url| store_url::for_the_command(url, "shown", None)[1].1.clone();
+    let redacted = |url| store_url::command_environment(url, "shown", None)[1].1.clone();
     assert_eq!(redacted("redis://:secret@h/0"), "shown");
     assert_eq!(redacted("redis+unix:///run/r.sock?password=x"), "shown");
     assert_eq!(redacted("redis://h:6379/0"), "");

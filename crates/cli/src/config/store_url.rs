@@ -11,7 +11,7 @@ use leasehold_operations::{
 
 /// Returns the variables that describe the store to the command. `url` is the configured URL, and
 /// `shown` is the store's own display name.
-pub(crate) fn for_the_command(
+pub(crate) fn command_environment(
     url: &str,
     shown: &str,
     credentials: Option<&Sourced<String>>,
@@ -21,9 +21,9 @@ pub(crate) fn for_the_command(
     // safely. Use the absolute path for SQLite, because the command may change directory.
     let store = if redacted || url.starts_with("sqlite:") { shown } else { url };
     // Always set this, so that the command does not inherit it from an outer `leasehold run`.
-    let taken_out = if redacted { shown } else { "" };
+    let redacted_url = if redacted { shown } else { "" };
     let mut variables =
-        vec![(STORE_VARIABLE, store.to_owned()), (REDACTED_VARIABLE, taken_out.to_owned())];
+        vec![(STORE_VARIABLE, store.to_owned()), (REDACTED_VARIABLE, redacted_url.to_owned())];
     // Pair the credentials command with its URL, so that a nested leasehold never sends the
     // password to another store. A command from a configuration file may be secret, so it is not
     // passed on.

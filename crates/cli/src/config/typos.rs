@@ -5,7 +5,7 @@ use leasehold::input::{self, quoted};
 
 /// Returns a warning if a key or version has surrounding whitespace or a comment. The name is not
 /// corrected, because it is valid and may be in use.
-pub(crate) fn of_a_name(name: &str) -> Option<String> {
+pub(crate) fn name_warning(name: &str) -> Option<String> {
     let what = match input::value(name) {
         Ok(value) if value == name => return None,
         Ok(_) => "has leading or trailing whitespace",

@@ -18,12 +18,12 @@ pub(crate) fn cannot_start(program: &OsStr, error: &io::Error) -> Failure {
     if is_missing && is_assignment(program) {
         // The value may be a secret.
         let name = name.split('=').next().unwrap_or_default();
-        let cure = match BACKEND {
+        let advice = match BACKEND {
             Backend::Windows => "Set it before you start leasehold".to_owned(),
             _ => format!("Use env instead: -- env {name}=… CMD"),
         };
         let why = "only a shell can set a variable this way";
-        return Failure::new(code, format!("cannot run {name}=…: {why}. {cure}"));
+        return Failure::new(code, format!("cannot run {name}=…: {why}. {advice}"));
     }
     Failure::new(code, format!("cannot run {name}: {}", command::explain(program, error)))
 }
@@ -36,7 +36,7 @@ fn is_assignment(word: &OsStr) -> bool {
 }
 
 /// Predicts from the program's file whether starting it now would fail.
-pub(crate) fn obstacle(program: &OsStr) -> Option<Failure> {
+pub(crate) fn predict_start_failure(program: &OsStr) -> Option<Failure> {
     command::obstacle(program).map(|error| cannot_start(program, &error))
 }
 
@@ -44,7 +44,9 @@ pub(crate) fn obstacle(program: &OsStr) -> Option<Failure> {
 /// program is allowed, because the lock's current holder may be installing it.
 pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
     let is_no_program = |word: &&OsString| word.is_empty() || is_assignment(word);
-    if let Some(failure) = words.first().filter(is_no_program).and_then(|word| obstacle(word)) {
+    if let Some(failure) =
+        words.first().filter(is_no_program).and_then(|word| predict_start_failure(word))
+    {
         return Err(failure);
     }
     command::flaw(words, added).map_or(Ok(()), |flaw| Err(Failure::new(exit::CANNOT_RUN, flaw)))
@@ -52,14 +54,14 @@ pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
 
 /// How long before the deadline the command is killed. This leaves time for the kernel to tear down
 /// the command, and for a busy machine to schedule this process.
-pub(crate) fn margin(grace: Duration) -> Duration {
+pub(crate) fn kill_margin(grace: Duration) -> Duration {
     (grace / 5).min(Duration::from_millis(500))
 }
 
 /// When to kill a command that was asked to stop: after its grace period, but early enough that it
 /// is gone by the deadline.
-pub(crate) fn kill_at(asked: Moment, deadline: Moment, grace: Duration) -> Moment {
-    (asked + grace).min(deadline - margin(grace))
+pub(crate) fn kill_at(stop_requested: Moment, deadline: Moment, grace: Duration) -> Moment {
+    (stop_requested + grace).min(deadline - kill_margin(grace))
 }
 
 #[cfg(test)]

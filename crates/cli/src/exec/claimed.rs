@@ -11,10 +11,12 @@ use leasehold::{
 use leasehold_json::millis;
 use leasehold_operations::{ANSWER, IdempotentRequest, LockRequest};
 
-use crate::args::{Another, ChoiceArgs, CommandArgs, Common, IdempotentArgs, OnceArgs, Sharing};
+use crate::args::{
+    ChoiceArgs, CommandArgs, Common, IdempotentArgs, KeyWithSharing, OnceArgs, Sharing,
+};
 use crate::backend::Backend;
 use crate::config::settings::{Flags, Settings};
-use crate::duration::Patience;
+use crate::duration::WaitTime;
 use crate::exec::child;
 use crate::exec::execution::{self, CommandHold, Execution};
 use crate::exec::guardian::Guardian;
@@ -22,9 +24,9 @@ use crate::exec::holds::Hold;
 use crate::exec::hooks::Monitor;
 use crate::exec::job;
 use crate::exec::payload::Payload;
-use crate::exec::result::{self, IdWork, WithResult};
+use crate::exec::result::{self, IdempotentWork, WorkWithResult};
 use crate::exec::signals::Signals;
-use crate::exec::waiting::{self, Asked};
+use crate::exec::waiting::{self, WaitOutcome};
 use crate::exit::{self, Failure, Outcome};
 use crate::metrics::MetricsFile;
 use crate::otel;
@@ -32,16 +34,16 @@ use crate::output::Output;
 use crate::remote::{JobStart, Need, Remote, Waiter};
 
 /// The initial and maximum delay when the lock was granted but the work could not start.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
+const RETRY_DELAYS: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// What must be acquired before a command can run.
 pub(crate) enum CommandClaim<'a> {
     /// All of these locks. The first key identifies the work.
-    Locks(&'a Another, &'a [Another], &'a ChoiceArgs),
+    Locks(&'a KeyWithSharing, &'a [KeyWithSharing], &'a ChoiceArgs),
     /// Any one member of a non-empty pool.
     Any(&'a [Key], &'a Sharing),
     Idempotent(&'a IdempotentArgs, Option<&'a Payload>),
-    Office(&'a Key),
+    Leadership(&'a Key),
     /// A job, and when this host requested it.
     Job(&'a OnceArgs, Moment),
 }
@@ -52,7 +54,7 @@ impl CommandClaim<'_> {
             Self::Locks(first, ..) => &first.key,
             Self::Any(members, _) => &members[0],
             Self::Idempotent(args, _) => &args.key,
-            Self::Office(name) => name,
+            Self::Leadership(name) => name,
             Self::Job(once, _) => &once.key,
         }
     }
@@ -60,23 +62,24 @@ impl CommandClaim<'_> {
     const fn need(&self) -> Need {
         match self {
             Self::Any(..) => Need::Any,
-            Self::Office(_) => Need::Office,
+            Self::Leadership(_) => Need::Leadership,
             _ => Need::All,
         }
     }
 
     fn requests(&self, note: &str) -> Vec<(Key, LockRequest)> {
-        let request =
-            |key: &Key, sharing, choice| (key.clone(), waiting::request_of(sharing, choice, note));
+        let request = |key: &Key, sharing, choice| {
+            (key.clone(), waiting::lock_request(sharing, choice, note))
+        };
         match self {
             Self::Any(members, sharing) => {
                 members.iter().map(|key| request(key, sharing, None)).collect()
             }
             Self::Locks(first, others, choice) => std::iter::once(*first)
                 .chain(*others)
-                .map(|Another { key, sharing }| request(key, sharing, Some(*choice)))
+                .map(|KeyWithSharing { key, sharing }| request(key, sharing, Some(*choice)))
                 .collect(),
-            _ => vec![request(self.key(), &Sharing::ALONE, None)],
+            _ => vec![request(self.key(), &Sharing::EXCLUSIVE, None)],
         }
     }
 
@@ -87,25 +90,27 @@ impl CommandClaim<'_> {
                 let requests = self.requests(note).into_iter();
                 return requests.map(|(key, request)| request.lock(client, key)).collect();
             }
-            Self::Idempotent(args, payload) => id_of(client, args, *payload)?.lock().clone(),
-            Self::Office(name) => client.election((*name).clone())?.lock().clone(),
-            Self::Job(once, asked) => job::job(client, once, *asked)?.lock().clone(),
+            Self::Idempotent(args, payload) => {
+                build_idempotency_key(client, args, *payload)?.lock().clone()
+            }
+            Self::Leadership(name) => client.election((*name).clone())?.lock().clone(),
+            Self::Job(once, requested_at) => job::job(client, once, *requested_at)?.lock().clone(),
         };
         Ok(vec![lock.note(note)?])
     }
 
     /// Checks whether a job can be skipped without locking. May wait until the job is due.
-    async fn settled(
+    async fn outcome_if_skipped(
         &self,
         backend: &Backend,
         output: Output,
     ) -> leasehold::Result<Option<Outcome>> {
-        let (Self::Job(once, asked), Backend::Store(client)) = (self, backend) else {
+        let (Self::Job(once, requested_at), Backend::Store(client)) = (self, backend) else {
             return Ok(None);
         };
-        let job = job::job(client, once, *asked)?;
+        let job = job::job(client, once, *requested_at)?;
         match job.look().await {
-            Ok(Some(settled)) => Ok(Some(job::skipped(once, &job, &settled, output).await)),
+            Ok(Some(settled)) => Ok(Some(job::explain_skip(once, &job, &settled, output).await)),
             Err(error) if !error.is_transient() => Err(error),
             // The lock wait that follows either retries a transient error or reports it.
             _ => Ok(None),
@@ -114,48 +119,49 @@ impl CommandClaim<'_> {
 
     /// Returns the outcome if a freeze blocked a versioned job. The exit code of `failure` would
     /// wrongly suggest that another host is running the job.
-    async fn frozen(
+    async fn outcome_if_frozen(
         &self,
         backend: &Backend,
         failure: &Failure,
         output: Output,
     ) -> Option<Outcome> {
         let client = backend.client()?;
-        let (Self::Job(once, asked), exit::BUSY | exit::TIMEOUT) = (self, failure.code) else {
+        let (Self::Job(once, requested_at), exit::BUSY | exit::TIMEOUT) = (self, failure.code)
+        else {
             return None;
         };
-        let job = job::job(client, once, *asked).ok().filter(|_| once.version.is_some())?;
+        let job = job::job(client, once, *requested_at).ok().filter(|_| once.version.is_some())?;
         let head = tokio::time::timeout(ANSWER, client.store().head(&once.key, 1)).await;
         let begin = Begin::behind(Ahead::new(None, head.ok()?.ok()?.line.holders.pop(), false));
         job.no_turn(&begin)?.error?;
-        Some(job::skipped(once, &job, &begin, output).await)
+        Some(job::explain_skip(once, &job, &begin, output).await)
     }
 
     /// Turns the granted locks into the command's hold, starting the leadership term or job run.
-    async fn take(
+    async fn make_hold(
         &self,
         client: &Client,
         mut guards: Vec<Guard>,
         output: Output,
-    ) -> leasehold::Result<Taken> {
+    ) -> leasehold::Result<ClaimResult> {
         let guard = guards.remove(0);
-        Ok(Taken::Hold(Box::new(match self {
+        Ok(ClaimResult::Hold(Box::new(match self {
             Self::Locks(..) | Self::Any(..) | Self::Idempotent(..) => CommandHold::Locks(
                 Hold::Store(guard),
                 guards.into_iter().map(Hold::Store).collect(),
             ),
-            Self::Office(name) => {
-                let office = client.election((*name).clone())?;
-                CommandHold::Office(office.take_office(guard).await?)
+            Self::Leadership(name) => {
+                let election = client.election((*name).clone())?;
+                CommandHold::Leadership(election.take_office(guard).await?)
             }
-            Self::Job(once, asked) => {
-                let job = job::job(client, once, *asked)?;
+            Self::Job(once, requested_at) => {
+                let job = job::job(client, once, *requested_at)?;
                 match job.take_turn(guard).await? {
                     Begin::Turn(turn) => CommandHold::Turn(turn),
-                    Begin::TooSoon(_) => return Ok(Taken::Later),
+                    Begin::TooSoon(_) => return Ok(ClaimResult::Recheck),
                     settled => {
-                        return Ok(Taken::Nothing(
-                            job::skipped(once, &job, &settled, output).await,
+                        return Ok(ClaimResult::Exit(
+                            job::explain_skip(once, &job, &settled, output).await,
                         ));
                     }
                 }
@@ -163,20 +169,20 @@ impl CommandClaim<'_> {
         })))
     }
 
-    /// Whether this is a failed job with a retry left after `repeats` retries.
-    async fn may_be_repeated(&self, backend: &Backend, repeats: u32) -> bool {
-        let Self::Job(once, asked) = self else { return false };
+    /// Whether this is a failed job with a retry left after `retries` retries.
+    async fn can_retry(&self, backend: &Backend, retries: u32) -> bool {
+        let Self::Job(once, requested_at) = self else { return false };
         // The stored failure count resets in each period. Without a local count, a failing command
         // whose runs end in a later period would be retried forever.
-        repeats < once.retry_failed
+        retries < once.retry_failed
             && match backend {
-                Backend::Store(client) => job::may_be_repeated(client, once, *asked).await,
+                Backend::Store(client) => job::can_retry(client, once, *requested_at).await,
                 Backend::Gateway(remote) => remote.may_retry(&once.key, once.retry_failed).await,
             }
     }
 }
 
-fn id_of(
+fn build_idempotency_key(
     client: &Client,
     args: &IdempotentArgs,
     payload: Option<&Payload>,
@@ -185,22 +191,25 @@ fn id_of(
     Ok(payload.into_iter().fold(id, |id, payload| id.payload(&payload.bytes)))
 }
 
-fn map_work<T>(delivery: Delivery<T>, wrap: impl FnOnce(T) -> IdWork) -> Delivery<IdWork> {
+fn map_work<T>(
+    delivery: Delivery<T>,
+    wrap: impl FnOnce(T) -> IdempotentWork,
+) -> Delivery<IdempotentWork> {
     match delivery {
         Delivery::First(work) => Delivery::First(wrap(work)),
         Delivery::Done(result) => Delivery::Done(result),
     }
 }
 
-enum Taken {
+enum ClaimResult {
     Hold(Box<CommandHold>),
-    Nothing(Outcome),
+    Exit(Outcome),
     /// A gateway reports that the job has no retries left. If this process ran the last attempt, it
     /// exits with that attempt's outcome instead.
     NoRetryLeft(Outcome),
     /// Another host ran the job in the meantime. The next check waits until the job is due again,
     /// or reports why it is skipped.
-    Later,
+    Recheck,
 }
 
 /// Acquires `claimed` and runs the command. The caller applies the user's custom exit codes.
@@ -224,19 +233,21 @@ async fn claim_and_run(
 ) -> exit::Result {
     let flags = Flags { grace: command.grace, max_hold: command.max_hold, ..flags };
     let settings = Settings::checked(common, flags)?;
-    settings.refuse_gateway_settings(true)?;
+    settings.reject_gateway_settings(true)?;
     let key = claimed.key();
     let metrics_file = command.metrics_file.as_deref();
     let metrics = metrics_file.map(|path| MetricsFile::open(path, key, output)).transpose()?;
     let monitor = command.ping.as_deref().map(|url| Monitor::new(url, output)).transpose()?;
-    let backend = Backend::open(&settings, |client| settings.holding(client.metric_keys([key])))?;
+    let backend =
+        Backend::open(&settings, |client| settings.apply_hold_options(client.metric_keys([key])))?;
     let mut note = settings.note.clone();
     // Followers read a leader's note as its address, so it must not contain trace context.
-    if note.is_empty() && !matches!(claimed, CommandClaim::Office(_)) {
-        note = otel::for_the_note();
+    if note.is_empty() && !matches!(claimed, CommandClaim::Leadership(_)) {
+        note = otel::span_note();
     }
     let locks = backend.client().map(|client| claimed.locks(client, &note)).transpose();
-    let locks = locks.map_err(|error| settings.blame_if_unsupported(error))?.unwrap_or_default();
+    let locks =
+        locks.map_err(|error| settings.with_origins_if_unsupported(error))?.unwrap_or_default();
     if let (CommandClaim::Job(once, _), Backend::Gateway(_)) = (claimed, &backend) {
         job::check_for_gateway(once, &settings, output)?;
     }
@@ -248,23 +259,32 @@ async fn claim_and_run(
     tokio::select! {
         biased;
         () = settings.prefetch() => {}
-        signal = signals.end() => return Ok(Outcome::Interrupted(signal)),
+        signal = signals.terminated() => return Ok(Outcome::Interrupted(signal)),
     }
-    let work =
-        Work { backend, claimed, requests, locks, settings, command, metrics, monitor, output };
-    let outcome = work.until_done(signals).await;
+    let work = CommandRunner {
+        backend,
+        claimed,
+        requests,
+        locks,
+        settings,
+        command,
+        metrics,
+        monitor,
+        output,
+    };
+    let outcome = work.run_with_retries(signals).await;
     if matches!(
         (claimed, &outcome),
         (CommandClaim::Job(..), Ok(Outcome::Code(_) | Outcome::WideCode(_)))
     ) && let Some(client) = work.backend.client()
     {
-        signals.last(client.flush_job_list()).await;
+        signals.run_cleanup(client.flush_job_list()).await;
     }
-    signals.last(work.backend.close()).await;
+    signals.run_cleanup(work.backend.close()).await;
     outcome
 }
 
-struct Work<'a> {
+struct CommandRunner<'a> {
     backend: Backend,
     claimed: &'a CommandClaim<'a>,
     requests: Vec<(Key, LockRequest)>,
@@ -277,53 +297,55 @@ struct Work<'a> {
     output: Output,
 }
 
-impl Work<'_> {
-    async fn until_done(&self, signals: &mut Signals) -> exit::Result {
-        let (mut waited, mut repeats, mut failed) = (Duration::ZERO, 0, None);
+impl CommandRunner<'_> {
+    async fn run_with_retries(&self, signals: &mut Signals) -> exit::Result {
+        let (mut waited, mut retries, mut failed) = (Duration::ZERO, 0, None);
         loop {
             // Start the guardian first, so that its startup overlaps with the store request.
             let guardian = Guardian::start().map_err(|error| {
                 Failure::new(exit::INTERNAL, format!("cannot start the guardian process: {error}"))
             })?;
             let settled = tokio::select! {
-                settled = self.claimed.settled(&self.backend, self.output) => settled?,
-                signal = signals.end() => Some(Outcome::Interrupted(signal)),
+                settled = self.claimed.outcome_if_skipped(&self.backend, self.output) => settled?,
+                signal = signals.terminated() => Some(Outcome::Interrupted(signal)),
             };
             if let Some(outcome) = settled {
                 return Ok(outcome);
             }
-            let asked = clock::now();
-            let taken = tokio::select! {
-                taken = self.claim(waited, signals) => taken,
-                never = self.warn_of_the_command() => match never {},
+            let requested_at = clock::now();
+            let claim = tokio::select! {
+                claim = self.claim(waited, signals) => claim,
+                never = self.warn_if_cannot_start() => match never {},
             };
-            if let Err(failure) = &taken
+            if let Err(failure) = &claim
                 && let Some(outcome) =
-                    self.claimed.frozen(&self.backend, failure, self.output).await
+                    self.claimed.outcome_if_frozen(&self.backend, failure, self.output).await
             {
                 return Ok(outcome);
             }
-            match taken.map_err(Failure::before_the_command)? {
-                Taken::Hold(hold) => {
+            match claim.map_err(Failure::before_command_start)? {
+                ClaimResult::Hold(hold) => {
                     let ended = self.run(*hold, guardian, signals).await;
-                    let again = self.claimed.may_be_repeated(&self.backend, repeats);
-                    if signals.last(again).await != Some(true) || signals.asked_to_end().is_some() {
+                    let again = self.claimed.can_retry(&self.backend, retries);
+                    if signals.run_cleanup(again).await != Some(true)
+                        || signals.termination_signal().is_some()
+                    {
                         return ended;
                     }
                     self.output.note("the job failed and will be retried after a delay");
-                    (waited, repeats, failed) = (Duration::ZERO, repeats + 1, Some(ended));
+                    (waited, retries, failed) = (Duration::ZERO, retries + 1, Some(ended));
                 }
-                Taken::Later => waited += clock::now().since(asked),
-                Taken::Nothing(outcome) => return Ok(outcome),
-                Taken::NoRetryLeft(outcome) => return failed.unwrap_or(Ok(outcome)),
+                ClaimResult::Recheck => waited += clock::now().since(requested_at),
+                ClaimResult::Exit(outcome) => return Ok(outcome),
+                ClaimResult::NoRetryLeft(outcome) => return failed.unwrap_or(Ok(outcome)),
             }
         }
     }
 
     /// Warns if the command could not start right now. Never returns.
-    async fn warn_of_the_command(&self) -> std::convert::Infallible {
+    async fn warn_if_cannot_start(&self) -> std::convert::Infallible {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        if let Some(failure) = child::obstacle(&self.command.command[0]) {
+        if let Some(failure) = child::predict_start_failure(&self.command.command[0]) {
             self.output.warn(format_args!(
                 "{failure}. Waiting anyway, in case the current holder fixes this"
             ));
@@ -354,7 +376,7 @@ impl Work<'_> {
             running = monitor.during(running).boxed_local();
         }
         let ended = running.await;
-        match (ended, signals.asked_to_end()) {
+        match (ended, signals.termination_signal()) {
             // The command died from the signal that we received. Exit by that signal too, so that a
             // shell aborts its script and systemd does not mark the unit as failed.
             (Ok(Outcome::Code(code)), Some(signal)) if code == exit::of_signal(signal.number()) => {
@@ -365,15 +387,15 @@ impl Work<'_> {
     }
 
     /// Waits until this caller may do the work for an idempotency key, or the work is done.
-    async fn claim_id(
+    async fn claim_idempotency_key(
         &self,
         args: &IdempotentArgs,
         payload: Option<&Payload>,
-    ) -> Result<Taken, Failure> {
+    ) -> Result<ClaimResult, Failure> {
         let wait = match self.settings.wait {
-            Patience::Forever => None,
-            Patience::For(wait) => Some(wait),
-            Patience::None => Some(Duration::ZERO),
+            WaitTime::Forever => None,
+            WaitTime::For(wait) => Some(wait),
+            WaitTime::None => Some(Duration::ZERO),
         };
         let (may_wait, rejections) = (wait != Some(Duration::ZERO), Cell::new(0_u8));
         let observe = |error: &leasehold::Error| {
@@ -387,9 +409,11 @@ impl Work<'_> {
         };
         let delivery = match &self.backend {
             Backend::Store(client) => {
-                let id = id_of(client, args, payload)?;
+                let id = build_idempotency_key(client, args, payload)?;
                 let begun = id.begin_by(wait, || id.attempt().inspect_err(observe)).await;
-                begun.map(|delivery| map_work(delivery, |work| IdWork::Store(Box::new(work))))
+                begun.map(|delivery| {
+                    map_work(delivery, |work| IdempotentWork::Store(Box::new(work)))
+                })
             }
             Backend::Gateway(remote) => {
                 let fingerprint = payload.map(Payload::fingerprint);
@@ -397,17 +421,19 @@ impl Work<'_> {
                 let attempt =
                     || remote.begin_id(&args.key, &request, may_wait).inspect_err(observe);
                 let begun = IdempotencyKey::repeat(wait, attempt).await;
-                begun.map(|delivery| map_work(delivery, |work| IdWork::Gateway(Box::new(work))))
+                begun.map(|delivery| {
+                    map_work(delivery, |work| IdempotentWork::Gateway(Box::new(work)))
+                })
             }
         };
         match delivery {
             Ok(Delivery::First(work)) => {
-                Ok(Taken::Hold(Box::new(CommandHold::Idempotent(WithResult::new(work)?))))
+                Ok(ClaimResult::Hold(Box::new(CommandHold::Idempotent(WorkWithResult::new(work)?))))
             }
             Ok(Delivery::Done(stored)) => {
                 self.output.note(format_args!("{:?} is already done", args.key.as_str()));
                 result::print(stored.as_deref(), self.output);
-                Ok(Taken::Nothing(Outcome::Code(args.exit_code_replay)))
+                Ok(ClaimResult::Exit(Outcome::Code(args.exit_code_replay)))
             }
             Err(error) if error.kind() == ErrorKind::InProgress && may_wait => {
                 Err(Failure::new(exit::TIMEOUT, error.to_string()))
@@ -417,11 +443,13 @@ impl Work<'_> {
     }
 
     /// `waited` is the time spent in earlier waits.
-    async fn claim(&self, waited: Duration, signals: &mut Signals) -> Result<Taken, Failure> {
+    async fn claim(&self, waited: Duration, signals: &mut Signals) -> Result<ClaimResult, Failure> {
         match (self.claimed, &self.backend) {
             (CommandClaim::Idempotent(args, payload), _) => tokio::select! {
-                taken = self.claim_id(args, *payload) => taken,
-                signal = signals.end() => Ok(Taken::Nothing(Outcome::Interrupted(signal))),
+                claim = self.claim_idempotency_key(args, *payload) => claim,
+                signal = signals.terminated() => {
+                    Ok(ClaimResult::Exit(Outcome::Interrupted(signal)))
+                }
             },
             (_, Backend::Store(client)) => self.claim_in_store(client, waited, signals).await,
             (_, Backend::Gateway(remote)) => self.claim_at_gateway(remote, signals).await,
@@ -433,33 +461,40 @@ impl Work<'_> {
         &self,
         remote: &Remote,
         signals: &mut Signals,
-    ) -> Result<Taken, Failure> {
-        let (patience, output) = (self.settings.wait, self.output);
-        let CommandClaim::Job(once, asked) = self.claimed else {
+    ) -> Result<ClaimResult, Failure> {
+        let (wait_time, output) = (self.settings.wait, self.output);
+        let CommandClaim::Job(once, requested_at) = self.claimed else {
             let wanted = (&*self.requests, self.claimed.need());
             return Ok(
-                match waiting::ask_for_leases(remote, wanted, patience, signals, output).await? {
-                    Asked::Held(mut all) => {
-                        Taken::Hold(Box::new(CommandHold::Locks(all.remove(0), all)))
+                match waiting::wait_for_leases(remote, wanted, wait_time, signals, output).await? {
+                    WaitOutcome::Held(mut all) => {
+                        ClaimResult::Hold(Box::new(CommandHold::Locks(all.remove(0), all)))
                     }
-                    Asked::GaveUp(signal) => Taken::Nothing(Outcome::Interrupted(signal)),
+                    WaitOutcome::Interrupted(signal) => {
+                        ClaimResult::Exit(Outcome::Interrupted(signal))
+                    }
                 },
             );
         };
         let request = job::full_request(once)?;
-        let begin =
-            async |waiter: Waiter<'_>| remote.begin_job(&once.key, &request, *asked, &waiter).await;
-        Ok(match waiting::ask_gateway(None, patience, signals, output, begin).await? {
-            Asked::Held(JobStart::Turn(turn)) => {
-                Taken::Hold(Box::new(CommandHold::RemoteTurn(turn)))
+        let begin = async |waiter: Waiter<'_>| {
+            remote.begin_job(&once.key, &request, *requested_at, &waiter).await
+        };
+        Ok(match waiting::wait_at_gateway(None, wait_time, signals, output, begin).await? {
+            WaitOutcome::Held(JobStart::Turn(turn)) => {
+                ClaimResult::Hold(Box::new(CommandHold::RemoteTurn(turn)))
             }
-            Asked::Held(JobStart::NoTurn { why, is_error, times }) => {
+            WaitOutcome::Held(JobStart::NoTurn { why, is_error, times }) => {
                 let code = if is_error { exit::FAILED } else { 0 };
-                let outcome = job::tell_skipped(once, &why, code, times.as_ref(), output);
+                let outcome = job::report_skip(once, &why, code, times.as_ref(), output);
                 let has_failed = matches!(*why, Begin::Failed(_));
-                if has_failed { Taken::NoRetryLeft(outcome) } else { Taken::Nothing(outcome) }
+                if has_failed {
+                    ClaimResult::NoRetryLeft(outcome)
+                } else {
+                    ClaimResult::Exit(outcome)
+                }
             }
-            Asked::GaveUp(signal) => Taken::Nothing(Outcome::Interrupted(signal)),
+            WaitOutcome::Interrupted(signal) => ClaimResult::Exit(Outcome::Interrupted(signal)),
         })
     }
 
@@ -470,38 +505,46 @@ impl Work<'_> {
         client: &Client,
         waited: Duration,
         signals: &mut Signals,
-    ) -> Result<Taken, Failure> {
-        let (patience, need) = (self.settings.wait, self.claimed.need());
-        let mut left = patience.after(waited).unwrap_or(Patience::None);
+    ) -> Result<ClaimResult, Failure> {
+        let (wait_time, need) = (self.settings.wait, self.claimed.need());
+        let mut left = wait_time.remaining_after(waited).unwrap_or(WaitTime::None);
         let begun = clock::now();
         let waited = || waited + clock::now().since(begun);
-        let (mut pause, longest) = PAUSES;
+        let (mut delay, max_delay) = RETRY_DELAYS;
         loop {
             let locks = self.locks.clone();
-            let guards = match waiting::ask(client, locks, need, left, signals, self.output).await?
-            {
-                Asked::Held(guards) => guards,
-                Asked::GaveUp(signal) => return Ok(Taken::Nothing(Outcome::Interrupted(signal))),
-            };
+            let guards =
+                match waiting::wait_for_locks(client, locks, need, left, signals, self.output)
+                    .await?
+                {
+                    WaitOutcome::Held(guards) => guards,
+                    WaitOutcome::Interrupted(signal) => {
+                        return Ok(ClaimResult::Exit(Outcome::Interrupted(signal)));
+                    }
+                };
             let error = tokio::select! {
-                taken = self.claimed.take(client, guards, self.output) => match taken {
-                    Ok(taken) => return Ok(taken),
+                claim = self.claimed.make_hold(client, guards, self.output) => match claim {
+                    Ok(claim) => return Ok(claim),
                     Err(error) => error,
                 },
-                signal = signals.end() => return Ok(Taken::Nothing(Outcome::Interrupted(signal))),
+                signal = signals.terminated() => {
+                    return Ok(ClaimResult::Exit(Outcome::Interrupted(signal)));
+                }
             };
-            let passes = error.is_transient() || error.kind() == ErrorKind::Lost;
-            let rest = patience.after(waited() + pause).filter(|_| passes);
+            let is_retryable = error.is_transient() || error.kind() == ErrorKind::Lost;
+            let rest = wait_time.remaining_after(waited() + delay).filter(|_| is_retryable);
             let Some(rest) = rest else { return Err(Failure::from(error)) };
             left = rest;
-            if pause == PAUSES.0 {
+            if delay == RETRY_DELAYS.0 {
                 self.output.warn_anyway(format_args!(
                     "the command has not started yet, retrying: {error:?}"
                 ));
             }
             tokio::select! {
-                () = tokio::time::sleep(pause) => pause = (pause * 2).min(longest),
-                signal = signals.end() => return Ok(Taken::Nothing(Outcome::Interrupted(signal))),
+                () = tokio::time::sleep(delay) => delay = (delay * 2).min(max_delay),
+                signal = signals.terminated() => {
+                    return Ok(ClaimResult::Exit(Outcome::Interrupted(signal)));
+                }
             }
         }
     }

@@ -18,7 +18,7 @@ use crate::exec::child::{self, cannot_start};
 use crate::exec::guardian::{Guardian, StartResult};
 use crate::exec::holds::{Hold, Holds};
 use crate::exec::hooks::LossHook;
-use crate::exec::result::{self, WithResult};
+use crate::exec::result::{self, WorkWithResult};
 use crate::exec::signals::Signals;
 use crate::exec::supervise::{SupervisionResult, SupervisionState, Supervisor};
 use crate::exit::{self, Failure, Outcome};
@@ -28,32 +28,32 @@ use crate::output::Output;
 use crate::remote::{RemoteTurn, RunEnd};
 
 /// An unreleased hold expires after its TTL.
-const RELEASE: Duration = Duration::from_secs(5);
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long to wait for the library to signal a loss that the clock already shows.
-const NOTICE: Duration = Duration::from_millis(100);
+const LOSS_SIGNAL_TIMEOUT: Duration = Duration::from_millis(100);
 
-const FENCES: &str = "LEASEHOLD_FENCES";
+const FENCES_VAR: &str = "LEASEHOLD_FENCES";
 
 /// Rejects a command that could not start under these locks, before acquiring any of them.
 pub(crate) fn check(command: &[OsString], keys: &[&Key], store: &str) -> Result<(), Failure> {
     /// A colon, the longest fencing token and a comma.
-    const FENCE: usize = 22;
+    const FENCE_BYTES: usize = 22;
     /// Excludes the store URL.
-    const OTHERS: usize = 2048;
+    const OTHER_VARIABLES_BYTES: usize = 2048;
     let in_json = |key: &Key| serde_json::Value::from(key.as_str()).to_string().len();
-    let fences = keys.iter().map(|key| in_json(key) + FENCE).sum::<usize>();
-    let size = FENCES.len() + "={\0".len() + fences;
+    let fences = keys.iter().map(|key| in_json(key) + FENCE_BYTES).sum::<usize>();
+    let size = FENCES_VAR.len() + "={\0".len() + fences;
     if size > LONGEST_VARIABLE {
         let message = format!(
             "too many keys ({}): with their fencing tokens they need up to {size} bytes in \
-             {FENCES}, but a variable holds at most {LONGEST_VARIABLE}. Use fewer or shorter \
+             {FENCES_VAR}, but a variable holds at most {LONGEST_VARIABLE}. Use fewer or shorter \
              keys, or one key that covers them all",
             keys.len()
         );
         return Err(Failure::new(exit::USAGE, message));
     }
-    child::check(command, size + store.len() + OTHERS)
+    child::check(command, size + store.len() + OTHER_VARIABLES_BYTES)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,27 +61,27 @@ enum CommandEnd {
     Finished(Ended),
     /// A signal or a lost lock interrupted the command, so it may have stopped early whatever its
     /// exit code.
-    BrokenOff,
+    CutShort,
     /// The command could not start, so leasehold exits with this code. The next host may try.
     NotStarted(u8),
 }
 
-fn finished(result: &SupervisionResult) -> CommandEnd {
+fn command_end(result: &SupervisionResult) -> CommandEnd {
     // systemd and a closing terminal signal all processes at once, so the command may exit before
     // this process receives the signal.
     let interrupted = result.interrupted || result.ended.was_asked();
-    let broken_off = result.lost || result.unguarded || interrupted;
-    if broken_off { CommandEnd::BrokenOff } else { CommandEnd::Finished(result.ended) }
+    let cut_short = result.lost || result.unguarded || interrupted;
+    if cut_short { CommandEnd::CutShort } else { CommandEnd::Finished(result.ended) }
 }
 
 #[expect(clippy::large_enum_variant, reason = "a process has one")]
 pub(crate) enum CommandHold {
     /// Also used for leadership through a gateway, where releasing resigns.
     Locks(Hold, Vec<Hold>),
-    Office(Leader),
+    Leadership(Leader),
     Turn(Turn),
     RemoteTurn(Box<RemoteTurn>),
-    Idempotent(WithResult),
+    Idempotent(WorkWithResult),
     Partition(Partition),
 }
 
@@ -89,7 +89,7 @@ impl CommandHold {
     pub(crate) fn all(&self) -> Holds<'_> {
         match self {
             Self::Locks(guard, others) => Holds::new(guard.state(), others),
-            Self::Office(leader) => Holds::new(leader.guard(), &[]),
+            Self::Leadership(leader) => Holds::new(leader.guard(), &[]),
             Self::Turn(turn) => Holds::new(turn.guard(), &[]),
             Self::RemoteTurn(turn) => Holds::new(&turn.lease, &[]),
             Self::Idempotent(once) => Holds::new(once.work.hold(), &[]),
@@ -117,7 +117,7 @@ impl CommandHold {
                 }
                 ended
             }
-            Self::Office(leader) => leader.resign().await,
+            Self::Leadership(leader) => leader.resign().await,
             Self::Partition(partition) => partition.guard.release().await,
             Self::Idempotent(once) if work == CommandEnd::Finished(Ended::Exited(0)) => {
                 let result = once.read();
@@ -138,7 +138,7 @@ impl CommandHold {
                     CommandEnd::Finished(Ended::Killed(signal)) => {
                         turn.fail_by_signal(signal).await
                     }
-                    CommandEnd::BrokenOff => return turn.give_up().await,
+                    CommandEnd::CutShort => return turn.give_up().await,
                     CommandEnd::NotStarted(code) => {
                         return turn.give_up_with_code(code.into()).await;
                     }
@@ -153,7 +153,7 @@ impl CommandHold {
                     CommandEnd::Finished(Ended::Killed(signal)) => {
                         (Some(false), None, Some(signal))
                     }
-                    CommandEnd::BrokenOff => (None, None, None),
+                    CommandEnd::CutShort => (None, None, None),
                     CommandEnd::NotStarted(code) => (None, Some(code.into()), None),
                 };
                 turn.end(RunEnd { ok, code, signal }).await
@@ -190,7 +190,7 @@ impl Execution<'_> {
         if let Some(client) = self.backend.client()
             && let Some(lifeline) = client.store().lifeline().await?
         {
-            self.guardian.keep(&lifeline)?;
+            self.guardian.keep_open(&lifeline)?;
         }
         let (environment, output) = (self.environment(), self.output);
         let on_lost = LossHook::new(args.on_lost.as_deref(), &environment, output);
@@ -213,9 +213,9 @@ impl Execution<'_> {
             output,
             state: SupervisionState::default(),
         };
-        supervisor.tell_deadline();
+        supervisor.send_deadline();
         // Check the holds last, because the previous steps may have outlasted the lease.
-        let started = if supervisor.holds.are_good() {
+        let started = if supervisor.holds.are_held() {
             supervisor.guardian.run(command, &environment).await
         } else {
             Ok(StartResult::TooLate)
@@ -226,7 +226,7 @@ impl Execution<'_> {
             }
             let failure = match started {
                 Err(error) => cannot_start(&command[0], &error),
-                Ok(_) => not_begun(&self.hold.all()).await,
+                Ok(_) => lost_before_start(&self.hold.all()).await,
             };
             self.release(CommandEnd::NotStarted(failure.code)).await?;
             return Err(failure);
@@ -237,12 +237,12 @@ impl Execution<'_> {
         self.guardian.process.close();
         let signal = self.interruption(&mut result, has_late_result);
         let undone = self.consequence_of_interruption();
-        let held = self.release(finished(&result)).await?;
+        let held = self.release(command_end(&result)).await?;
         if result.lost || !held {
             on_lost.start();
         }
         on_lost.ended().await;
-        Ok(match (judge(result, held, args.exit_code_lost, output), signal) {
+        Ok(match (outcome_of(result, held, args.exit_code_lost, output), signal) {
             // With exit code 0, a script would continue as if the job were done.
             (Outcome::Code(0), Some(signal)) => {
                 output.warn_anyway(format_args!(
@@ -275,9 +275,9 @@ impl Execution<'_> {
             return None;
         }
         // On Windows, the console event may have reached only the guardian.
-        let heard = result.interrupted.then_some(Signal::INT);
+        let guardian_signal = result.interrupted.then_some(Signal::INT);
         // systemd signals all processes at once, so our own signal may still be pending.
-        let signal = self.signals.asked_to_end().or(heard)?;
+        let signal = self.signals.termination_signal().or(guardian_signal)?;
         // Many programs exit with 0 when they stop early, so only a result written after the signal
         // shows that the command finished.
         result.interrupted = !has_late_result;
@@ -286,7 +286,7 @@ impl Execution<'_> {
 
     fn environment(&self) -> Vec<(&'static str, String)> {
         let shown = self.backend.to_string();
-        let mut environment = store_url::for_the_command(
+        let mut environment = store_url::command_environment(
             &self.settings.store.value,
             &shown,
             self.settings.credentials_command.as_ref(),
@@ -303,44 +303,44 @@ impl Execution<'_> {
             CommandHold::Partition(own) => Some(("LEASEHOLD_PARTITION", own.name().to_owned())),
             _ => None,
         });
-        environment.extend(otel::for_the_command());
+        environment.extend(otel::command_environment());
         let fences =
             holds.guards().map(|guard| (guard.key().to_string(), guard.fence().get().into()));
         let fences = serde_json::Value::Object(fences.collect());
-        environment.push((FENCES, fences.to_string()));
+        environment.push((FENCES_VAR, fences.to_string()));
         environment
     }
 
     /// Releases the hold, and returns whether it was held throughout. If the store does not confirm
     /// the release, the local deadline decides.
     async fn release(self, work: CommandEnd) -> Result<bool, Failure> {
-        let good = self.hold.all().are_good();
+        let within_lease = self.hold.all().are_held();
         let is_job = self.hold.is_recorded();
         let done = is_job && work == CommandEnd::Finished(Ended::Exited(0));
         // A job also records its result and waits for the job list update.
-        let usual = if is_job { RELEASE * 2 } else { RELEASE };
+        let usual = if is_job { RELEASE_TIMEOUT * 2 } else { RELEASE_TIMEOUT };
         // A job runs again if its success is not recorded, so keep trying while the lease lasts.
-        let patience = if done { self.hold.all().first().remaining().max(usual) } else { usual };
+        let time_limit = if done { self.hold.all().first().remaining().max(usual) } else { usual };
         let is_done_id = done && matches!(self.hold, CommandHold::Idempotent(_));
         let mut release =
-            Box::pin(tokio::time::timeout(patience, self.hold.end(work, self.output)));
+            Box::pin(tokio::time::timeout(time_limit, self.hold.end(work, self.output)));
         let mut ended = None;
         // Recording a completed idempotency key is only abandoned on a second signal, regardless of
         // when the first arrived.
-        if is_done_id && self.signals.asked_to_end().is_none() {
+        if is_done_id && self.signals.termination_signal().is_none() {
             ended = tokio::select! {
                 ended = &mut release => Some(ended),
-                _ = self.signals.end() => None,
+                _ = self.signals.terminated() => None,
             };
         }
         if ended.is_none() {
-            ended = self.signals.last(release).await;
+            ended = self.signals.run_cleanup(release).await;
         }
         let ended = match ended {
             Some(ended) => ended.map_err(|_| "the store did not confirm the release"),
             None => Err("a signal interrupted the release"),
         };
-        let said = match ended {
+        let problem = match ended {
             Ok(Ok(Released::Held)) => return Ok(true),
             Ok(Ok(Released::Lost)) => return Ok(false),
             Ok(Err(error)) => format!("{error:?}"),
@@ -349,17 +349,17 @@ impl Execution<'_> {
         if done {
             let message = format!(
                 "the command succeeded, but its success may not have been recorded, so it may run \
-                 again: {said}"
+                 again: {problem}"
             );
             return Err(Failure::new(exit::UNAVAILABLE, message));
         }
-        self.output.warn(said);
+        self.output.warn(problem);
         // If the command exited within its lease, the lock cannot have expired while it ran.
-        Ok(good)
+        Ok(within_lease)
     }
 }
 
-fn judge(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Outcome {
+fn outcome_of(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Outcome {
     if result.lost {
         return Outcome::Lost(lost);
     }
@@ -372,8 +372,8 @@ fn judge(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Out
     if result.unguarded {
         return Outcome::Code(exit::INTERNAL);
     }
-    match (result.ended, result.typed) {
-        (_, Some(signal)) => Outcome::Typed(signal),
+    match (result.ended, result.keyboard_signal) {
+        (_, Some(signal)) => Outcome::KeyboardSignal(signal),
         (Ended::Exited(code), _) => {
             u8::try_from(code).map_or(Outcome::WideCode(code), Outcome::Code)
         }
@@ -381,9 +381,9 @@ fn judge(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Out
     }
 }
 
-async fn not_begun(holds: &Holds<'_>) -> Failure {
+async fn lost_before_start(holds: &Holds<'_>) -> Failure {
     // The cause is only known once the library has signalled the loss.
-    let _ = tokio::time::timeout(NOTICE, holds.lost()).await;
+    let _ = tokio::time::timeout(LOSS_SIGNAL_TIMEOUT, holds.lost()).await;
     let (key, cause) = (holds.lost_key(), log::cause_of_loss());
     let message = format!(
         "the lock on {key:?} was lost before the command started: {cause}. Nothing was run"

@@ -23,21 +23,21 @@ use leasehold_system::{Lifeline, command};
 mod message;
 mod process;
 
-use message::{GuardianOrder, LEN};
+use message::{GuardianOrder, MESSAGE_LEN};
 
 pub(crate) use message::GuardianReport;
 pub(crate) use process::main;
 
-const NAME: &str = "leasehold-guardian";
+const PROCESS_NAME: &str = "leasehold-guardian";
 
 /// The guardian normally responds in microseconds, so this only matters on an overloaded machine.
 /// It already knows the deadline during this wait.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// An unresponsive guardian is resumed periodically, in case it was stopped.
-const LOOK: Duration = Duration::from_millis(250);
+const RESUME_INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) fn is_wanted() -> bool {
-    tree::is_guardian(NAME)
+pub(crate) fn is_this_process() -> bool {
+    tree::is_guardian(PROCESS_NAME)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,12 +61,12 @@ pub(crate) struct Guardian {
 impl Guardian {
     /// Spawns a guardian without waiting for it to be ready.
     pub(crate) fn start() -> io::Result<Self> {
-        Ok(Self { process: tree::Guardian::start(NAME)?, input: None, read: Vec::new() })
+        Ok(Self { process: tree::Guardian::start(PROCESS_NAME)?, input: None, read: Vec::new() })
     }
 
     /// Waits until the guardian ignores signals. Before that, a signal to its group would kill it.
     pub(crate) async fn ready(&mut self) -> io::Result<()> {
-        match self.answer().await? {
+        match self.wait_for_response().await? {
             GuardianReport::Ready => Ok(()),
             other => Err(unexpected(other)),
         }
@@ -81,12 +81,12 @@ impl Guardian {
         let added = added.iter().map(|(name, value)| format!("{name}={value}").into());
         let packed = command::pack(&words.iter().cloned().chain(added).collect::<Vec<_>>());
         let order = GuardianOrder::Start { length: packed.len(), arguments: words.len() };
-        self.tell_with(
+        self.send_order_with(
             order,
             self.input.as_ref().map_or(Attach::Streams, Attach::StreamsWithInput),
         )?;
         self.process.write_all(&packed).await?;
-        match self.answer().await {
+        match self.wait_for_response().await {
             Ok(GuardianReport::Started { id }) => {
                 self.process.note_command(id);
                 Ok(StartResult::Started)
@@ -106,32 +106,32 @@ impl Guardian {
     }
 
     /// Schedules TERM and KILL, replacing the previous schedule.
-    pub(crate) fn end_by(&self, term: Option<Moment>, kill: Moment) {
-        self.tell(GuardianOrder::EndBy { term, kill });
+    pub(crate) fn schedule_stop(&self, term: Option<Moment>, kill: Moment) {
+        self.send_order(GuardianOrder::EndBy { term, kill });
     }
 
     /// Signals the command and its process group.
     pub(crate) fn send(&self, signal: Signal) {
-        self.tell(GuardianOrder::Send { signal });
+        self.send_order(GuardianOrder::Send { signal });
     }
 
     /// Signals all of the command's remaining processes. KILL is repeated until none is left.
     pub(crate) fn send_all(&self, signal: Signal) {
-        self.tell(GuardianOrder::SendAll { signal });
+        self.send_order(GuardianOrder::SendAll { signal });
     }
 
     /// Gives the guardian the lifeline, a file that keeps the store from detecting this process's
     /// death. The lock then stays held until all of the command's processes are gone.
-    pub(crate) fn keep(&self, lifeline: &Lifeline) -> io::Result<()> {
-        self.tell_with(GuardianOrder::Lifeline, Attach::Lifeline(lifeline))
+    pub(crate) fn keep_open(&self, lifeline: &Lifeline) -> io::Result<()> {
+        self.send_order_with(GuardianOrder::Lifeline, Attach::Lifeline(lifeline))
     }
 
     /// Waits for the next report. An error means that the guardian is dead. Cancel safe.
     pub(crate) async fn report(&mut self) -> io::Result<GuardianReport> {
         loop {
-            if let Some(message) = self.read.first_chunk::<LEN>() {
+            if let Some(message) = self.read.first_chunk::<MESSAGE_LEN>() {
                 let report = GuardianReport::decode(message).ok_or(io::ErrorKind::InvalidData)?;
-                self.read.drain(..LEN);
+                self.read.drain(..MESSAGE_LEN);
                 return Ok(report);
             }
             self.process.read(&mut self.read).await?;
@@ -140,13 +140,13 @@ impl Guardian {
 
     /// Sending only fails if the guardian is dead, or was stopped until its channel filled up. That
     /// is safe, because a stopped guardian later acts on the earlier deadline that it knows.
-    fn tell(&self, order: GuardianOrder) {
+    fn send_order(&self, order: GuardianOrder) {
         if let Err(error) = self.process.send(&order.encode()) {
             tracing::warn!(%error, ?order, "cannot send a message to the guardian process");
         }
     }
 
-    fn tell_with(&self, order: GuardianOrder, files: Attach<'_>) -> io::Result<()> {
+    fn send_order_with(&self, order: GuardianOrder, files: Attach<'_>) -> io::Result<()> {
         // The guardian may have been killed during a long wait for the lock.
         self.process.send_with(&order.encode(), files).map_err(|error| {
             io::Error::other(format!(
@@ -155,11 +155,11 @@ impl Guardian {
         })
     }
 
-    async fn answer(&mut self) -> io::Result<GuardianReport> {
-        let until = clock::now() + PATIENCE;
+    async fn wait_for_response(&mut self) -> io::Result<GuardianReport> {
+        let until = clock::now() + RESPONSE_TIMEOUT;
         loop {
-            match tokio::time::timeout(LOOK, self.report()).await {
-                Ok(answer) => return answer,
+            match tokio::time::timeout(RESUME_INTERVAL, self.report()).await {
+                Ok(response) => return response,
                 Err(_) if clock::now() >= until => return Err(io::ErrorKind::TimedOut.into()),
                 // The supervisor, which normally resumes the guardian, is not handling signals yet.
                 Err(_) => self.process.keep_awake(),
@@ -196,7 +196,7 @@ mod tests {
     /// Reporting a failed start would release the lock while the command may be running.
     #[tokio::test]
     async fn a_guardian_that_dies_may_have_started_the_command() {
-        let mut guardian = guardian(&format!("head -c {}", LEN + b"true\0".len()));
+        let mut guardian = guardian(&format!("head -c {}", MESSAGE_LEN + b"true\0".len()));
         let started = guardian.run(&["true".into()], &[]).await.unwrap();
         assert_eq!(started, StartResult::Started);
     }

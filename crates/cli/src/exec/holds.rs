@@ -56,7 +56,7 @@ impl Held for Lease {
         self.lost().boxed()
     }
     fn start_max_hold(&self, max_hold: Duration) {
-        self.limit_to(max_hold);
+        self.start_max_hold_timer(max_hold);
     }
 }
 
@@ -112,7 +112,7 @@ impl<'a> Holds<'a> {
     }
 
     /// Whether no hold has been lost.
-    pub(crate) fn are_good(&self) -> bool {
+    pub(crate) fn are_held(&self) -> bool {
         self.guards().all(|guard| !guard.remaining().is_zero())
     }
 
@@ -144,10 +144,10 @@ mod tests {
         let first = long.mutex("a").unwrap().lock().await.unwrap();
         let others = [Hold::Store(short.mutex("b").unwrap().lock().await.unwrap())];
         let holds = Holds::new(&first, &others);
-        assert!(holds.are_good() && holds.deadline() < first.deadline());
+        assert!(holds.are_held() && holds.deadline() < first.deadline());
         short.close().await.unwrap();
         holds.lost().await;
-        assert!(!holds.are_good());
+        assert!(!holds.are_held());
         assert_eq!(holds.lost_key(), others[0].state().key());
     }
 }

@@ -15,16 +15,16 @@ use crate::exit::{self, Failure};
 use crate::output::Output;
 use crate::web;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const HOOK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Shorter than the other attempts, to leave time for a retry.
-const FIRST_TRY: Duration = Duration::from_secs(3);
+const FIRST_PING_TIMEOUT: Duration = Duration::from_secs(3);
 
-const PAUSES: [Duration; 3] =
+const RETRY_DELAYS: [Duration; 3] =
     [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
 
 /// How long to wait for the start ping, and then for the end ping, after the command exits.
-const TELLING: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(11));
+const EXIT_WAITS: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(11));
 
 /// A monitor that expects a ping at the start and the end of each run.
 ///
@@ -50,25 +50,26 @@ impl Monitor {
     /// Pings the monitor when `work` starts, and with the exit code when it finishes.
     pub(crate) async fn during(&self, work: impl Future<Output = exit::Result>) -> exit::Result {
         let run = run_id();
-        let tell = |event: &str| tokio::spawn(send(below(&self.url, event, run.as_deref())));
-        let started = tell("start");
+        let ping = |event: &str| tokio::spawn(send(ping_url(&self.url, event, run.as_deref())));
+        let started = ping("start");
         let ended = work.await;
-        let telling = async {
+        let last_pings = async {
             // A start ping that arrived after the end ping would look like a hung run.
-            self.answered(started, "start", TELLING.0).await;
-            self.answered(tell(&exit::for_a_monitor(&ended).to_string()), "end", TELLING.1).await;
+            self.await_ping(started, "start", EXIT_WAITS.0).await;
+            self.await_ping(ping(&exit::monitor_code(&ended).to_string()), "end", EXIT_WAITS.1)
+                .await;
         };
-        unless_interrupted(telling).await;
+        unless_interrupted(last_pings).await;
         ended
     }
 
-    async fn answered(
+    async fn await_ping(
         &self,
         mut sending: JoinHandle<Result<(), ureq::Error>>,
         event: &str,
-        patience: Duration,
+        time_limit: Duration,
     ) {
-        let why = match tokio::time::timeout(patience, &mut sending).await {
+        let why = match tokio::time::timeout(time_limit, &mut sending).await {
             Ok(Ok(Err(error))) => error.to_string(),
             Ok(_) => return,
             Err(_) => "no response before the timeout".to_owned(),
@@ -81,17 +82,17 @@ impl Monitor {
 
 /// Sends a ping from a blocking thread, and retries transient errors.
 async fn send(url: String) -> Result<(), ureq::Error> {
-    let (mut pauses, mut patience) = (PAUSES.into_iter(), FIRST_TRY);
+    let (mut delays, mut time_limit) = (RETRY_DELAYS.into_iter(), FIRST_PING_TIMEOUT);
     loop {
         let url = url.clone();
-        let request = tokio::task::spawn_blocking(move || web::agent(patience).get(&url).call());
+        let request = tokio::task::spawn_blocking(move || web::agent(time_limit).get(&url).call());
         let Err(error) = request.await.map_err(io::Error::other)? else { return Ok(()) };
-        let may_pass = match error {
+        let is_retryable = match error {
             ureq::Error::StatusCode(status) => matches!(status, 408 | 429 | 500..),
             _ => true,
         };
-        tokio::time::sleep(pauses.next().filter(|_| may_pass).ok_or(error)?).await;
-        patience = PATIENCE;
+        tokio::time::sleep(delays.next().filter(|_| is_retryable).ok_or(error)?).await;
+        time_limit = HOOK_TIMEOUT;
     }
 }
 
@@ -112,14 +113,14 @@ async fn unless_interrupted(hook: impl Future<Output = ()>) {
     match Signals::listen() {
         Ok(mut signals) => tokio::select! {
             () = hook => {}
-            _ = signals.end() => {}
+            _ = signals.terminated() => {}
         },
         Err(_) => hook.await,
     }
 }
 
 /// Appends `event` to the URL's path, and adds the run id unless the query already has one.
-fn below(url: &str, event: &str, run: Option<&str>) -> String {
+fn ping_url(url: &str, event: &str, run: Option<&str>) -> String {
     let url = url.split_once('#').map_or(url, |(url, _)| url);
     let (path, query) = url.split_once('?').unwrap_or((url, ""));
     let mut fields: Vec<_> = query.split_terminator('&').map(str::to_owned).collect();
@@ -161,16 +162,17 @@ impl LossHook {
     pub(crate) async fn ended(self) {
         if let Some(running) = self.running.into_inner() {
             // The task does not panic.
-            unless_interrupted(async { drop(tokio::time::timeout(PATIENCE, running).await) }).await;
+            unless_interrupted(async { drop(tokio::time::timeout(HOOK_TIMEOUT, running).await) })
+                .await;
         }
     }
 }
 
 async fn run(script: String, environment: Vec<(&'static str, String)>, output: Output) {
-    let failure = match run_script(&script, &environment, PATIENCE).await {
+    let failure = match run_script(&script, &environment, HOOK_TIMEOUT).await {
         Ok(Some(status)) if status.success() => return,
         Ok(Some(status)) => status.to_string(),
-        Ok(None) => format!("killed after {PATIENCE:?}"),
+        Ok(None) => format!("killed after {HOOK_TIMEOUT:?}"),
         Err(error) => error.to_string(),
     };
     output.warn(format_args!("the --on-lost command failed: {failure}"));
@@ -188,7 +190,7 @@ mod tests {
             ("https://h/key/job?create=1", "https://h/key/job/7?create=1&rid=r"),
             ("https://h/uuid?rid=theirs", "https://h/uuid/7?rid=theirs"),
         ] {
-            assert_eq!(below(url, "7", Some("r")), pinged);
+            assert_eq!(ping_url(url, "7", Some("r")), pinged);
         }
     }
 }

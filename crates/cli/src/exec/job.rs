@@ -9,24 +9,28 @@ use leasehold_operations::{ErrorCodes, JobRequest};
 
 use crate::args::OnceArgs;
 use crate::config::settings::Settings;
-use crate::duration::{Patience, show, show_time};
+use crate::duration::{WaitTime, show, show_time};
 use crate::exit::{Failure, Outcome};
 use crate::output::{Output, printable};
 
 /// The default `--no-later-than`.
-const LATE: Duration = Duration::from_mins(5);
+const DEFAULT_CRON_LATENESS: Duration = Duration::from_mins(5);
 
 /// The scheduled times are only needed for a message.
-const TIMES: Duration = Duration::from_secs(2);
+const TIMES_READ_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Time since the request is not treated as lateness, because this host spent it waiting, or
 /// running the job for an earlier period.
-pub(crate) fn job(client: &Client, args: &OnceArgs, asked: Moment) -> leasehold::Result<Job> {
-    full_request(args)?.job(client, args.key.clone(), clock::now().since(asked))
+pub(crate) fn job(
+    client: &Client,
+    args: &OnceArgs,
+    requested_at: Moment,
+) -> leasehold::Result<Job> {
+    full_request(args)?.job(client, args.key.clone(), clock::now().since(requested_at))
 }
 
 pub(crate) fn full_request(args: &OnceArgs) -> leasehold::Result<JobRequest> {
-    let no_later_than_ms = late(args, &schedule(args)?).map(millis);
+    let no_later_than_ms = max_lateness(args, &schedule(args)?).map(millis);
     Ok(JobRequest { no_later_than_ms, ..request(args) })
 }
 
@@ -38,7 +42,7 @@ pub(crate) fn check_for_gateway(
 ) -> Result<(), Failure> {
     full_request(args)?;
     if args.lock.note.is_some() {
-        return settings.refuse_gateway("`once --note`");
+        return settings.reject_gateway("`once --note`");
     }
     if !settings.note.is_empty() {
         output.warn("ignoring the configured note, because a gateway does not keep one for a job");
@@ -80,26 +84,26 @@ fn schedule(args: &OnceArgs) -> leasehold::Result<Schedule> {
 }
 
 /// How late the job may start, or `None` if there is no limit.
-fn late(args: &OnceArgs, schedule: &Schedule) -> Option<Duration> {
+fn max_lateness(args: &OnceArgs, schedule: &Schedule) -> Option<Duration> {
     match args.no_later_than {
-        Some(Patience::None) => Some(Duration::ZERO),
-        Some(Patience::For(late)) => Some(late),
+        Some(WaitTime::None) => Some(Duration::ZERO),
+        Some(WaitTime::For(late)) => Some(late),
         // Unlike `None`, this also tells monitors that a late start is acceptable.
-        Some(Patience::Forever) => Some(Duration::MAX),
+        Some(WaitTime::Forever) => Some(Duration::MAX),
         None if args.catch_up => Some(Duration::MAX),
-        None => schedule.zone().is_some().then_some(LATE),
+        None => schedule.zone().is_some().then_some(DEFAULT_CRON_LATENESS),
     }
 }
 
 /// Whether the last run failed and may be retried. The exit code is not enough to decide this,
 /// because an interrupted run has not failed, while a run that reached `--max-hold` has.
-pub(crate) async fn may_be_repeated(client: &Client, args: &OnceArgs, asked: Moment) -> bool {
-    let Ok(job) = job(client, args, asked) else { return false };
+pub(crate) async fn can_retry(client: &Client, args: &OnceArgs, requested_at: Moment) -> bool {
+    let Ok(job) = job(client, args, requested_at) else { return false };
     let failed = |run: Run| run.state == RunState::Failed && run.failures <= args.retry_failed;
     job.last().await.is_ok_and(|run| run.is_some_and(failed))
 }
 
-fn for_a_shell(word: &str) -> String {
+fn shell_quote(word: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_./:-".contains(&byte);
     if word.bytes().all(is_plain) {
         return word.to_owned();
@@ -108,16 +112,25 @@ fn for_a_shell(word: &str) -> String {
 }
 
 /// Reports why the job was skipped, and returns the matching exit code.
-pub(crate) async fn skipped(args: &OnceArgs, job: &Job, begin: &Begin, output: Output) -> Outcome {
+pub(crate) async fn explain_skip(
+    args: &OnceArgs,
+    job: &Job,
+    begin: &Begin,
+    output: Output,
+) -> Outcome {
     // The outcome is already decided, even if this request fails.
-    let times = tokio::time::timeout(TIMES, job.times()).await.ok().and_then(Result::ok).flatten();
+    let times = tokio::time::timeout(TIMES_READ_TIMEOUT, job.times())
+        .await
+        .ok()
+        .and_then(Result::ok)
+        .flatten();
     let error = job.no_turn(begin).and_then(|no_turn| no_turn.error);
     let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
-    tell_skipped(args, begin, code, times.as_ref(), output)
+    report_skip(args, begin, code, times.as_ref(), output)
 }
 
-/// Like [`skipped`], for a job whose exit code and scheduled times are known.
-pub(crate) fn tell_skipped(
+/// Like [`explain_skip`], for a job whose exit code and scheduled times are known.
+pub(crate) fn report_skip(
     args: &OnceArgs,
     begin: &Begin,
     code: u8,
@@ -126,20 +139,20 @@ pub(crate) fn tell_skipped(
 ) -> Outcome {
     let key = args.key.as_str();
     // These messages differ from the library's because they name CLI flags.
-    let mut said = match begin {
-        Begin::Ran(run) if args.version.as_ref().is_some_and(|asked| *asked != run.period) => {
+    let mut message = match begin {
+        Begin::Ran(run) if args.version.as_ref().is_some_and(|version| *version != run.period) => {
             format!(
                 "{key:?} is already done for this version, and another version has started since"
             )
         }
         Begin::Ran(run) => {
-            format!("{key:?} is already done. Its latest run started {}", began(run))
+            format!("{key:?} is already done. Its latest run started {}", describe_start(run))
         }
-        Begin::Failed(run) => not_again(args, run),
+        Begin::Failed(run) => describe_no_retry(args, run),
         Begin::TooSoon(run) if code == 0 => {
             format!(
                 "{key:?} was skipped because it ran too recently. That run started {}",
-                began(run)
+                describe_start(run)
             )
         }
         Begin::TooSoon(run) => {
@@ -147,25 +160,27 @@ pub(crate) fn tell_skipped(
             format!(
                 "{key:?} was not run for this version because it ran too recently. That run \
                  started {}. Try again at {from}, or pass a shorter --at-least",
-                began(run)
+                describe_start(run)
             )
         }
-        Begin::Paused(pause) => format!("{key:?} was not run because it is {}", paused(pause)),
-        _ => missed(args, times),
+        Begin::Paused(pause) => {
+            format!("{key:?} was not run because it is {}", describe_pause(pause))
+        }
+        _ => describe_missed(args, times),
     };
     if let Some(times) = times {
-        said = format!("{said}. {}", around(times));
+        message = format!("{message}. {}", describe_times(times));
     }
     if code == 0 {
-        output.note(said);
+        output.note(message);
     } else {
-        output.error(said);
+        output.error(message);
     }
     Outcome::Code(code)
 }
 
 /// Names the signal that killed a run, if any.
-pub(crate) fn killed(signal: Option<i32>) -> String {
+pub(crate) fn signal_suffix(signal: Option<i32>) -> String {
     signal.map(|signal| format!(", killed by signal {signal}")).unwrap_or_default()
 }
 
@@ -184,7 +199,7 @@ pub(crate) fn shown_code(code: Option<i32>, reason: Option<&str>) -> Option<i32>
 }
 
 /// Gives the reason for a failure in a table cell.
-pub(crate) fn because(reason: Option<&str>) -> String {
+pub(crate) fn reason_suffix(reason: Option<&str>) -> String {
     own_reason(reason).map(|reason| format!(": {reason}")).unwrap_or_default()
 }
 
@@ -193,44 +208,45 @@ pub(crate) fn not_started(code: i32) -> String {
     format!("could not start (exit code {code})")
 }
 
-pub(crate) fn paused(pause: &Pause) -> String {
+pub(crate) fn describe_pause(pause: &Pause) -> String {
     let until = pause.until.map_or_else(|| "it is resumed".to_owned(), show_time);
     format!("paused by {} until {until}: {}", printable(&pause.by), printable(&pause.reason))
 }
 
 /// Explains why a job that no host ran is skipped, with the likely cause.
-fn missed(args: &OnceArgs, times: Option<&Times>) -> String {
+fn describe_missed(args: &OnceArgs, times: Option<&Times>) -> String {
     let (key, schedule) = (args.key.as_str(), schedule(args).ok());
     if times.is_some_and(|times| times.previous.is_none()) {
         return format!("{key:?} is not due until its first scheduled time");
     }
-    let late = schedule.as_ref().and_then(|schedule| late(args, schedule)).unwrap_or_default();
-    let said = format!(
+    let late =
+        schedule.as_ref().and_then(|schedule| max_lateness(args, schedule)).unwrap_or_default();
+    let message = format!(
         "{key:?} was missed: it was due more than {} before this host requested it, and no host \
          ran it. To run it anyway, pass a longer --no-later-than, or use --catch-up instead",
         show(late)
     );
     let zone = schedule.as_ref().and_then(Schedule::zone);
     // cron also exports a crontab's `CRON_TZ=…` line to the job.
-    let of_cron = std::env::var("CRON_TZ").ok().filter(|of_cron| !of_cron.is_empty());
-    let cause = match (zone, of_cron) {
-        _ if times.is_some_and(|times| times.note.is_some()) => return said,
-        (Some(zone), Some(of_cron)) if zone != of_cron => {
-            let of_cron = quoted(of_cron);
+    let cron_zone = std::env::var("CRON_TZ").ok().filter(|cron_zone| !cron_zone.is_empty());
+    let cause = match (zone, cron_zone) {
+        _ if times.is_some_and(|times| times.note.is_some()) => return message,
+        (Some(zone), Some(cron_zone)) if zone != cron_zone => {
+            let cron_zone = quoted(cron_zone);
             return format!(
-                "{said}. CRON_TZ specifies a different time zone, so pass --tz {of_cron}"
+                "{message}. CRON_TZ specifies a different time zone, so pass --tz {cron_zone}"
             );
         }
         (Some(_), _) => "either --tz does not match cron's time zone, or ",
         (None, _) => "",
     };
     format!(
-        "{said}. If this host started on time, {cause}its clock differs from the store's. Run \
+        "{message}. If this host started on time, {cause}its clock differs from the store's. Run \
          `leasehold doctor` to compare the clocks"
     )
 }
 
-fn around(times: &Times) -> String {
+fn describe_times(times: &Times) -> String {
     let shown = |time: Option<Duration>| {
         let Some(time) = time else { return "none".to_owned() };
         let second = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
@@ -242,28 +258,28 @@ fn around(times: &Times) -> String {
     format!("Previous time: {previous}; next time: {next} (time zone {zone}){note}")
 }
 
-fn began(run: &Run) -> String {
+fn describe_start(run: &Run) -> String {
     format!("at {} on {}", show_time(run.started), printable(&run.owner))
 }
 
 /// Explains why a job is not retried after `run`, and how to allow a retry.
-fn not_again(args: &OnceArgs, run: &Run) -> String {
-    let (key, began) = (args.key.as_str(), began(run));
-    let word = for_a_shell(&printable(key));
-    if let Some(asked) = args.version.as_deref().filter(|asked| *asked != run.period) {
-        let (asked, later) = (printable(asked), printable(&run.period));
+fn describe_no_retry(args: &OnceArgs, run: &Run) -> String {
+    let (key, began) = (args.key.as_str(), describe_start(run));
+    let word = shell_quote(&printable(key));
+    if let Some(version) = args.version.as_deref().filter(|version| *version != run.period) {
+        let (version, later) = (printable(version), printable(&run.period));
         return format!(
-            "{key:?} did not succeed for {asked}, and is not tried again after {later}, which \
+            "{key:?} did not succeed for {version}, and is not tried again after {later}, which \
              started {began}. To allow a retry, use `leasehold retry {word} --version={}`, or pass \
              --retry-failed N",
-            for_a_shell(&asked)
+            shell_quote(&version)
         );
     }
     let how = match (run.state, shown_code(run.code, run.failure_reason.as_deref())) {
         (RunState::Died, _) => " because its last runs crashed or lost the lock".to_owned(),
         _ if run.reached_max_hold => " because it reached --max-hold".to_owned(),
         (_, Some(code)) => format!(" with exit code {code}"),
-        _ => killed(run.signal),
+        _ => signal_suffix(run.signal),
     };
     let reason = own_reason(run.failure_reason.as_deref()).filter(|_| !run.reached_max_hold);
     let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
@@ -282,10 +298,10 @@ mod tests {
     #[test]
     fn a_shell_reads_a_quoted_word_as_it_was() {
         for word in ["nightly/db-1:a.b_c", "a b", "it's", "$HOME", "ä"] {
-            let script = format!("printf %s {}", for_a_shell(word));
-            let said = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
-            assert_eq!(String::from_utf8(said.stdout).unwrap(), word);
+            let script = format!("printf %s {}", shell_quote(word));
+            let printed = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+            assert_eq!(String::from_utf8(printed.stdout).unwrap(), word);
         }
-        assert_eq!(for_a_shell("nightly/db-1:a.b_c"), "nightly/db-1:a.b_c");
+        assert_eq!(shell_quote("nightly/db-1:a.b_c"), "nightly/db-1:a.b_c");
     }
 }

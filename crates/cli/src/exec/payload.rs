@@ -10,10 +10,10 @@ use leasehold_system::stdio;
 use sha2::{Digest as _, Sha256};
 
 /// On some systems, these paths have a different file identity from the open stdin.
-const STDIN: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
+const STDIN_PATHS: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
 
 /// Used when stdin is empty and the parent made it non-blocking.
-const POLL: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(crate) struct Payload {
     pub(crate) bytes: Vec<u8>,
@@ -48,7 +48,7 @@ impl Payload {
             if error.kind() != io::ErrorKind::WouldBlock {
                 return Err(error);
             }
-            std::thread::sleep(POLL);
+            std::thread::sleep(POLL_INTERVAL);
         }
         let mut copy = tempfile::tempfile()?;
         copy.write_all(&bytes)?;
@@ -66,5 +66,5 @@ pub(crate) fn is_file_named_dash(path: &Path) -> bool {
 fn is_stdin(path: &Path) -> bool {
     let is_same_file =
         || -> io::Result<bool> { Ok(Facts::of(&stdio::input()?)?.id == Facts::at(path)?.id) };
-    STDIN.map(Path::new).contains(&path) || is_same_file().unwrap_or_default()
+    STDIN_PATHS.map(Path::new).contains(&path) || is_same_file().unwrap_or_default()
 }

@@ -11,12 +11,12 @@ use crate::remote::RemoteWork;
 
 /// The right to do the work for an idempotency key.
 #[derive(Debug)]
-pub(crate) enum IdWork {
+pub(crate) enum IdempotentWork {
     Store(Box<Processing>),
     Gateway(Box<RemoteWork>),
 }
 
-impl IdWork {
+impl IdempotentWork {
     pub(crate) fn hold(&self) -> &dyn Held {
         match self {
             Self::Store(work) => work.guard(),
@@ -40,13 +40,13 @@ impl IdWork {
 }
 
 #[derive(Debug)]
-pub(crate) struct WithResult {
-    pub(crate) work: IdWork,
+pub(crate) struct WorkWithResult {
+    pub(crate) work: IdempotentWork,
     pub(crate) file: TempPath,
 }
 
-impl WithResult {
-    pub(crate) fn new(work: IdWork) -> io::Result<Self> {
+impl WorkWithResult {
+    pub(crate) fn new(work: IdempotentWork) -> io::Result<Self> {
         let file = tempfile::Builder::new().prefix("leasehold-result-").tempfile()?;
         Ok(Self { work, file: file.into_temp_path() })
     }
@@ -57,13 +57,13 @@ impl WithResult {
 
     /// Returns the result, or `None` if it is unreadable, not UTF-8 or too large.
     pub(crate) fn read(&self) -> Option<String> {
-        let (mut result, most) = (String::new(), IdempotencyKey::MAX_RESULT);
+        let (mut result, max_bytes) = (String::new(), IdempotencyKey::MAX_RESULT);
         std::fs::File::open(&self.file)
             .ok()?
-            .take(most as u64 + 1)
+            .take(max_bytes as u64 + 1)
             .read_to_string(&mut result)
             .ok()?;
-        (result.len() <= most).then_some(result)
+        (result.len() <= max_bytes).then_some(result)
     }
 }
 

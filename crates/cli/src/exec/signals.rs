@@ -29,15 +29,15 @@ const FORWARDED: [Signal; 9] = [
 
 /// The final store requests get this long even after a signal, because the signal that stopped the
 /// command often reaches this process slightly later.
-const PROMPT: Duration = Duration::from_millis(500);
+const MIN_CLEANUP_TIME: Duration = Duration::from_millis(500);
 
 /// Two TERMs within this window count as one. `timeout` signals its child and then its group, but
 /// leasehold and many commands treat a second signal as "abort".
-const ECHO: Duration = Duration::from_millis(50);
+const DUPLICATE_TERM_WINDOW: Duration = Duration::from_millis(50);
 
 /// Waits for a termination signal without reaping children as [`Signals`] does, for subcommands
 /// that wait for their own. The handlers are installed immediately, not on the first poll.
-pub(crate) fn end_beside_children() -> io::Result<impl Future<Output = Signal>> {
+pub(crate) fn terminated_without_reaping() -> io::Result<impl Future<Output = Signal>> {
     let mut listener = Listener::new(&ENDING)?;
     Ok(poll_fn(move |context| listener.poll(context)))
 }
@@ -47,8 +47,8 @@ pub(crate) fn end_beside_children() -> io::Result<impl Future<Output = Signal>> 
 pub(crate) struct Signals {
     listener: Listener,
     children: ChildListener,
-    hurry: bool,
-    ending: Option<(Signal, Moment)>,
+    cleanup_cancelled: bool,
+    last_termination: Option<(Signal, Moment)>,
     /// A cancellation that is reported as TERM.
     term: Option<Pin<Box<WaitForCancellationFutureOwned>>>,
 }
@@ -57,7 +57,13 @@ impl Signals {
     /// Installs handlers for the forwarded signals, except those that this process ignores.
     pub(crate) fn listen() -> io::Result<Self> {
         let (listener, children) = (Listener::new(&FORWARDED)?, ChildListener::new()?);
-        Ok(Self { listener, children, hurry: false, ending: None, term: None })
+        Ok(Self {
+            listener,
+            children,
+            cleanup_cancelled: false,
+            last_termination: None,
+            term: None,
+        })
     }
 
     /// Reports a TERM when `token` is cancelled, unless a termination signal came first.
@@ -68,7 +74,7 @@ impl Signals {
     fn poll_received(&mut self, context: &mut Context<'_>) -> Poll<Signal> {
         let received = self.listener.poll(context);
         if received.is_pending()
-            && self.ending.is_none()
+            && self.last_termination.is_none()
             && self.term.take_if(|term| term.as_mut().poll(context).is_ready()).is_some()
         {
             return Poll::Ready(Signal::TERM);
@@ -76,14 +82,14 @@ impl Signals {
         received
     }
 
-    pub(crate) fn handle(&self, signal: Signal) -> bool {
+    pub(crate) fn handles(&self, signal: Signal) -> bool {
         self.listener.handles(signal)
     }
 
     /// Returns the latest termination signal, including one that was still pending.
-    pub(crate) fn asked_to_end(&mut self) -> Option<Signal> {
+    pub(crate) fn termination_signal(&mut self) -> Option<Signal> {
         while self.next().now_or_never().is_some() {}
-        self.ending.map(|(signal, _)| signal)
+        self.last_termination.map(|(signal, _)| signal)
     }
 
     /// Waits for the next event. Cancel safe.
@@ -96,12 +102,13 @@ impl Signals {
                 let received = ready!(self.poll_received(context));
                 if ENDING.contains(&received) {
                     let now = clock::now();
-                    let is_echo =
-                        |(last, at): (Signal, Moment)| last == Signal::TERM && now < at + ECHO;
-                    if received == Signal::TERM && self.ending.is_some_and(is_echo) {
+                    let is_duplicate = |(last, at): (Signal, Moment)| {
+                        last == Signal::TERM && now < at + DUPLICATE_TERM_WINDOW
+                    };
+                    if received == Signal::TERM && self.last_termination.is_some_and(is_duplicate) {
                         continue;
                     }
-                    self.ending = Some((received, now));
+                    self.last_termination = Some((received, now));
                 }
                 return Poll::Ready(Event::Signal(received));
             }
@@ -110,7 +117,7 @@ impl Signals {
     }
 
     /// Waits for a termination signal: INT, TERM, HUP or QUIT. Cancel safe.
-    pub(crate) async fn end(&mut self) -> Signal {
+    pub(crate) async fn terminated(&mut self) -> Signal {
         loop {
             match self.next().await {
                 Event::Signal(signal) if ENDING.contains(&signal) => return signal,
@@ -123,16 +130,17 @@ impl Signals {
 
     /// Runs the final store requests, and returns `None` if a signal cancels them. Later calls then
     /// return `None` immediately, because the store may be unreachable.
-    pub(crate) async fn last<T>(&mut self, requests: impl Future<Output = T>) -> Option<T> {
-        if self.hurry {
+    pub(crate) async fn run_cleanup<T>(&mut self, requests: impl Future<Output = T>) -> Option<T> {
+        if self.cleanup_cancelled {
             return None;
         }
-        let enough = async { tokio::join!(self.end(), tokio::time::sleep(PROMPT)) };
+        let cancelled =
+            async { tokio::join!(self.terminated(), tokio::time::sleep(MIN_CLEANUP_TIME)) };
         let done = tokio::select! {
             done = requests => Some(done),
-            _ = enough => None,
+            _ = cancelled => None,
         };
-        self.hurry = done.is_none();
+        self.cleanup_cancelled = done.is_none();
         done
     }
 }

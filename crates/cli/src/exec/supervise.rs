@@ -10,20 +10,20 @@ use leasehold_system::signal::{ENDING, Signal, send_to_own_group};
 use leasehold_system::terminal::{Terminal, can_be_resumed};
 use leasehold_system::{BACKEND, Backend};
 
-use crate::exec::child::{kill_at, margin};
+use crate::exec::child::{kill_at, kill_margin};
 use crate::exec::guardian::{Guardian, GuardianReport};
 use crate::exec::holds::Holds;
 use crate::exec::hooks::LossHook;
-use crate::exec::result::WithResult;
+use crate::exec::result::WorkWithResult;
 use crate::exec::signals::{Event, Signals};
 use crate::log;
 use crate::output::{Output, printable};
 
 /// Used to find remaining processes once the guardian is dead.
-const POLL: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A process that survives KILL for this long is stuck in the kernel or belongs to another user.
-const UNKILLABLE: Duration = Duration::from_secs(2);
+const UNKILLABLE_AFTER: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub(crate) struct Supervisor<'a> {
@@ -35,7 +35,7 @@ pub(crate) struct Supervisor<'a> {
     pub(crate) ttl: Duration,
     pub(crate) on_lost: &'a LossHook,
     /// Set for `leasehold idempotent`.
-    pub(crate) work: Option<&'a WithResult>,
+    pub(crate) work: Option<&'a WorkWithResult>,
     pub(crate) output: Output,
     pub(crate) state: SupervisionState,
 }
@@ -51,13 +51,13 @@ pub(crate) struct SupervisionResult {
     pub(crate) unguarded: bool,
     /// The keyboard signal (INT or QUIT) that killed the command while it owned the terminal.
     /// Without that handover, `leasehold`'s parent would have received the signal too.
-    pub(crate) typed: Option<Signal>,
+    pub(crate) keyboard_signal: Option<Signal>,
 }
 
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct SupervisionState {
-    losing: bool,
+    loss_noticed: bool,
     interrupted: bool,
     /// The result file was not empty when a termination signal arrived.
     early_result: bool,
@@ -69,9 +69,9 @@ pub(crate) struct SupervisionState {
     kill: Option<Moment>,
     /// When all processes were killed.
     killed: Option<Moment>,
-    told: Moment,
+    sent_deadline: Moment,
     /// When to check whether a renewal moved the deadline.
-    look: Moment,
+    next_check: Moment,
 }
 
 /// An event that each phase of supervision handles in its own way.
@@ -79,9 +79,9 @@ enum SupervisionEvent {
     Report(GuardianReport),
     Unguarded(io::Error),
     Signal(Signal),
-    /// A hold was lost, and `losing` is not set yet.
+    /// A hold was lost, and `loss_noticed` is not set yet.
     Lost,
-    /// A process is still alive [`UNKILLABLE`] after the kill.
+    /// A process is still alive [`UNKILLABLE_AFTER`] after the kill.
     Unkillable,
     /// The event needs no further handling, but the deadline may have moved.
     Handled,
@@ -95,8 +95,8 @@ impl Supervisor<'_> {
         // known deadline, even if an in-flight renewal has since extended the lease. Check now,
         // because it is not a loss if the guardian only acts after the command has exited.
         let by_guardian = self.state.by_guardian || self.guardian_has_acted();
-        let typed = self.typed(ended);
-        let by_a_key = self.says_interrupted(ended);
+        let keyboard_signal = self.keyboard_signal(ended);
+        let by_keyboard = self.exited_as_interrupted(ended);
         self.take_terminal_back();
         if matches!(ended, Ended::Killed(_))
             && let Some(terminal) = self.terminal
@@ -105,23 +105,30 @@ impl Supervisor<'_> {
         }
         if !alone {
             // A command that was killed by a signal had no chance to stop its children.
-            let by_itself =
-                matches!(ended, Ended::Exited(_)) && !self.state.interrupted && !self.state.losing;
-            if !by_itself || !self.rest_ends_soon().await {
+            let by_itself = matches!(ended, Ended::Exited(_))
+                && !self.state.interrupted
+                && !self.state.loss_noticed;
+            if !by_itself || !self.leftovers_exit_soon().await {
                 if by_itself {
-                    self.tell_the_rest();
+                    self.report_leftovers();
                 }
-                self.end_the_rest().await;
+                self.stop_leftovers().await;
             }
             // If the command was a shell, one of its jobs may have owned the terminal until now.
             self.take_terminal_back();
         }
-        let lost = self.state.losing || by_guardian || !self.holds.are_good();
-        if lost && !self.state.losing {
-            self.tell_loss("The command has already exited");
+        let lost = self.state.loss_noticed || by_guardian || !self.holds.are_held();
+        if lost && !self.state.loss_noticed {
+            self.report_loss("The command has already exited");
         }
-        let interrupted = self.state.interrupted || by_a_key;
-        Ok(SupervisionResult { ended, lost, interrupted, unguarded: self.state.unguarded, typed })
+        let interrupted = self.state.interrupted || by_keyboard;
+        Ok(SupervisionResult {
+            ended,
+            lost,
+            interrupted,
+            unguarded: self.state.unguarded,
+            keyboard_signal,
+        })
     }
 
     /// Waits for the next event. Also does the work common to all phases: resuming a stopped
@@ -135,15 +142,15 @@ impl Supervisor<'_> {
                 Event::Child => self.guardian.process.keep_awake(),
                 Event::Signal(signal) => return SupervisionEvent::Signal(signal),
             },
-            () = self.holds.lost(), if !self.state.losing => return SupervisionEvent::Lost,
-            () = until(self.state.kill) => self.kill(),
-            () = until(self.state.killed.map(|at| at + UNKILLABLE)) => {
+            () = self.holds.lost(), if !self.state.loss_noticed => return SupervisionEvent::Lost,
+            () = sleep_until(self.state.kill) => self.kill(),
+            () = sleep_until(self.state.killed.map(|at| at + UNKILLABLE_AFTER)) => {
                 return SupervisionEvent::Unkillable;
             }
-            () = until(Some(self.state.look)), if !self.state.losing => {
+            () = sleep_until(Some(self.state.next_check)), if !self.state.loss_noticed => {
                 // A new deadline must not hide that the guardian acted on the old one.
                 self.state.by_guardian |= self.guardian_has_acted();
-                self.tell_deadline();
+                self.send_deadline();
             }
         }
         SupervisionEvent::Handled
@@ -156,19 +163,19 @@ impl Supervisor<'_> {
             match self.next().await {
                 SupervisionEvent::Report(report) => match report {
                     GuardianReport::Ended { ended, alone } => return Ok((ended, alone)),
-                    GuardianReport::Stopped { signal } => self.stopped(signal),
+                    GuardianReport::Stopped { signal } => self.handle_suspension(signal),
                     GuardianReport::Asked => self.interrupt(),
                     other => tracing::debug!(?other, "unexpected report from the guardian"),
                 },
                 SupervisionEvent::Unguarded(error) => {
                     tracing::debug!(%error, "the guardian process died");
-                    self.end_unguarded().await?;
+                    self.stop_unguarded().await?;
                     return Ok(killed);
                 }
-                SupervisionEvent::Signal(signal) => self.pass_on(signal),
-                SupervisionEvent::Lost => self.lose(),
+                SupervisionEvent::Signal(signal) => self.forward_signal(signal),
+                SupervisionEvent::Lost => self.handle_loss(),
                 SupervisionEvent::Unkillable => {
-                    self.warn_of_the_rest();
+                    self.warn_of_unkillable();
                     return Ok(killed);
                 }
                 SupervisionEvent::Handled => {}
@@ -186,7 +193,7 @@ impl Supervisor<'_> {
     /// not yet changed the result file in response.
     fn interrupt(&mut self) {
         self.state.interrupted = true;
-        self.state.early_result |= self.work.is_some_and(WithResult::is_written);
+        self.state.early_result |= self.work.is_some_and(WorkWithResult::is_written);
     }
 
     /// Whether the command began to write its result only after it was asked to stop. Earlier output
@@ -194,25 +201,25 @@ impl Supervisor<'_> {
     pub(crate) fn has_late_result(&self) -> bool {
         self.state.interrupted
             && !self.state.early_result
-            && self.work.is_some_and(WithResult::is_written)
+            && self.work.is_some_and(WorkWithResult::is_written)
     }
 
-    fn pass_on(&mut self, signal: Signal) {
+    fn forward_signal(&mut self, signal: Signal) {
         // We may have been stopped for longer than the lease, and the command must not resume
         // without the lock.
-        if signal == Signal::CONT && !self.state.losing && !self.holds.are_good() {
-            self.lose();
+        if signal == Signal::CONT && !self.state.loss_noticed && !self.holds.are_held() {
+            self.handle_loss();
         }
         if ENDING.contains(&signal) {
             self.interrupt();
         }
-        if signal != Signal::CONT || !self.state.losing {
+        if signal != Signal::CONT || !self.state.loss_noticed {
             self.guardian.send(signal);
         }
     }
 
     /// Handles a command that was suspended from the keyboard, or because it needs the terminal.
-    fn stopped(&mut self, signal: i32) {
+    fn handle_suspension(&mut self, signal: i32) {
         let Some(terminal) = self.terminal else {
             // Without a terminal there is no job control, so the command stays stopped and keeps
             // the lock.
@@ -239,8 +246,8 @@ impl Supervisor<'_> {
         terminal.take_back(self.guardian.process.group());
         // Stop the whole group, because the terminal only signals the group that owns it.
         send_to_own_group(stop);
-        if !self.holds.are_good() {
-            self.lose();
+        if !self.holds.are_held() {
+            self.handle_loss();
             return;
         }
         if terminal.is_for_the_command() {
@@ -248,21 +255,21 @@ impl Supervisor<'_> {
         }
         // If we handle CONT, the one that resumed us is queued and will be forwarded. Sending
         // another could undo the next stop.
-        if !self.signals.handle(Signal::CONT) {
+        if !self.signals.handles(Signal::CONT) {
             self.guardian.send(Signal::CONT);
         }
     }
 
     /// Stops the command before the deadline, because the lock was lost.
-    fn lose(&mut self) {
-        if self.state.losing {
+    fn handle_loss(&mut self) {
+        if self.state.loss_noticed {
             return;
         }
-        self.state.losing = true;
+        self.state.loss_noticed = true;
         let (now, deadline) = (clock::now(), self.holds.deadline());
         let kill = kill_at(now, deadline, self.grace);
         // The guardian is the fallback if this process is not scheduled in time.
-        self.guardian.end_by(None, kill + margin(self.grace) / 2);
+        self.guardian.schedule_stop(None, kill + kill_margin(self.grace) / 2);
         if kill <= now {
             self.kill();
         } else {
@@ -273,40 +280,40 @@ impl Supervisor<'_> {
         }
         self.on_lost.start();
         // Report last, so that printing does not use up the command's grace period.
-        self.tell_loss("Stopping the command");
+        self.report_loss("Stopping the command");
     }
 
-    fn tell_loss(&self, consequence: &str) {
+    fn report_loss(&self, consequence: &str) {
         let (key, cause) = (self.holds.lost_key(), log::cause_of_loss());
         self.output.error(format_args!("lost the lock on {key:?}: {cause}. {consequence}"));
     }
 
     /// Sends the deadline to the guardian if it changed, and schedules the next check. Call this
     /// before starting the command, so that it cannot outlive the deadline.
-    pub(crate) fn tell_deadline(&mut self) {
+    pub(crate) fn send_deadline(&mut self) {
         let deadline = self.holds.deadline();
-        let slack = margin(self.grace) / 2;
-        if deadline != self.state.told {
-            self.state.told = deadline;
-            let (term, kill) = self.guardian_acts();
-            self.guardian.end_by(Some(term), kill);
+        let slack = kill_margin(self.grace) / 2;
+        if deadline != self.state.sent_deadline {
+            self.state.sent_deadline = deadline;
+            let (term, kill) = self.guardian_signal_times();
+            self.guardian.schedule_stop(Some(term), kill);
         }
         // The guardian must learn of each renewal well before the old deadline, so check regularly
         // and once more just before it would act.
         let now = clock::now();
         let due = (deadline - self.grace).max(now + slack / 4);
-        self.state.look = due.min(now + self.ttl / 10);
+        self.state.next_check = due.min(now + self.ttl / 10);
     }
 
     /// When the guardian sends TERM and KILL: after this process would, but before the last
     /// deadline that it was sent.
-    fn guardian_acts(&self) -> (Moment, Moment) {
-        let slack = margin(self.grace) / 2;
-        (self.state.told - self.grace + slack, self.state.told - slack)
+    fn guardian_signal_times(&self) -> (Moment, Moment) {
+        let slack = kill_margin(self.grace) / 2;
+        (self.state.sent_deadline - self.grace + slack, self.state.sent_deadline - slack)
     }
 
     fn guardian_has_acted(&self) -> bool {
-        clock::now() >= self.guardian_acts().0
+        clock::now() >= self.guardian_signal_times().0
     }
 
     fn take_terminal_back(&self) {
@@ -315,7 +322,7 @@ impl Supervisor<'_> {
         }
     }
 
-    fn typed(&self, ended: Ended) -> Option<Signal> {
+    fn keyboard_signal(&self, ended: Ended) -> Option<Signal> {
         let Ended::Killed(number) = ended else { return None };
         [Signal::INT, Signal::QUIT]
             .into_iter()
@@ -330,20 +337,21 @@ impl Supervisor<'_> {
 
     /// Whether the command owned the terminal and reported a keyboard interrupt as shells do, by
     /// exiting with 128 plus the signal number.
-    fn says_interrupted(&self, ended: Ended) -> bool {
+    fn exited_as_interrupted(&self, ended: Ended) -> bool {
         let code = |signal: Signal| Ended::Exited(signal.exit_code());
-        let said = [Signal::INT, Signal::QUIT].into_iter().any(|signal| ended == code(signal));
-        said && self.had_terminal()
+        let has_signal_code =
+            [Signal::INT, Signal::QUIT].into_iter().any(|signal| ended == code(signal));
+        has_signal_code && self.had_terminal()
     }
 
     /// Waits briefly for leftover processes, and returns whether they all exited. For example, a
     /// shell does not wait for `tee` in `exec > >(tee log)`, which may still have lines to write.
-    async fn rest_ends_soon(&mut self) -> bool {
-        let patience = clock::now() + self.grace / 10;
+    async fn leftovers_exit_soon(&mut self) -> bool {
+        let give_up_at = clock::now() + self.grace / 10;
         loop {
             let event = tokio::select! {
                 event = self.next() => event,
-                () = until(Some(patience)) => return false,
+                () = sleep_until(Some(give_up_at)) => return false,
             };
             match event {
                 SupervisionEvent::Report(GuardianReport::Alone) => return true,
@@ -359,7 +367,7 @@ impl Supervisor<'_> {
     }
 
     /// Lists the leftover processes, because one may be a daemon that the user wants to keep.
-    fn tell_the_rest(&self) {
+    fn report_leftovers(&self) {
         let left = self.guardian.process.names();
         let left = left.unwrap_or_else(|_| vec!["the other processes".to_owned()]);
         if !left.is_empty() {
@@ -377,17 +385,17 @@ impl Supervisor<'_> {
     }
 
     /// Stops the leftover processes, which would otherwise keep running without the lock.
-    async fn end_the_rest(&mut self) {
-        let asked = clock::now();
+    async fn stop_leftovers(&mut self) {
+        let stop_requested = clock::now();
         if self.state.killed.is_none() {
             self.guardian.send_all(Signal::TERM);
             self.guardian.send_all(Signal::CONT);
         }
         // After a loss, the kill is already scheduled.
-        let lost_before = self.state.losing;
+        let lost_before = self.state.loss_noticed;
         loop {
             if self.state.killed.is_none() && !lost_before {
-                self.state.kill = Some(kill_at(asked, self.holds.deadline(), self.grace));
+                self.state.kill = Some(kill_at(stop_requested, self.holds.deadline(), self.grace));
             }
             match self.next().await {
                 SupervisionEvent::Report(GuardianReport::Alone) => return,
@@ -395,7 +403,7 @@ impl Supervisor<'_> {
                 SupervisionEvent::Unguarded(_) if self.state.killed.is_some() => return,
                 SupervisionEvent::Unguarded(_) => {
                     // Nothing more can be done if wait(2) fails.
-                    let _ = self.end_unguarded().await;
+                    let _ = self.stop_unguarded().await;
                     return;
                 }
                 SupervisionEvent::Signal(Signal::INT | Signal::TERM | Signal::QUIT)
@@ -404,11 +412,11 @@ impl Supervisor<'_> {
                     self.kill();
                 }
                 SupervisionEvent::Lost => {
-                    self.state.losing = true;
+                    self.state.loss_noticed = true;
                     self.kill();
-                    self.tell_loss("Killing the processes that the command left running");
+                    self.report_loss("Killing the processes that the command left running");
                 }
-                SupervisionEvent::Unkillable => return self.warn_of_the_rest(),
+                SupervisionEvent::Unkillable => return self.warn_of_unkillable(),
                 SupervisionEvent::Report(_)
                 | SupervisionEvent::Signal(_)
                 | SupervisionEvent::Handled => {}
@@ -416,7 +424,7 @@ impl Supervisor<'_> {
         }
     }
 
-    fn warn_of_the_rest(&self) {
+    fn warn_of_unkillable(&self) {
         self.output.warn_anyway(
             "one of the command's processes could not be killed, and is still running without the \
              lock",
@@ -425,7 +433,7 @@ impl Supervisor<'_> {
 
     /// Stops the command after the guardian died, which takes an external KILL. A running command
     /// cannot get a new guardian, so nothing would stop it if this process were killed too.
-    async fn end_unguarded(&mut self) -> io::Result<()> {
+    async fn stop_unguarded(&mut self) -> io::Result<()> {
         self.state.unguarded = true;
         let now = clock::now();
         let mut kill = match (self.state.killed, self.state.kill) {
@@ -434,14 +442,14 @@ impl Supervisor<'_> {
         };
         self.guardian.process.send_to_orphans(Signal::TERM);
         self.guardian.process.send_to_orphans(Signal::CONT);
-        let mut lost = self.state.losing;
+        let mut lost = self.state.loss_noticed;
         while self.guardian.process.has_orphans()? {
             let now = clock::now();
             if now >= kill {
                 self.guardian.process.send_to_orphans(Signal::KILL);
             }
-            if now >= kill + UNKILLABLE {
-                self.warn_of_the_rest();
+            if now >= kill + UNKILLABLE_AFTER {
+                self.warn_of_unkillable();
                 break;
             }
             tokio::select! {
@@ -451,7 +459,7 @@ impl Supervisor<'_> {
                     }
                 }
                 () = self.holds.lost(), if !lost => (lost, kill) = (true, kill.min(now)),
-                () = tokio::time::sleep(POLL) => {}
+                () = tokio::time::sleep(POLL_INTERVAL) => {}
             }
         }
         self.output.error("the guardian process was killed, so the command was stopped");
@@ -462,7 +470,7 @@ impl Supervisor<'_> {
 /// Sleeps until `moment`, or forever if it is `None`. `moment` is on the clock that includes system
 /// suspend, so the remaining time is recomputed on each call. Tokio's timer itself does not count a
 /// suspend during the sleep.
-async fn until(moment: Option<Moment>) {
+async fn sleep_until(moment: Option<Moment>) {
     match moment {
         Some(moment) => tokio::time::sleep(moment.since(clock::now())).await,
         None => std::future::pending().await,

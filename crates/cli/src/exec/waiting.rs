@@ -1,6 +1,6 @@
 //! Waits for locks, with a timeout, cancellation by signals and a status line.
 
-mod line;
+mod status_line;
 
 use std::convert::Infallible;
 use std::fmt::Write as _;
@@ -12,10 +12,10 @@ use leasehold_json::names_span;
 use leasehold_operations::LockRequest;
 use leasehold_system::signal::Signal;
 
-use self::line::WaitingLine;
-pub(crate) use self::line::describe_quarantine;
+use self::status_line::StatusLine;
+pub(crate) use self::status_line::describe_quarantine;
 use crate::args::{ChoiceArgs, Sharing, SlotCount};
-use crate::duration::Patience;
+use crate::duration::WaitTime;
 use crate::exec::holds::Hold;
 use crate::exec::signals::Signals;
 use crate::exit::{self, Failure};
@@ -23,29 +23,30 @@ use crate::output::{Output, printable};
 use crate::remote::{Need, Remote, Waited, Waiter};
 
 /// The minimum and maximum. Each poll reads the queue of every key that has waiters.
-const LOOKS: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
+const HOLDER_POLL_INTERVALS: (Duration, Duration) =
+    (Duration::from_secs(5), Duration::from_mins(5));
 
 /// Applies to `--try`, and covers PostgreSQL's longest quarantine.
-const QUARANTINE: Duration = Duration::from_secs(61);
+const MAX_QUARANTINE_WAIT: Duration = Duration::from_secs(61);
 
 #[derive(Debug)]
-pub(crate) enum Asked<T = Vec<Hold>> {
+pub(crate) enum WaitOutcome<T = Vec<Hold>> {
     /// All locks were acquired, and are listed in request order.
     Held(T),
     /// A signal cancelled the wait, and the place in the queue was given up.
-    GaveUp(Signal),
+    Interrupted(Signal),
 }
 
-impl<T> Asked<T> {
-    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Asked<U> {
+impl<T> WaitOutcome<T> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> WaitOutcome<U> {
         match self {
-            Self::Held(held) => Asked::Held(convert(held)),
-            Self::GaveUp(signal) => Asked::GaveUp(signal),
+            Self::Held(held) => WaitOutcome::Held(convert(held)),
+            Self::Interrupted(signal) => WaitOutcome::Interrupted(signal),
         }
     }
 }
 
-pub(crate) fn request_of(
+pub(crate) fn lock_request(
     sharing: &Sharing,
     choice: Option<&ChoiceArgs>,
     note: &str,
@@ -63,92 +64,92 @@ pub(crate) fn request_of(
 }
 
 /// Waits for locks in a store.
-pub(crate) async fn ask(
+pub(crate) async fn wait_for_locks(
     client: &Client,
-    asked: Vec<Lock>,
+    requested: Vec<Lock>,
     need: Need,
-    patience: Patience,
+    wait_time: WaitTime,
     signals: &mut Signals,
     output: Output,
-) -> Result<Asked<Vec<Guard>>, Failure> {
-    let members = (need == Need::Any && asked.len() > 1).then_some(asked.len());
-    let line = Arc::new(WaitingLine::new(output, members));
-    let observed = asked.into_iter().map(|asked| {
-        let (line, key) = (Arc::clone(&line), asked.key().clone());
-        asked.fail_on_deadlock().on_wait(move |wait| line.observe(&key, &wait))
+) -> Result<WaitOutcome<Vec<Guard>>, Failure> {
+    let members = (need == Need::Any && requested.len() > 1).then_some(requested.len());
+    let line = Arc::new(StatusLine::new(output, members));
+    let observed = requested.into_iter().map(|requested| {
+        let (line, key) = (Arc::clone(&line), requested.key().clone());
+        requested.fail_on_deadlock().on_wait(move |wait| line.observe(&key, &wait))
     });
     let locking = async {
         tokio::select! {
-            guards = lock(client, observed.collect(), need, patience, output) => guards,
-            never = follow_holder(client, &line, output.is_live()) => match never {},
+            guards = lock(client, observed.collect(), need, wait_time, output) => guards,
+            never = follow_holder(client, &line, output.can_redraw()) => match never {},
         }
     };
-    show(&line, signals, locking).await
+    with_status_line(&line, signals, locking).await
 }
 
-/// Like [`ask`], through gateways. `attempt` requests locks or a job.
-pub(crate) async fn ask_gateway<T>(
+/// Like [`wait_for_locks`], through gateways. `attempt` requests locks or a job.
+pub(crate) async fn wait_at_gateway<T>(
     members: Option<usize>,
-    patience: Patience,
+    wait_time: WaitTime,
     signals: &mut Signals,
     output: Output,
     attempt: impl AsyncFn(Waiter<'_>) -> leasehold::Result<Waited<T>>,
-) -> Result<Asked<T>, Failure> {
-    let line = WaitingLine::new(output, members.filter(|count| *count > 1));
+) -> Result<WaitOutcome<T>, Failure> {
+    let line = StatusLine::new(output, members.filter(|count| *count > 1));
     let observe = |key: &Key, wait: &Wait<'_>| line.observe(key, wait);
-    let attempt = || attempt(Waiter::new(patience.length(), &observe));
-    let asking = async {
-        let waited = match patience {
-            Patience::None => past_quarantine(output, attempt).await?,
+    let attempt = || attempt(Waiter::new(wait_time.as_duration(), &observe));
+    let acquiring = async {
+        let waited = match wait_time {
+            WaitTime::None => retry_after_quarantine(output, attempt).await?,
             _ => attempt().await?,
         };
         match (waited, members) {
-            (Waited::Got(got), _) => Ok(got),
-            (Waited::Refused(first, ahead), Some(count)) => Err(all_busy(count, &first, &ahead)),
-            (Waited::Refused(key, ahead), None) => Err(busy(&key, &ahead)),
+            (Waited::Done(got), _) => Ok(got),
+            (Waited::Rejected(first, ahead), Some(count)) => Err(all_busy(count, &first, &ahead)),
+            (Waited::Rejected(key, ahead), None) => Err(busy(&key, &ahead)),
         }
     };
-    show(&line, signals, asking).await
+    with_status_line(&line, signals, acquiring).await
 }
 
-pub(crate) async fn ask_for_leases(
+pub(crate) async fn wait_for_leases(
     remote: &Remote,
     (wanted, need): (&[(Key, LockRequest)], Need),
-    patience: Patience,
+    wait_time: WaitTime,
     signals: &mut Signals,
     output: Output,
-) -> Result<Asked, Failure> {
+) -> Result<WaitOutcome, Failure> {
     let locking = async |waiter: Waiter<'_>| remote.lock(wanted, need, &waiter).await;
     let members = (need == Need::Any).then_some(wanted.len());
-    let asked = ask_gateway(members, patience, signals, output, locking).await?;
-    Ok(asked.map(|leases| leases.into_iter().map(|it| Hold::Gateway(Box::new(it))).collect()))
+    let outcome = wait_at_gateway(members, wait_time, signals, output, locking).await?;
+    Ok(outcome.map(|leases| leases.into_iter().map(|it| Hold::Gateway(Box::new(it))).collect()))
 }
 
 /// Shows the status line until the wait finishes or a signal cancels it.
-async fn show<T>(
-    line: &WaitingLine,
+async fn with_status_line<T>(
+    line: &StatusLine,
     signals: &mut Signals,
     waiting: impl Future<Output = Result<T, Failure>>,
-) -> Result<Asked<T>, Failure> {
+) -> Result<WaitOutcome<T>, Failure> {
     let outcome = tokio::select! {
-        held = waiting => held.map(Asked::Held),
-        signal = signals.end() => Ok(Asked::GaveUp(signal)),
+        held = waiting => held.map(WaitOutcome::Held),
+        signal = signals.terminated() => Ok(WaitOutcome::Interrupted(signal)),
         () = line.keep_drawn() => Err(Failure::new(exit::INTERNAL, "the status line stopped")),
     };
     Output::erase();
-    if let Ok(Asked::Held(_)) = &outcome {
-        line.tell_end();
+    if let Ok(WaitOutcome::Held(_)) = &outcome {
+        line.log_end();
     }
     outcome.map_err(|failure| line.explain(failure))
 }
 
 /// Keeps the status line updated with what the holder is waiting for, if the line is visible.
-async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> Infallible {
+async fn follow_holder(client: &Client, line: &StatusLine, is_visible: bool) -> Infallible {
     // Each check lists all keys, which DynamoDB bills as a scan of the whole table.
-    if !is_seen || client.store().to_string().contains("dynamodb://") {
+    if !is_visible || client.store().to_string().contains("dynamodb://") {
         return std::future::pending().await;
     }
-    let (shortest, longest) = LOOKS;
+    let (shortest, longest) = HOLDER_POLL_INTERVALS;
     let mut pause = shortest;
     loop {
         tokio::time::sleep(pause).await;
@@ -162,22 +163,22 @@ async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> In
 
 async fn lock(
     client: &Client,
-    asked: Vec<Lock>,
+    requested: Vec<Lock>,
     need: Need,
-    patience: Patience,
+    wait_time: WaitTime,
     output: Output,
 ) -> Result<Vec<Guard>, Failure> {
     if need == Need::Any {
-        return lock_any(&Pool::new(asked)?, patience, output).await.map(|guard| vec![guard]);
+        return lock_any(&Pool::new(requested)?, wait_time, output).await.map(|guard| vec![guard]);
     }
-    if let [alone] = asked.as_slice() {
-        return lock_one(alone, patience, output).await.map(|guard| vec![guard]);
+    if let [alone] = requested.as_slice() {
+        return lock_one(alone, wait_time, output).await.map(|guard| vec![guard]);
     }
-    match patience {
-        Patience::Forever => Ok(client.lock_all(asked).await?),
-        Patience::For(wait) => Ok(client.lock_all_within(asked, wait).await?),
-        Patience::None => {
-            match past_quarantine(output, || client.attempt_all(asked.clone())).await? {
+    match wait_time {
+        WaitTime::Forever => Ok(client.lock_all(requested).await?),
+        WaitTime::For(wait) => Ok(client.lock_all_within(requested, wait).await?),
+        WaitTime::None => {
+            match retry_after_quarantine(output, || client.attempt_all(requested.clone())).await? {
                 AttemptAll::Held(guards) => Ok(guards),
                 AttemptAll::Refused(key, ahead) => Err(busy(&key, &ahead)),
             }
@@ -185,22 +186,22 @@ async fn lock(
     }
 }
 
-async fn lock_one(asked: &Lock, patience: Patience, output: Output) -> Result<Guard, Failure> {
-    match patience {
-        Patience::Forever => Ok(asked.lock().await?),
-        Patience::For(wait) => Ok(asked.lock_within(wait).await?),
-        Patience::None => match past_quarantine(output, || asked.attempt()).await? {
+async fn lock_one(requested: &Lock, wait_time: WaitTime, output: Output) -> Result<Guard, Failure> {
+    match wait_time {
+        WaitTime::Forever => Ok(requested.lock().await?),
+        WaitTime::For(wait) => Ok(requested.lock_within(wait).await?),
+        WaitTime::None => match retry_after_quarantine(output, || requested.attempt()).await? {
             Attempt::Held(guard) => Ok(guard),
-            Attempt::Refused(ahead) => Err(busy(asked.key(), &ahead)),
+            Attempt::Refused(ahead) => Err(busy(requested.key(), &ahead)),
         },
     }
 }
 
-async fn lock_any(pool: &Pool, patience: Patience, output: Output) -> Result<Guard, Failure> {
-    match patience {
-        Patience::Forever => Ok(pool.lock().await?),
-        Patience::For(wait) => Ok(pool.lock_within(wait).await?),
-        Patience::None => match past_quarantine(output, || pool.attempt()).await? {
+async fn lock_any(pool: &Pool, wait_time: WaitTime, output: Output) -> Result<Guard, Failure> {
+    match wait_time {
+        WaitTime::Forever => Ok(pool.lock().await?),
+        WaitTime::For(wait) => Ok(pool.lock_within(wait).await?),
+        WaitTime::None => match retry_after_quarantine(output, || pool.attempt()).await? {
             Attempt::Held(guard) => Ok(guard),
             Attempt::Refused(ahead) => {
                 Err(all_busy(pool.members().len(), pool.members()[0].key(), &ahead))
@@ -222,7 +223,7 @@ fn busy(key: &Key, ahead: &Ahead) -> Failure {
 
 /// Retries after a short quarantine. A server that is started for each nightly job begins in
 /// quarantine, so the job would otherwise fail every night.
-async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
+async fn retry_after_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
     output: Output,
     attempt: impl Fn() -> F,
 ) -> leasehold::Result<T> {
@@ -231,7 +232,7 @@ async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
         let outcome = attempt().await;
         let left = outcome.as_ref().err().and_then(leasehold::Error::quarantine);
         let (now, is_first) = (clock::now(), give_up.is_none());
-        let give_up = *give_up.get_or_insert(now + QUARANTINE);
+        let give_up = *give_up.get_or_insert(now + MAX_QUARANTINE_WAIT);
         let Some(left) = left.filter(|left| now + *left <= give_up) else { return outcome };
         if is_first {
             output.note(format_args!("waiting: {}", describe_quarantine(left)));

@@ -8,7 +8,7 @@ use leasehold::input::quoted;
 type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Exporter options that cannot be changed: the name, the effective value and advice for the user.
-const FIXED: [(&str, &str, &str); 4] = [
+const FIXED_OPTIONS: [(&str, &str, &str); 4] = [
     (
         "PROTOCOL",
         "http/protobuf",
@@ -65,9 +65,9 @@ pub(super) fn endpoint(
     if !disabled.eq_ignore_ascii_case("false") {
         warnings.push("OTEL_SDK_DISABLED has no effect: only `true` disables tracing".into());
     }
-    for (name, fixed, cure) in FIXED {
+    for (name, fixed, advice) in FIXED_OPTIONS {
         let other = option(variables, name).filter(|(_, value)| !value.eq_ignore_ascii_case(fixed));
-        warnings.extend(other.map(|(name, _)| format!("{name} has no effect: {cure}")));
+        warnings.extend(other.map(|(name, _)| format!("{name} has no effect: {advice}")));
     }
     Some(endpoint)
 }

@@ -21,14 +21,14 @@ use tokio_util::task::TaskTracker;
 
 use super::address;
 use super::gateways::{Call, Fault, Gateways, Reply};
-use super::lease::{Lease, RETRY, Shared};
+use super::lease::{Lease, RETRY_TIMEOUT, Shared};
 
 /// How long an exiting process waits for the response to an abandoned claim.
-const ABANDONED: Duration = Duration::from_secs(1);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long after its TTL a store may still show a hold.
 const LAPSE_DELAY: Duration = Duration::from_secs(10);
 /// Prevents a busy loop if a gateway responds without waiting.
-const PACE: Duration = Duration::from_millis(50);
+const MIN_REQUEST_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A caller's time limit, and the callback that receives its progress.
 #[derive(Clone, Copy)]
@@ -50,8 +50,8 @@ impl<'a> Waiter<'a> {
 }
 
 pub(crate) enum Waited<T> {
-    Got(T),
-    Refused(Key, Ahead),
+    Done(T),
+    Rejected(Key, Ahead),
 }
 
 /// The result of one request during a wait.
@@ -119,7 +119,7 @@ impl Remote {
                 cleanup.wait().await;
             }
         };
-        let _ = timeout(RETRY, done).await;
+        let _ = timeout(RETRY_TIMEOUT, done).await;
     }
 
     pub(super) async fn get<T: DeserializeOwned>(&self, call: Call) -> Result<T> {
@@ -153,7 +153,7 @@ impl Remote {
         let task = self.shared.cleanup.spawn(async move {
             let outcome = tokio::select! {
                 outcome = shared.gateways.send(&call) => outcome,
-                () = async { closing.cancelled().await; sleep(ABANDONED).await } => return None,
+                () = async { closing.cancelled().await; sleep(DRAIN_TIMEOUT).await } => return None,
             };
             if call.is_in_doubt() {
                 *lost_claim.lock() = Some(clock::now());
@@ -208,7 +208,7 @@ impl Remote {
     }
 
     /// Releases a grant that arrived too late to be used.
-    pub(super) fn in_time(&self, lease: Lease) -> Result<Lease> {
+    pub(super) fn check_in_time(&self, lease: Lease) -> Result<Lease> {
         if lease.remaining().is_zero() {
             let detail = "the response arrived after the lease deadline. Use a longer TTL";
             return Err(self.error(ErrorKind::Unavailable, "lock", detail).about(lease.key()));
@@ -217,7 +217,7 @@ impl Remote {
     }
 
     /// Logs when requests start to fail during a wait, and when they succeed again.
-    pub(super) fn note_trouble(&self, error: Option<&Error>) {
+    pub(super) fn log_outage(&self, error: Option<&Error>) {
         match (error, self.is_failing.swap(error.is_some(), Ordering::Relaxed)) {
             (Some(error), false) => tracing::warn!(?error, "store request failed, retrying"),
             (None, true) => tracing::warn!("the store is responding again"),
@@ -226,20 +226,20 @@ impl Remote {
     }
 
     /// Repeats `step`, passing it the remaining time, until it is done or the wait is over.
-    pub(super) async fn pursue<T>(
+    pub(super) async fn retry_until_done<T>(
         &self,
         key: &Key,
         waiter: &Waiter<'_>,
         mut step: impl AsyncFnMut(Duration) -> Result<Step<T>>,
     ) -> Result<Waited<T>> {
         // A place in a queue expires unless a request renews it.
-        let longest = Duration::from_secs(1).min(self.shared.timing.ttl() / 10);
-        let mut backoff = random::backoff((longest / 16, longest));
+        let max_delay = Duration::from_secs(1).min(self.shared.timing.ttl() / 10);
+        let mut backoff = random::backoff((max_delay / 16, max_delay));
         loop {
-            let (asked, outcome) = (clock::now(), step(waiter.left()).await);
+            let (sent_at, outcome) = (clock::now(), step(waiter.left()).await);
             let (left, mut pause) = (waiter.left(), backoff.next_wait());
             if outcome.is_ok() {
-                self.note_trouble(None);
+                self.log_outage(None);
             }
             match &outcome {
                 Ok(Step::Queued(ahead) | Step::Busy(ahead)) if !waiter.wait.is_zero() => {
@@ -248,23 +248,23 @@ impl Remote {
                 _ => {}
             }
             match outcome {
-                Ok(Step::Done(done)) => return Ok(Waited::Got(done)),
+                Ok(Step::Done(done)) => return Ok(Waited::Done(done)),
                 Ok(Step::Queued(ahead) | Step::Busy(ahead)) if left.is_zero() => {
-                    return Ok(Waited::Refused(key.clone(), ahead));
+                    return Ok(Waited::Rejected(key.clone(), ahead));
                 }
                 Ok(Step::Queued(_)) => {
                     backoff.reset();
-                    pause = (asked + PACE).since(clock::now()).min(left);
+                    pause = (sent_at + MIN_REQUEST_INTERVAL).since(clock::now()).min(left);
                 }
                 Ok(Step::Busy(_)) => pause = pause.min(left),
                 Ok(Step::Blocked) => {}
                 // The place expired, or the hold was lost before its response. With `--newest`, a
                 // newer caller that arrives during this pause would be superseded.
                 Err(error) if error.kind() == ErrorKind::Lost && !left.is_zero() => {
-                    pause = pause.min(PACE);
+                    pause = pause.min(MIN_REQUEST_INTERVAL);
                 }
                 Err(error) if error.is_transient() && !left.is_zero() => {
-                    self.note_trouble(Some(&error));
+                    self.log_outage(Some(&error));
                     (waiter.observe)(key, &Wait::Trouble(&error));
                     pause = pause.min(left);
                 }
@@ -275,7 +275,7 @@ impl Remote {
     }
 
     /// `ahead` is what blocked the caller, and `missed` says what did not happen.
-    pub(super) fn ran_out(
+    pub(super) fn timeout_error(
         &self,
         waiter: &Waiter<'_>,
         ahead: &Ahead,

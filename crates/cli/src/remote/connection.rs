@@ -27,7 +27,7 @@ use super::address::Address;
 type BoxError = Box<dyn StdError + Send + Sync>;
 
 const USER_AGENT: &str = concat!("leasehold/", env!("CARGO_PKG_VERSION"));
-const LONGEST_RESPONSE: usize = 256 << 20;
+const MAX_RESPONSE_BYTES: usize = 256 << 20;
 
 /// A connection to a gateway, on which nothing has been sent yet.
 pub(super) struct Connection<'a> {
@@ -81,7 +81,7 @@ impl<'a> Connection<'a> {
         }
         let read = |response: Response<Incoming>| async {
             let (head, body) = response.into_parts();
-            let body = Limited::new(body, LONGEST_RESPONSE).collect().await?;
+            let body = Limited::new(body, MAX_RESPONSE_BYTES).collect().await?;
             Ok(Response::from_parts(head, body.to_bytes()))
         };
         let response = send(self.stream, request.body(body.unwrap_or_default()), read).await;

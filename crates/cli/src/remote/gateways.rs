@@ -21,15 +21,15 @@ use super::problem::{self, Problem};
 
 /// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
 /// seconds.
-pub(super) const RESPONSE: Duration = Duration::from_secs(15);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// A gateway is only probed while a response is overdue.
-const PROBE_EVERY: Duration = Duration::from_secs(1);
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// The probe's path and timeout while another gateway is left to try.
 const PROBE: (&str, Duration) = ("readyz", Duration::from_secs(2));
 /// The probe for the last gateway, which is given time to report a failing store itself.
 const LAST_PROBE: (&str, Duration) = ("healthz", Duration::from_secs(6));
 /// Per gateway. Each request needs a file descriptor.
-const MOST_REQUESTS: usize = 64;
+const MAX_CONCURRENT_REQUESTS: usize = 64;
 
 /// A request, which may be sent several times.
 pub(super) struct Call {
@@ -56,14 +56,14 @@ impl Call {
             path: format!("v1/{path}"),
             body: None,
             wait: Duration::ZERO,
-            timeout: RESPONSE,
+            timeout: RESPONSE_TIMEOUT,
             is_repeatable: true,
             is_in_doubt: AtomicBool::new(false),
         }
     }
 
     /// A GET of a route in which `KEY` stands for the key.
-    pub(super) fn about(attempt: &'static str, route: &str, key: &Key) -> Self {
+    pub(super) fn for_key(attempt: &'static str, route: &str, key: &Key) -> Self {
         let path = route.replace("KEY", &url::encode(key.as_str()));
         Self { key: Some(key.clone()), ..Self::new(attempt, &path) }
     }
@@ -148,7 +148,8 @@ pub(super) struct Gateways {
 impl Gateways {
     pub(super) fn new(addresses: Vec<Address>) -> Self {
         let name = addresses.iter().map(|it| it.base.as_str()).collect::<Vec<_>>().join(",");
-        let all = addresses.into_iter().map(|it| (it, Semaphore::new(MOST_REQUESTS))).collect();
+        let all =
+            addresses.into_iter().map(|it| (it, Semaphore::new(MAX_CONCURRENT_REQUESTS))).collect();
         Self { all, name, preferred: AtomicUsize::new(0), has_responded: AtomicBool::new(false) }
     }
 
@@ -176,7 +177,7 @@ impl Gateways {
         loop {
             let (index, is_last) = ((first + turn) % self.count(), turn + 1 == self.count());
             let wait = call.wait.saturating_sub(clock::now().since(began));
-            let mut failure = match Box::pin(self.ask(index, call, wait, is_last)).await {
+            let mut failure = match Box::pin(self.send_to(index, call, wait, is_last)).await {
                 Ok(reply) => {
                     self.preferred.store(index, Relaxed);
                     return Ok(reply);
@@ -206,7 +207,7 @@ impl Gateways {
 
     /// Like [`Self::send`], but retries until `until`. Once a gateway has responded, only a gateway
     /// can end the retries early, because work that is not reported would run again.
-    pub(super) async fn insist<T: DeserializeOwned>(
+    pub(super) async fn send_with_retries<T: DeserializeOwned>(
         &self,
         call: &Call,
         until: Moment,
@@ -214,19 +215,19 @@ impl Gateways {
         let mut backoff = random::backoff((Duration::from_millis(50), Duration::from_millis(500)));
         loop {
             let (outcome, pause) = (self.send(call).await, backoff.next_wait());
-            let may_pass = |Fault { error, problem }: &Fault| {
+            let is_retryable = |Fault { error, problem }: &Fault| {
                 error.is_transient()
-                    || (!problem.is_of_gateway() && self.has_responded.load(Relaxed))
+                    || (!problem.is_from_gateway() && self.has_responded.load(Relaxed))
             };
             match &outcome {
-                Err(fault) if may_pass(fault) && clock::now() + pause < until => {}
+                Err(fault) if is_retryable(fault) && clock::now() + pause < until => {}
                 _ => return outcome,
             }
             sleep(pause).await;
         }
     }
 
-    async fn ask<T: DeserializeOwned>(
+    async fn send_to<T: DeserializeOwned>(
         &self,
         index: usize,
         call: &Call,
@@ -262,7 +263,7 @@ impl Gateways {
                 return Ok(Ok(Reply { body, sent }));
             }
             let mut failure = problem::read(&response, call.key.as_ref(), token);
-            if failure.sign.is_of_gateway() {
+            if failure.sign.is_from_gateway() {
                 self.has_responded.store(true, Relaxed);
             } else if failure.kind == ErrorKind::Invalid && self.has_responded.load(Relaxed) {
                 // Traefik, for example, returns 404 while the gateway's container restarts.
@@ -294,7 +295,7 @@ pub(super) fn unreadable() -> Failure {
 async fn until_unready(address: &Address, wait: Duration, (path, limit): (&str, Duration)) {
     sleep(wait).await;
     loop {
-        sleep(PROBE_EVERY).await;
+        sleep(PROBE_INTERVAL).await;
         let probe = async { Connection::open(address).await?.exchange(path, None, "").await };
         match timeout(limit, probe).await {
             Ok(Ok(response)) if response.status().is_server_error() => return,

@@ -18,19 +18,19 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
-use super::gateways::{Call, Gateways, RESPONSE, Reply};
+use super::gateways::{Call, Gateways, RESPONSE_TIMEOUT, Reply};
 
-pub(super) const RELEASE: &str = "locks/KEY/release";
+pub(super) const RELEASE_ROUTE: &str = "locks/KEY/release";
 
 /// Long enough for a release to outlast the restart of a gateway.
-pub(super) const RETRY: Duration = Duration::from_secs(4);
+pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(4);
 /// The longest time before a renewal without a response is also sent to the next gateway.
-const HEDGE: Duration = Duration::from_secs(2);
+const MAX_HEDGE_DELAY: Duration = Duration::from_secs(2);
 const NEVER: Moment = Moment::from_nanos(u64::MAX);
 
 // The causes of a loss, as the library names them in `leasehold_losses_total` and in the log.
 const LAPSED: (&str, &str) = ("not renewed in time", "not renewed in time");
-const USED_UP: (&str, &str) =
+const MAX_HOLD_REACHED: (&str, &str) =
     ("held for as long as a hold may last", "held for as long as a hold may last");
 const BROKEN: (&str, &str) = (
     "somebody broke the lock, or the store forgot it",
@@ -63,7 +63,7 @@ impl Ticket {
         (route, fence): (&str, Option<u64>),
     ) -> Self {
         let body = json!({ "token": token, "fence": fence });
-        let release = Some(Call::about("release", route, &key).post(body));
+        let release = Some(Call::for_key("release", route, &key).post(body));
         Self { shared: Arc::clone(shared), key, token, release }
     }
 
@@ -75,7 +75,7 @@ impl Ticket {
     /// crashed.
     pub(super) fn abandon_run(&mut self) {
         let body = json!({ "token": self.token });
-        self.release = Some(Call::about("release", RELEASE, &self.key).post(body));
+        self.release = Some(Call::for_key("release", RELEASE_ROUTE, &self.key).post(body));
     }
 
     /// Leaves the hold or place in the store when the ticket is dropped.
@@ -88,9 +88,10 @@ impl Drop for Ticket {
     fn drop(&mut self) {
         let runtime = tokio::runtime::Handle::try_current();
         let (Some(call), Ok(runtime)) = (self.release.take(), runtime) else { return };
-        let (shared, until) = (Arc::clone(&self.shared), clock::now() + RETRY);
-        let release =
-            async move { shared.gateways.insist::<IgnoredAny>(&call, until).await.is_ok() };
+        let (shared, until) = (Arc::clone(&self.shared), clock::now() + RETRY_TIMEOUT);
+        let release = async move {
+            shared.gateways.send_with_retries::<IgnoredAny>(&call, until).await.is_ok()
+        };
         self.shared.cleanup.spawn_on(release, &runtime);
     }
 }
@@ -141,7 +142,9 @@ async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &
     if waited <= ttl {
         return (sent + Timing::trusted(waited)).min(clock::now()) + left;
     }
-    match timeout(left, shared.gateways.insist::<Renewal>(renew, clock::now() + left)).await {
+    match timeout(left, shared.gateways.send_with_retries::<Renewal>(renew, clock::now() + left))
+        .await
+    {
         Ok(Ok(reply)) => reply.deadline().min(reply.sent + ttl),
         _ => sent,
     }
@@ -151,7 +154,7 @@ impl Lease {
     /// Starts renewing a grant whose request was sent at `sent`.
     pub(super) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
         let key = ticket.key.clone();
-        let call = Call::about("renew", "locks/KEY/renew", &key);
+        let call = Call::for_key("renew", "locks/KEY/renew", &key);
         let call = call.post(json!({ "token": ticket.token }));
         let expires = first_deadline(&ticket.shared, grant, sent, &call).await;
         let state = watch::Sender::new(State { expires, cap: NEVER, is_lost: false });
@@ -176,7 +179,7 @@ impl Lease {
         self.fence
     }
 
-    pub(crate) fn limit_to(&self, max_hold: Duration) {
+    pub(crate) fn start_max_hold_timer(&self, max_hold: Duration) {
         self.state.send_modify(|state| state.cap = clock::now() + max_hold);
     }
 
@@ -199,7 +202,7 @@ impl Lease {
 
     /// The timeout for reporting the work's outcome, which leaves time for a second attempt.
     pub(super) fn report_timeout(&self) -> Duration {
-        (self.remaining() / 2).clamp(RETRY, RESPONSE)
+        (self.remaining() / 2).clamp(RETRY_TIMEOUT, RESPONSE_TIMEOUT)
     }
 
     pub(super) fn has_reached_max_hold(&self) -> bool {
@@ -214,7 +217,7 @@ impl Lease {
     }
 
     pub(crate) async fn release(mut self) -> Result<Released> {
-        let until = clock::now() + RETRY.min(self.remaining());
+        let until = clock::now() + RETRY_TIMEOUT.min(self.remaining());
         let Some(call) = self.ticket.release.take() else { return Ok(Released::Lost) };
         let held = release(self.ticket.gateways(), &call, until).await?.held;
         Ok(if held { Released::Held } else { Released::Lost })
@@ -223,7 +226,7 @@ impl Lease {
 
 /// After a lost response, `held: false` may be caused by the first attempt, so it is an error.
 pub(super) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> Result<Ended> {
-    let ended: Ended = gateways.insist(call, until).await?.body;
+    let ended: Ended = gateways.send_with_retries(call, until).await?.body;
     if !ended.held && call.is_in_doubt() {
         let detail = "a response was lost, and the lock was no longer held at the next attempt";
         return Err(call.error(Failure::<()>::new(ErrorKind::Unavailable, detail), &gateways.name));
@@ -252,7 +255,7 @@ impl Renewer {
         tokio::select! {
             biased;
             () = &mut renewing => return,
-            () = self.until(|state| state.cap) => self.lose(USED_UP),
+            () = self.until(|state| state.cap) => self.lose(MAX_HOLD_REACHED),
         }
         // The hold must outlast its command, so that a job can still record its failure.
         let _ = timeout(self.shared.timing.grace(), renewing).await;
@@ -283,7 +286,7 @@ impl Renewer {
     async fn renew(&self) {
         let Shared { gateways, timing, .. } = &*self.shared;
         let lost_at = || self.state.borrow().expires - timing.grace();
-        let hedge = HEDGE.min(timing.slack() / 4);
+        let hedge = MAX_HEDGE_DELAY.min(timing.slack() / 4);
         let (mut requests, mut backoff) =
             (FuturesUnordered::new(), random::backoff((hedge / 8, hedge)));
         let (mut next, mut is_failing, mut first) = (lost_at() - timing.slack(), false, 0);

@@ -14,15 +14,15 @@ use tracing::Instrument as _;
 
 use super::client::{Remote, Step, Waited, Waiter};
 use super::gateways::{Call, Fault, Reply, unreadable};
-use super::lease::{Lease, RELEASE, Shared, Ticket};
+use super::lease::{Lease, RELEASE_ROUTE, Shared, Ticket};
 
 /// The minimum and maximum wait of one request. A gateway needs about two seconds to find a
 /// deadlock. After a longer wait at a frozen gateway, the place could expire before the failover.
-const POLL: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(5));
+const LONG_POLL_RANGE: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(5));
 /// For this many waits for one of several keys, a caller releases all the others.
-const YIELDS: u32 = 3;
+const YIELDING_ROUNDS: u32 = 3;
 /// A gateway accepts 128 holds in `within`, and a nested command needs one of them.
-const MOST_WITHIN: usize = 127;
+const MAX_WITHIN: usize = 127;
 
 /// What a caller needs of its keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub(crate) enum Need {
     All,
     Any,
     /// Leadership in the election with this key.
-    Office,
+    Leadership,
 }
 
 #[derive(Deserialize)]
@@ -76,33 +76,35 @@ impl Remote {
             self.lock_all(wanted, waiter).await?
         } else {
             match self.lock_one(&keys, &wanted[0].1, need, waiter).await? {
-                Waited::Got(lease) => Waited::Got(vec![lease]),
-                Waited::Refused(key, ahead) => Waited::Refused(key, ahead),
+                Waited::Done(lease) => Waited::Done(vec![lease]),
+                Waited::Rejected(key, ahead) => Waited::Rejected(key, ahead),
             }
         };
         match &outcome {
-            Waited::Got(leases) => {
+            Waited::Done(leases) => {
                 let (key, term) =
-                    (leases[0].key(), (need == Need::Office).then(|| leases[0].fence()));
+                    (leases[0].key(), (need == Need::Leadership).then(|| leases[0].fence()));
                 DetachedMetrics::new([key]).granted(key, began, term);
             }
-            Waited::Refused(key, ahead)
+            Waited::Rejected(key, ahead)
                 if self.may_be_own(ahead.holder.as_ref().filter(|_| need != Need::Any)) =>
             {
                 return Err(self.behind_lost_claim("lock", key));
             }
-            Waited::Refused(..) if waiter.wait.is_zero() => {}
-            Waited::Refused(_, ahead) if need == Need::Any => {
+            Waited::Rejected(..) if waiter.wait.is_zero() => {}
+            Waited::Rejected(_, ahead) if need == Need::Any => {
                 let missed = ("lock a member of a pool", "no member was granted");
-                return Err(self.ran_out(waiter, ahead, missed));
+                return Err(self.timeout_error(waiter, ahead, missed));
             }
-            Waited::Refused(_, ahead) if keys.len() > 1 => {
+            Waited::Rejected(_, ahead) if keys.len() > 1 => {
                 let keys: Vec<_> = keys.iter().map(|key| format!("{key:?}")).collect();
                 let missed = format!("{} were not all granted", keys.join(", "));
-                return Err(self.ran_out(waiter, ahead, ("lock all keys", &missed)));
+                return Err(self.timeout_error(waiter, ahead, ("lock all keys", &missed)));
             }
-            Waited::Refused(key, ahead) => {
-                return Err(self.ran_out(waiter, ahead, ("lock", "it was not granted")).about(key));
+            Waited::Rejected(key, ahead) => {
+                return Err(self
+                    .timeout_error(waiter, ahead, ("lock", "it was not granted"))
+                    .about(key));
             }
         }
         Ok(outcome)
@@ -129,29 +131,29 @@ impl Remote {
             let once = Waiter::new(Duration::ZERO, &|_, _| {});
             let mut outcome = self.lock_one(keys, request, Need::All, &once).await;
             let must_wait = match &outcome {
-                Ok(tried) => matches!(tried, Waited::Refused(..)),
+                Ok(tried) => matches!(tried, Waited::Rejected(..)),
                 Err(error) => error.is_transient(),
             };
             if must_wait && !waiter.wait.is_zero() {
-                held.retain(|kept, _| rounds >= YIELDS && *kept < key);
+                held.retain(|kept, _| rounds >= YIELDING_ROUNDS && *kept < key);
                 rounds += 1;
-                let within = held.values().rev().take(MOST_WITHIN);
+                let within = held.values().rev().take(MAX_WITHIN);
                 let within =
                     within.map(|it| Within { key: it.key().to_string(), fence: it.fence().get() });
                 let request = LockRequest { within: within.collect(), ..request.clone() };
                 outcome = self.lock_one(keys, &request, Need::All, waiter).await;
             }
             match outcome? {
-                Waited::Got(lease) => held.insert(key, lease),
-                Waited::Refused(key, ahead) => return Ok(Waited::Refused(key, ahead)),
+                Waited::Done(lease) => held.insert(key, lease),
+                Waited::Rejected(key, ahead) => return Ok(Waited::Rejected(key, ahead)),
             };
             if let Some(lost) = held.extract_if(.., |_, it| it.remaining().is_zero()).last()
                 && waiter.left().is_zero()
             {
-                self.in_time(lost.1)?;
+                self.check_in_time(lost.1)?;
             }
         }
-        Ok(Waited::Got(wanted.iter().filter_map(|(key, _)| held.remove(key)).collect()))
+        Ok(Waited::Done(wanted.iter().filter_map(|(key, _)| held.remove(key)).collect()))
     }
 
     /// Acquires one of `keys`. There are several only for a pool.
@@ -168,7 +170,7 @@ impl Remote {
             // looks for a deadlock from the keys in `within`. No hold has the fencing token 0.
             request.within.push(Within { key: keys[0].to_string(), fence: 0 });
         }
-        let poll = (self.shared.timing.ttl() / 3).clamp(POLL.0, POLL.1);
+        let poll = (self.shared.timing.ttl() / 3).clamp(LONG_POLL_RANGE.0, LONG_POLL_RANGE.1);
         let mut places: Vec<Ticket> = Vec::new();
         let step = async |left: Duration| {
             let mut call = self.call(keys, &request, need, &places);
@@ -211,12 +213,12 @@ impl Remote {
                 places = returned;
             }
             match step? {
-                Step::Done(lease) => self.in_time(lease).map(Step::Done),
+                Step::Done(lease) => self.check_in_time(lease).map(Step::Done),
                 step => Ok(step),
             }
         };
         let span = tracing::info_span!("wait", key = keys[0].as_str());
-        self.pursue(&keys[0], waiter, step).instrument(span).await
+        self.retry_until_done(&keys[0], waiter, step).instrument(span).await
     }
 
     fn call(&self, keys: &[Key], request: &LockRequest, need: Need, places: &[Ticket]) -> Call {
@@ -231,8 +233,8 @@ impl Remote {
         }
         fields["place"] = places.first().map(|place| place.token.as_str()).into();
         let route =
-            if need == Need::Office { "elections/KEY/campaign" } else { "locks/KEY/acquire" };
-        Call::about("lock", route, &keys[0]).post(fields)
+            if need == Need::Leadership { "elections/KEY/campaign" } else { "locks/KEY/acquire" };
+        Call::for_key("lock", route, &keys[0]).post(fields)
     }
 }
 
@@ -249,7 +251,8 @@ async fn adopt(
     };
     let (step, places) = match outcome.map(|reply| (reply.body, reply.sent)) {
         Ok((Response::Granted(grant), sent)) => {
-            let route = if need == Need::Office { "elections/KEY/resign" } else { RELEASE };
+            let route =
+                if need == Need::Leadership { "elections/KEY/resign" } else { RELEASE_ROUTE };
             let step = match ticket(&grant.key, grant.token.clone(), route) {
                 Some(ticket) => Ok(Step::Done(Lease::start(ticket, &grant, sent).await)),
                 None => Err(unreadable().into_error("lock").at(&shared.gateways.name)),
@@ -262,7 +265,7 @@ async fn adopt(
         Ok((Response::QueuedForAny { places, holder }, _)) => {
             (Ok(Step::Queued(ahead(None, holder))), places)
         }
-        Err(Fault { problem, .. }) if problem.is(Kind::Held) => {
+        Err(Fault { problem, .. }) if problem.has_kind(Kind::Held) => {
             (Ok(Step::Busy(ahead(None, problem.holder))), vec![])
         }
         Err(Fault { error, problem }) => {
@@ -270,5 +273,5 @@ async fn adopt(
             (Err(error), place.into_iter().collect())
         }
     };
-    (step, places.into_iter().filter_map(|it| ticket(&it.key, it.token, RELEASE)).collect())
+    (step, places.into_iter().filter_map(|it| ticket(&it.key, it.token, RELEASE_ROUTE)).collect())
 }

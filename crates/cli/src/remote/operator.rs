@@ -15,12 +15,12 @@ use serde_json::json;
 
 use super::client::Remote;
 use super::gateways::{Call, unreadable};
-use super::lease::{self, RELEASE, RETRY, Renewal};
+use super::lease::{self, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal};
 
 /// The gateway's maximum.
-const PAGE: usize = 200;
+const PAGE_SIZE: usize = 200;
 /// Pages overlap, because keys that are released meanwhile shift the later ones forward.
-const STEP: usize = 180;
+const PAGE_STEP: usize = 180;
 
 /// A hold that the store still has.
 #[derive(Debug, Clone, Copy)]
@@ -62,10 +62,15 @@ impl Remote {
 
     /// Returns the new deadline, or `None` if the hold has ended.
     pub(crate) async fn renew(&self, key: &Key, token: &str) -> Result<Option<Moment>> {
-        let call = Call::about("renew", "locks/KEY/renew", key).post(json!({ "token": token }));
-        match self.shared.gateways.insist::<Renewal>(&call, clock::now() + RETRY).await {
+        let call = Call::for_key("renew", "locks/KEY/renew", key).post(json!({ "token": token }));
+        match self
+            .shared
+            .gateways
+            .send_with_retries::<Renewal>(&call, clock::now() + RETRY_TIMEOUT)
+            .await
+        {
             Ok(reply) => Ok(Some(reply.deadline())),
-            Err(fault) if fault.problem.is(Kind::Lost) => Ok(None),
+            Err(fault) if fault.problem.has_kind(Kind::Lost) => Ok(None),
             Err(fault) => Err(fault.error),
         }
     }
@@ -77,11 +82,15 @@ impl Remote {
             #[serde(deserialize_with = "Option::deserialize")]
             left_ms: Option<u64>,
         }
-        let call = Call::about("check", "locks/KEY/check", key).post(json!({ "token": token }));
-        let reply = match self.shared.gateways.insist::<Standing>(&call, clock::now() + RETRY).await
+        let call = Call::for_key("check", "locks/KEY/check", key).post(json!({ "token": token }));
+        let reply = match self
+            .shared
+            .gateways
+            .send_with_retries::<Standing>(&call, clock::now() + RETRY_TIMEOUT)
+            .await
         {
             Ok(reply) => reply,
-            Err(fault) if fault.problem.is(Kind::Lost) => return Ok(None),
+            Err(fault) if fault.problem.has_kind(Kind::Lost) => return Ok(None),
             Err(fault) => return Err(fault.error),
         };
         let left = |ms| (reply.sent + Duration::from_millis(ms)).since(clock::now());
@@ -90,8 +99,8 @@ impl Remote {
     }
 
     pub(crate) async fn release(&self, key: &Key, token: &str) -> Result<Ended> {
-        let call = Call::about("release", RELEASE, key).post(json!({ "token": token }));
-        lease::release(&self.shared.gateways, &call, clock::now() + RETRY).await
+        let call = Call::for_key("release", RELEASE_ROUTE, key).post(json!({ "token": token }));
+        lease::release(&self.shared.gateways, &call, clock::now() + RETRY_TIMEOUT).await
     }
 
     pub(crate) async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
@@ -102,18 +111,18 @@ impl Remote {
         }
         let (mut keys, mut skip) = (Vec::new(), 0);
         loop {
-            let query = format!("locks?prefix={}&skip={skip}&most={PAGE}", encode(prefix));
+            let query = format!("locks?prefix={}&skip={skip}&most={PAGE_SIZE}", encode(prefix));
             let page: Page = self.get(Call::new("list the keys", &query)).await?;
             if skip > 0 && page.keys.first().is_none_or(|first| Some(first) > keys.last()) {
-                skip -= STEP;
+                skip -= PAGE_STEP;
                 continue;
             }
             let last = keys.last().cloned();
             keys.extend(page.keys.into_iter().filter(|key| Some(key) > last.as_ref()));
-            if page.found <= skip + PAGE {
+            if page.found <= skip + PAGE_SIZE {
                 return self.known(keys.iter().map(|key| Key::new(key).ok()).collect());
             }
-            skip += STEP;
+            skip += PAGE_STEP;
         }
     }
 
@@ -135,7 +144,7 @@ impl Remote {
     }
 
     /// Also returns whether the key is a completed idempotency key.
-    pub(crate) async fn inspect(&self, key: &Key, most: usize) -> Result<(LineHead, bool)> {
+    pub(crate) async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
         #[derive(Deserialize)]
         struct Inspection {
             holders: Vec<json::Party>,
@@ -145,8 +154,8 @@ impl Remote {
             quarantine_ms: Option<u64>,
             done: Option<bool>,
         }
-        let route = format!("locks/KEY?most={}", u32::try_from(most).unwrap_or(u32::MAX));
-        let seen: Inspection = self.get(Call::about("inspect", &route, key)).await?;
+        let route = format!("locks/KEY?most={}", u32::try_from(max_entries).unwrap_or(u32::MAX));
+        let seen: Inspection = self.get(Call::for_key("inspect", &route, key)).await?;
         let mut line = Line::new(parties(seen.holders), parties(seen.waiters));
         line.quarantine = seen.quarantine_ms.map(Duration::from_millis);
         let Inspection { more_holders, more_waiters, done, .. } = seen;
@@ -154,8 +163,8 @@ impl Remote {
     }
 
     pub(crate) async fn why(&self, key: &Key) -> Result<Explanation> {
-        let answer: json::Why = self.get(Call::about("inspect", "locks/KEY/why", key)).await?;
-        let (why, callers, is_complete) = self.known(answer.read())?;
+        let response: json::Why = self.get(Call::for_key("inspect", "locks/KEY/why", key)).await?;
+        let (why, callers, is_complete) = self.known(response.read())?;
         if !is_complete {
             tracing::warn!("the gateway could not read all queues, so some waits may be missing");
         }
@@ -177,7 +186,7 @@ impl Remote {
     }
 
     pub(crate) async fn history(&self, key: &Key) -> Result<KeyHistory> {
-        let call = Call::about("read the history of", "locks/KEY/history", key);
+        let call = Call::for_key("read the history of", "locks/KEY/history", key);
         self.known(self.get::<json::History>(call).await?.read())
     }
 
@@ -192,7 +201,7 @@ impl Remote {
     /// Breaks the hold of `holder`, and returns whether it was still active.
     pub(crate) async fn revoke(&self, key: &Key, holder: &Party, reason: &str) -> Result<bool> {
         let body = json!({ "fence": holder.fence.map(Fence::get), "reason": reason });
-        let mut call = Call::about("break", "locks/KEY/break", key).post(body);
+        let mut call = Call::for_key("break", "locks/KEY/break", key).post(body);
         // Without a fencing token, a second attempt could break the next holder.
         call.is_repeatable = holder.fence.is_some();
         Ok(!self.get::<Holders>(call).await?.holders.is_empty())
@@ -206,7 +215,7 @@ impl Remote {
         length: Duration,
     ) -> Result<Vec<Party>> {
         let body = json!({ "reason": reason, "for_ms": millis(length) });
-        let call = Call::about("freeze", "locks/KEY/freeze", key).post(body);
+        let call = Call::for_key("freeze", "locks/KEY/freeze", key).post(body);
         let Holders { holders, warnings } = self.get(call).await?;
         for warning in warnings {
             tracing::warn!("{}", leasehold::input::printable(&warning));
@@ -219,7 +228,7 @@ impl Remote {
         struct Unfrozen {
             was_frozen: bool,
         }
-        let call = Call::about("unfreeze", "locks/KEY/unfreeze", key).post(json!({}));
+        let call = Call::for_key("unfreeze", "locks/KEY/unfreeze", key).post(json!({}));
         Ok(self.get::<Unfrozen>(call).await?.was_frozen)
     }
 
@@ -229,13 +238,13 @@ impl Remote {
             PauseEnd::At(time) => json!({ "reason": reason, "until_unix_ms": millis(time) }),
             _ => json!({ "reason": reason }),
         };
-        let call = Call::about("pause the job", "jobs/KEY/pause", key).post(body);
+        let call = Call::for_key("pause the job", "jobs/KEY/pause", key).post(body);
         self.known(self.get::<PauseChange>(call).await?.pause.map(json::Pause::read))
     }
 
     /// Returns whether the job was paused.
     pub(crate) async fn resume(&self, key: &Key) -> Result<bool> {
-        let call = Call::about("resume the job", "jobs/KEY/resume", key).post(json!({}));
+        let call = Call::for_key("resume the job", "jobs/KEY/resume", key).post(json!({}));
         Ok(self.get::<PauseChange>(call).await?.pause.is_some())
     }
 
@@ -251,12 +260,12 @@ impl Remote {
             detail: String,
         }
         let body = json!({ "reason": reason, "version": version });
-        let mut call = Call::about("retry the job", "jobs/KEY/retry", key).post(body);
+        let mut call = Call::for_key("retry the job", "jobs/KEY/retry", key).post(body);
         // A second attempt could retry the run that the first one allowed.
         call.is_repeatable = false;
         match self.shared.gateways.send::<Response>(&call).await {
             Ok(reply) => Ok(Retry::reported(reply.body.is_allowed, reply.body.detail)),
-            Err(fault) if fault.problem.is(Kind::NotFound) => {
+            Err(fault) if fault.problem.has_kind(Kind::NotFound) => {
                 let detail = "the gateway has no route for this. Upgrade it to 0.2.4 or later, or \
                               use the store's own URL";
                 Err(self.error(ErrorKind::Unsupported, "retry the job", detail).about(key))

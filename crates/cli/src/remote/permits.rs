@@ -14,9 +14,9 @@ use super::gateways::{Call, Fault};
 
 const ATTEMPT: &str = "get a permit for";
 /// The maximum wait of one request: normally, and with `--when-unavailable open`.
-const POLL: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(1));
+const MAX_LONG_POLLS: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(1));
 /// Applies to each gateway, as the help text promises.
-const UNAVAILABLE: Duration = Duration::from_secs(4);
+const GATEWAY_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(crate) struct Permits {
@@ -49,33 +49,35 @@ impl Remote {
     ) -> Result<Permits> {
         let (gateways, is_open) = (&self.shared.gateways, away == Away::Open);
         let step = async |left: Duration| {
-            let (mut fields, poll) = (json!(request), if is_open { POLL.1 } else { POLL.0 });
+            let (mut fields, poll) =
+                (json!(request), if is_open { MAX_LONG_POLLS.1 } else { MAX_LONG_POLLS.0 });
             fields["total_wait_ms"] = (left > poll).then(|| millis(left)).into();
-            let mut call = Call::about(ATTEMPT, "limits/KEY/take", key).post(fields);
+            let mut call = Call::for_key(ATTEMPT, "limits/KEY/take", key).post(fields);
             call.wait = left.min(poll);
-            let patience = UNAVAILABLE * u32::try_from(gateways.count()).unwrap_or(1) + call.wait;
+            let time_limit =
+                GATEWAY_TIMEOUT * u32::try_from(gateways.count()).unwrap_or(1) + call.wait;
             let silent = || Fault {
-                error: call.error(Failure::<()>::unanswered(patience), &gateways.name),
+                error: call.error(Failure::<()>::unanswered(time_limit), &gateways.name),
                 problem: Box::default(),
             };
-            let outcome = tokio::time::timeout(patience, gateways.send(&call)).await;
+            let outcome = tokio::time::timeout(time_limit, gateways.send(&call)).await;
             let fault = match outcome.unwrap_or_else(|_| Err(silent())) {
                 Ok(reply) => return Ok(Step::Done(reply.body)),
                 Err(fault) if is_open && fault.error.is_transient() => {
-                    return alone(key, request).await.map(Step::Done);
+                    return decide_locally(key, request).await.map(Step::Done);
                 }
                 Err(fault) => fault,
             };
-            let refusal = fault.problem.decision.and_then(|it| Permits::deserialize(it).ok());
-            Ok(match refusal.ok_or(fault.error)? {
-                refusal if wait.is_zero() => Step::Done(Permits { allowed: false, ..refusal }),
+            let rejection = fault.problem.decision.and_then(|it| Permits::deserialize(it).ok());
+            Ok(match rejection.ok_or(fault.error)? {
+                rejection if wait.is_zero() => Step::Done(Permits { allowed: false, ..rejection }),
                 Permits { retry_after_ms: 0, .. } => Step::Queued(Ahead::default()),
                 _ => Step::Busy(Ahead::default()),
             })
         };
-        match self.pursue(key, &Waiter::new(wait, &|_, _| {}), step).await? {
-            Waited::Got(permits) => Ok(permits),
-            Waited::Refused(..) => {
+        match self.retry_until_done(key, &Waiter::new(wait, &|_, _| {}), step).await? {
+            Waited::Done(permits) => Ok(permits),
+            Waited::Rejected(..) => {
                 let wait = leasehold::duration::exact(wait);
                 let detail = match request.permits() {
                     1 => format!("no permit became available within {wait}"),
@@ -87,7 +89,7 @@ impl Remote {
     }
 }
 
-async fn alone(key: &Key, request: &RateRequest) -> Result<Permits> {
+async fn decide_locally(key: &Key, request: &RateRequest) -> Result<Permits> {
     let client = leasehold::Client::open("memory:")?;
     let limiter = request.limiter(&client, key.as_str(), Away::Open)?;
     Ok(Permits { alone: true, ..limiter.try_acquire(request.permits()).await?.into() })

@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::address::TOKEN_VARIABLE;
 
 /// These problems end a request. Any other may be specific to one gateway, or temporary.
-const FINAL: [(Kind, ErrorKind); 11] = [
+const FINAL_PROBLEMS: [(Kind, ErrorKind); 11] = [
     (Kind::Invalid, ErrorKind::Invalid),
     (Kind::Unsupported, ErrorKind::Unsupported),
     (Kind::Held, ErrorKind::TimedOut),
@@ -44,22 +44,22 @@ pub(super) struct Problem {
 impl Sign for Problem {}
 
 impl Problem {
-    pub(super) fn is(&self, kind: Kind) -> bool {
+    pub(super) fn has_kind(&self, kind: Kind) -> bool {
         self.page.rsplit_once('#').is_some_and(|(_, name)| name == kind.name())
     }
 
     /// Whether every gateway of the store would respond in the same way.
     pub(super) fn is_final(&self) -> bool {
-        FINAL.iter().any(|(kind, _)| self.is(*kind))
+        FINAL_PROBLEMS.iter().any(|(kind, _)| self.has_kind(*kind))
     }
 
-    pub(super) fn is_of_gateway(&self) -> bool {
+    pub(super) fn is_from_gateway(&self) -> bool {
         !self.page.is_empty()
     }
 
     /// Whether a gateway accepted the access token.
     pub(super) fn is_authenticated(&self) -> bool {
-        self.is_of_gateway() && !self.is(Kind::Unauthenticated)
+        self.is_from_gateway() && !self.has_kind(Kind::Unauthenticated)
     }
 }
 
@@ -67,10 +67,10 @@ impl Problem {
 pub(super) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -> Failure<Problem> {
     let problem = serde_json::from_slice::<Problem>(response.body()).ok();
     let Some(problem) = problem.filter(|problem| problem.page.contains("/problems#")) else {
-        return of_proxy(response);
+        return proxy_failure(response);
     };
     let detail = problem.detail.trim_end_matches(" (the request may have taken effect)");
-    let known = FINAL.iter().find(|(kind, _)| problem.is(*kind));
+    let known = FINAL_PROBLEMS.iter().find(|(kind, _)| problem.has_kind(*kind));
     let failure = match (known, response.status().as_u16()) {
         (Some((_, kind)), _) => Failure::new(*kind, without_context(detail, key)),
         (_, 401) if token.is_empty() => {
@@ -86,7 +86,7 @@ pub(super) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -
             Failure::new(ErrorKind::Corrupt, detail)
         }
         (_, 403 | 502) => Failure::new(ErrorKind::Denied, detail),
-        _ if problem.is(Kind::StoreAway) => {
+        _ if problem.has_kind(Kind::StoreAway) => {
             let failure = Failure::new(ErrorKind::Unavailable, detail);
             match quarantine(response, &problem) {
                 Some(left) => failure.because(QuarantineLeft(left)),
@@ -100,7 +100,7 @@ pub(super) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -
 }
 
 /// The body is not shown, because an error page may repeat the request's headers.
-fn of_proxy(response: &Response<Bytes>) -> Failure<Problem> {
+fn proxy_failure(response: &Response<Bytes>) -> Failure<Problem> {
     let status = response.status();
     let (kind, advice) = match status.as_u16() {
         300..400 => (ErrorKind::Invalid, "Redirects are not followed, so use the final address"),

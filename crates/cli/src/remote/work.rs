@@ -15,10 +15,10 @@ use serde_json::{Value, json};
 
 use super::client::{Remote, Step, Waited, Waiter};
 use super::gateways::{Call, Fault, Reply, unreadable};
-use super::lease::{Lease, RELEASE, RETRY, Ticket};
+use super::lease::{Lease, RELEASE_ROUTE, RETRY_TIMEOUT, Ticket};
 use super::locks::{Need, ahead, is_nested};
 
-const END: &str = "jobs/KEY/end";
+const END_ROUTE: &str = "jobs/KEY/end";
 /// The gateway waits for a job that is due soon, for up to its `--longest-wait`.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(65);
 /// How many retries a caller may add for its own lost requests, so that it gives up eventually.
@@ -82,12 +82,12 @@ pub(crate) struct RemoteWork {
 }
 
 impl Remote {
-    /// Starts a job if it is due. Time since `asked` is not treated as lateness.
+    /// Starts a job if it is due. Time since `requested_at` is not treated as lateness.
     pub(crate) async fn begin_job(
         &self,
         key: &Key,
         request: &JobRequest,
-        asked: Moment,
+        requested_at: Moment,
         waiter: &Waiter<'_>,
     ) -> Result<Waited<JobStart>> {
         let began = clock::now();
@@ -97,17 +97,18 @@ impl Remote {
             if std::mem::take(&mut should_queue) && !left.is_zero() {
                 let request = LockRequest { note: Some(WAITING.into()), ..LockRequest::default() };
                 match self.lock_one(std::slice::from_ref(key), &request, Need::All, waiter).await? {
-                    Waited::Got(lease) => drop(lease),
-                    Waited::Refused(_, ahead) => return Ok(Step::Busy(ahead)),
+                    Waited::Done(lease) => drop(lease),
+                    Waited::Rejected(_, ahead) => return Ok(Step::Busy(ahead)),
                 }
             }
-            let step = match self.try_job(key, request, asked, &mut retries).await {
+            let step = match self.try_job(key, request, requested_at, &mut retries).await {
                 // The request may have started the run, which other hosts would then skip.
                 Err(error)
                     if error.is_transient()
                         && left.is_zero()
                         && self.may_be_own(None)
-                        && clock::now() < *retry_until.get_or_insert(clock::now() + RETRY) =>
+                        && clock::now()
+                            < *retry_until.get_or_insert(clock::now() + RETRY_TIMEOUT) =>
                 {
                     return Ok(Step::Blocked);
                 }
@@ -123,16 +124,16 @@ impl Remote {
         let is_version = request.version.is_some();
         let is_frozen =
             |ahead: &Ahead| ahead.holder.as_ref().is_some_and(leasehold::Party::is_freeze);
-        match self.pursue(key, waiter, step).await? {
-            Waited::Refused(_, ahead) if is_version && is_frozen(&ahead) => {
+        match self.retry_until_done(key, waiter, step).await? {
+            Waited::Rejected(_, ahead) if is_version && is_frozen(&ahead) => {
                 let why = Box::new(Begin::behind(ahead));
-                Ok(Waited::Got(JobStart::NoTurn { why, is_error: true, times: None }))
+                Ok(Waited::Done(JobStart::NoTurn { why, is_error: true, times: None }))
             }
-            Waited::Refused(_, ahead) if !waiter.wait.is_zero() => {
-                Err(self.ran_out(waiter, &ahead, ("lock", "it was not granted")).about(key))
+            Waited::Rejected(_, ahead) if !waiter.wait.is_zero() => {
+                Err(self.timeout_error(waiter, &ahead, ("lock", "it was not granted")).about(key))
             }
             outcome => {
-                if let Waited::Got(JobStart::Turn(_)) = outcome {
+                if let Waited::Done(JobStart::Turn(_)) = outcome {
                     DetachedMetrics::new([key]).granted(key, began, None);
                 }
                 Ok(outcome)
@@ -145,27 +146,29 @@ impl Remote {
         &self,
         key: &Key,
         request: &JobRequest,
-        asked: Moment,
+        requested_at: Moment,
         retries: &mut u32,
     ) -> Result<Step<JobStart>> {
         let (mut fields, sent) = (self.fields(request), clock::now());
         fields["retries"] = (*retries).into();
         fields["no_later_than_ms"] = request
             .no_later_than_ms
-            .map(|late| late.saturating_add(millis(sent.since(asked))))
+            .map(|late| late.saturating_add(millis(sent.since(requested_at))))
             .into();
-        let mut call = Call::about("start the job", "jobs/KEY/begin", key).post(fields);
+        let mut call = Call::for_key("start the job", "jobs/KEY/begin", key).post(fields);
         call.timeout = BEGIN_TIMEOUT;
         let own = key.clone();
         let claiming = self.claim(call, async move |shared, reply| {
             let Reply::<JobResponse> { mut body, sent } = reply?;
             let Some(turn) = body.turn.take() else { return Ok((None, body)) };
-            let ticket = Ticket::new(&shared, own, turn.token.clone(), (END, Some(turn.fence)));
+            let ticket =
+                Ticket::new(&shared, own, turn.token.clone(), (END_ROUTE, Some(turn.fence)));
             Ok::<_, Fault>((Some(Lease::start(ticket, &turn, sent).await), body))
         });
         let step = match claiming.await?? {
             (Some(lease), _) => {
-                let (lease, has_failed) = (self.in_time(lease)?, Arc::clone(&self.has_failed_run));
+                let (lease, has_failed) =
+                    (self.check_in_time(lease)?, Arc::clone(&self.has_failed_run));
                 Step::Done(JobStart::Turn(Box::new(RemoteTurn { lease, has_failed })))
             }
             (None, response) => self
@@ -226,14 +229,14 @@ impl Remote {
         request: &IdempotentRequest,
         will_retry: bool,
     ) -> Result<Delivery<RemoteWork>> {
-        let mut call = Call::about("process", "idempotency/KEY/begin", key);
+        let mut call = Call::for_key("process", "idempotency/KEY/begin", key);
         // The gateway only rejects a nested call if it waits.
         call.wait = Duration::from_millis(will_retry.into());
         let (own, fields, sent) = (key.clone(), self.fields(request), clock::now());
         let claiming = self.claim(call.post(fields), async move |shared, reply| {
             let Reply::<IdResponse> { body, sent } = reply?;
             let Some(turn) = body.turn else { return Ok(Delivery::Done(body.result)) };
-            let ticket = Ticket::new(&shared, own, turn.token.clone(), (RELEASE, None));
+            let ticket = Ticket::new(&shared, own, turn.token.clone(), (RELEASE_ROUTE, None));
             Ok(Delivery::First(Lease::start(ticket, &turn, sent).await))
         });
         let outcome = claiming.await?.map_err(|Fault { error, problem }| {
@@ -242,11 +245,11 @@ impl Remote {
             let is_own = error.kind() == ErrorKind::InProgress && self.may_be_own(holder.as_ref());
             if is_own { self.behind_lost_claim("process", key) } else { error }
         });
-        self.note_trouble(outcome.as_ref().err().filter(|it| will_retry && it.is_transient()));
+        self.log_outage(outcome.as_ref().err().filter(|it| will_retry && it.is_transient()));
         Ok(match outcome? {
             Delivery::Done(result) => Delivery::Done(result),
             Delivery::First(lease) => {
-                let lease = self.in_time(lease)?;
+                let lease = self.check_in_time(lease)?;
                 DetachedMetrics::new([key]).delivered(key, IdOutcome::First);
                 Delivery::First(RemoteWork { lease, request: json!(request) })
             }
@@ -264,8 +267,8 @@ impl RemoteTurn {
             return Ok(Released::Lost);
         }
         let is_success = end.ok == Some(true);
-        let until = clock::now() + if is_success { lease.remaining() } else { RETRY };
-        let mut call = Call::about("finish the job", END, lease.key()).post(json!({
+        let until = clock::now() + if is_success { lease.remaining() } else { RETRY_TIMEOUT };
+        let mut call = Call::for_key("finish the job", END_ROUTE, lease.key()).post(json!({
             "token": lease.ticket.token,
             "fence": lease.fence().get(),
             "ok": end.ok,
@@ -277,13 +280,13 @@ impl RemoteTurn {
         // If the outcome is not recorded, a release would make the next host repeat the work.
         lease.ticket.keep();
         let gateways = lease.ticket.gateways();
-        let mut outcome = gateways.insist::<Recorded>(&call, until).await;
+        let mut outcome = gateways.send_with_retries::<Recorded>(&call, until).await;
         // A 0.2.2 gateway rejects `signal`, which only adds detail to the record.
         if outcome.as_ref().is_err_and(|fault| fault.error.kind() == ErrorKind::Invalid)
             && let Some(Value::Object(fields)) = &mut call.body
             && fields.remove("signal").is_some()
         {
-            outcome = gateways.insist(&call, until).await;
+            outcome = gateways.send_with_retries(&call, until).await;
         }
         let ok = match outcome {
             Ok(reply) => reply.body.ok,
@@ -307,11 +310,11 @@ impl RemoteWork {
         fields["token"] = lease.ticket.token.as_str().into();
         fields["fence"] = lease.fence().get().into();
         fields["result"] = result.into();
-        let mut call = Call::about("process", "idempotency/KEY/finish", lease.key()).post(fields);
+        let mut call = Call::for_key("process", "idempotency/KEY/finish", lease.key()).post(fields);
         call.timeout = lease.report_timeout();
         lease.ticket.keep();
         let until = clock::now() + lease.remaining();
-        match lease.ticket.gateways().insist::<Ended>(&call, until).await {
+        match lease.ticket.gateways().send_with_retries::<Ended>(&call, until).await {
             Ok(_) => Ok(()),
             Err(fault) if fault.problem.reason.as_deref() == Some("no-result") => {
                 Err(fault.error.no_result())

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::args::{BreakArgs, Common};
 use crate::backend::Backend;
-use crate::commands::inspect::{ON_SCREEN, human, shown};
+use crate::commands::inspect::{MAX_ON_SCREEN, human, party_json};
 use crate::commands::plain_backend;
 use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
@@ -55,7 +55,7 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
         _ => None,
     };
     if args.json {
-        let holders = line.holders.iter().map(shown).collect();
+        let holders = line.holders.iter().map(party_json).collect();
         output.json(&BreakOutput { key, broken, holders, reason_is_recorded })?;
     } else if line.holders.is_empty() {
         let with = args.fence.map(|it| format!(" with fencing token {it}")).unwrap_or_default();
@@ -103,15 +103,15 @@ fn confirm(args: &BreakArgs, store: &str, line: &Line, output: Output) -> Result
                        hold anyway";
         return Err(Failure::new(exit::USAGE, message));
     }
-    output.draw(&human(args.key.as_str(), store, &line.clone().head(ON_SCREEN), false));
+    output.draw(&human(args.key.as_str(), store, &line.clone().head(MAX_ON_SCREEN), false));
     output.draw("Break this hold? Its holder may still be running. [y/N] ");
-    let mut answer = String::new();
-    io::stdin().lock().read_line(&mut answer)?;
-    match answer.trim() {
+    let mut reply = String::new();
+    io::stdin().lock().read_line(&mut reply)?;
+    match reply.trim() {
         "y" | "Y" | "yes" => Ok(()),
         _ => {
             let failure = Failure::new(exit::DOUBTFUL, "the hold was not broken");
-            Err(Failure { is_answer: true, ..failure })
+            Err(Failure { is_expected: true, ..failure })
         }
     }
 }

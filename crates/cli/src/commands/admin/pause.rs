@@ -4,7 +4,7 @@ use leasehold::PauseEnd;
 
 use crate::args::{Common, PauseArgs, ResumeArgs};
 use crate::commands::plain_backend;
-use crate::exec::job::paused;
+use crate::exec::job::describe_pause;
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
@@ -12,7 +12,7 @@ pub(crate) async fn pause(args: &PauseArgs, common: &Common, output: Output) -> 
     let (backend, key) = (plain_backend(common)?, &args.key);
     let end = args.length.map(PauseEnd::After).or(args.until.map(PauseEnd::At));
     let pause = backend.pause(key, args.reason.as_str(), end.unwrap_or(PauseEnd::Never)).await?;
-    output.note(format_args!("{:?} is {}", key.as_str(), paused(&pause)));
+    output.note(format_args!("{:?} is {}", key.as_str(), describe_pause(&pause)));
     Ok(Outcome::OK)
 }
 

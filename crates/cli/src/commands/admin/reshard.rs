@@ -8,9 +8,9 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
 pub(crate) async fn reshard(common: &Common, output: Output) -> exit::Result {
-    let settings = Settings::of_process(common, Flags::default())?;
+    let settings = Settings::load_and_warn(common, Flags::default())?;
     let shards = stores::shards_with(&settings.store.value, settings.provider().as_ref());
-    let shards = shards.map_err(|error| settings.blame(error))?;
+    let shards = shards.map_err(|error| settings.with_origins(error))?;
     let adopting = tokio::time::timeout(settings.ttl.value, shards.adopt()).await;
     let gone = adopting.map_err(|_| {
         let message =

@@ -32,7 +32,7 @@ pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -
         output.warn_anyway(format_args!("{from} has no records. Check its URL"));
     }
     let mut undo_file = None;
-    let ended = Box::pin(carry_out(plan, args, output, &mut undo_file)).await;
+    let ended = Box::pin(apply_plan(plan, args, output, &mut undo_file)).await;
     let done = ended.as_ref().ok().copied().flatten();
     let fences = done.filter(|_| args.restore.is_none()).map(|it| (it.old_fence, it.new_fence));
     if args.json {
@@ -102,7 +102,7 @@ async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, Trans
 }
 
 /// Applies the plan. Returns `None` for a dry run.
-async fn carry_out(
+async fn apply_plan(
     plan: TransferPlan,
     args: &MoveArgs,
     output: Output,

@@ -8,7 +8,7 @@ use leasehold_system::control::STOPPING;
 
 use super::timeline::{Actor, Tone};
 use super::worker::{NodeOrder, NodeReport};
-use super::{Stage, WORK, actor, millis, unexpected};
+use super::{Stage, WORK_TIME, actor, millis, unexpected};
 
 impl Stage<'_> {
     pub(super) fn lock_scenes(&mut self) -> io::Result<()> {
@@ -23,8 +23,8 @@ impl Stage<'_> {
     fn contention(&mut self) -> io::Result<(usize, u64)> {
         self.timeline.scene("Two nodes request the same key at once, and one gets it")?;
         for node in 0..2 {
-            self.nodes[node].tell(&NodeOrder::Try)?;
-            self.request(node, format!("lock it for {:?}", self.ttl))?;
+            self.nodes[node].send(&NodeOrder::Try)?;
+            self.draw_request(node, format!("lock it for {:?}", self.ttl))?;
         }
         let mut won = None;
         let mut refused = None;
@@ -40,9 +40,9 @@ impl Stage<'_> {
                 "exactly one of the two nodes should have acquired the free lock",
             ));
         };
-        self.granted(winner, fence, "granted")?;
+        self.draw_grant(winner, fence, "granted")?;
         let left = left.map_or(String::new(), |left| format!(", {} ms left", left.as_millis()));
-        self.answer(loser, Tone::Refused, format!("denied: held by {holder}{left}"))?;
+        self.draw_response(loser, Tone::Rejected, format!("denied: held by {holder}{left}"))?;
         Ok((winner, fence))
     }
 
@@ -54,9 +54,9 @@ impl Stage<'_> {
         self.write(winner, fence)?;
         self.release(winner)?;
         let released = Instant::now();
-        let fence = self.awaited(waiter)?;
+        let fence = self.await_grant(waiter)?;
         let text = format!("woken and granted after {:.1} ms", millis(released));
-        self.granted(waiter, fence, &text)?;
+        self.draw_grant(waiter, fence, &text)?;
         self.write(waiter, fence)?;
         self.release(waiter)
     }
@@ -65,15 +65,15 @@ impl Stage<'_> {
     fn crash(&mut self, victim: usize) -> io::Result<(usize, u64)> {
         let waiter = 1 - victim;
         self.timeline.scene("A holder crashes, and its lock is freed automatically")?;
-        self.request(victim, "lock")?;
-        self.nodes[victim].tell(&NodeOrder::Lock)?;
-        let fence = self.awaited(victim)?;
-        self.granted(victim, fence, "granted")?;
+        self.draw_request(victim, "lock")?;
+        self.nodes[victim].send(&NodeOrder::Lock)?;
+        let fence = self.await_grant(victim)?;
+        self.draw_grant(victim, fence, "granted")?;
         self.wait(waiter)?;
         let killed = self.kill(victim, "in its critical section")?;
-        let fence = self.awaited(waiter)?;
+        let fence = self.await_grant(waiter)?;
         let text = format!("freed and granted after {:.0} ms", millis(killed));
-        self.granted(waiter, fence, &text)?;
+        self.draw_grant(waiter, fence, &text)?;
         self.write(waiter, fence)?;
         self.restart(victim)?;
         Ok((waiter, fence))
@@ -92,15 +92,15 @@ impl Stage<'_> {
             Tone::Bad,
             format!("paused ({STOPPING}), stops renewing"),
         )?;
-        let fence = self.awaited(waiter)?;
+        let fence = self.await_grant(waiter)?;
         let text = format!("expired and granted after {:.1} s", stopped.elapsed().as_secs_f64());
-        self.granted(waiter, fence, &text)?;
+        self.draw_grant(waiter, fence, &text)?;
         self.write(waiter, fence)?;
         self.victim(sleeper).resume()?;
         self.timeline.remark(actor(sleeper), Tone::Plain, "resumes, unaware of the loss")?;
         // A correct node would stop after this check. This one writes anyway, to show fencing.
         let good =
-            self.nodes[sleeper].ask(&NodeOrder::Check)? == (NodeReport::Checked { good: true });
+            self.nodes[sleeper].request(&NodeOrder::Check)? == (NodeReport::Checked { good: true });
         self.write(sleeper, old)?;
         let text = if good { "check(): still held" } else { "check(): the lock is lost" };
         self.timeline.remark(actor(sleeper), Tone::Plain, text)?;
@@ -109,30 +109,31 @@ impl Stage<'_> {
 
     /// Tries the lock once to learn the holder's name, and then joins the queue.
     fn wait(&mut self, node: usize) -> io::Result<()> {
-        let NodeReport::Refused { holder, .. } = self.nodes[node].ask(&NodeOrder::Try)? else {
+        let NodeReport::Refused { holder, .. } = self.nodes[node].request(&NodeOrder::Try)? else {
             return Err(Error::other("a held lock was granted again"));
         };
-        self.nodes[node].tell(&NodeOrder::Lock)?;
-        self.waits(node, format!("wait in the queue behind {holder}"))
+        self.nodes[node].send(&NodeOrder::Lock)?;
+        self.draw_wait(node, format!("wait in the queue behind {holder}"))
     }
 
     fn write(&mut self, node: usize, fence: u64) -> io::Result<()> {
-        std::thread::sleep(WORK);
-        let text = format!("write with fence {}", self.short(fence));
+        std::thread::sleep(WORK_TIME);
+        let text = format!("write with fence {}", self.short_fence(fence));
         self.timeline.arrow(actor(node), Actor::Resource, Tone::Plain, text)?;
         let Err(stale) = self.resource.write(Fence::new(fence)) else {
             return self.timeline.arrow(Actor::Resource, actor(node), Tone::Good, "accepted");
         };
-        let text = format!("rejected: stale, has seen fence {}", self.short(stale.greatest.get()));
+        let text =
+            format!("rejected: stale, has seen fence {}", self.short_fence(stale.greatest.get()));
         self.timeline.arrow(Actor::Resource, actor(node), Tone::Bad, text)
     }
 
     fn release(&mut self, node: usize) -> io::Result<()> {
-        self.request(node, "release, if still held")?;
-        match self.nodes[node].ask(&NodeOrder::Release)? {
+        self.draw_request(node, "release, if still held")?;
+        match self.nodes[node].request(&NodeOrder::Release)? {
             NodeReport::Released { ours: true } => Ok(()),
             NodeReport::Released { ours: false } => {
-                self.answer(node, Tone::Refused, "no longer held")
+                self.draw_response(node, Tone::Rejected, "no longer held")
             }
             other => Err(unexpected(&other)),
         }

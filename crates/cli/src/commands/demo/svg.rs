@@ -6,18 +6,19 @@ use super::timeline::{Actor, DemoEvent, Scene, Tone};
 use crate::drawing::{coordinate, escape};
 
 // With these sizes, the diagram fits on a screen, and a label fits inside its arrow.
-const LANE: f64 = 345.0;
+const LANE_WIDTH: f64 = 345.0;
 const MARGIN: f64 = 140.0;
 const TOP: f64 = 52.0;
-const ROW: f64 = 20.0;
-const TITLE: f64 = 40.0;
+const ROW_HEIGHT: f64 = 20.0;
+const TITLE_HEIGHT: f64 = 40.0;
 
 /// Draws the scenes from top to bottom, with a column per actor and a row per event. The rows are
 /// in time order, but not to scale.
 pub(super) fn draw(scenes: &[Scene], store: &str) -> String {
     let width = lane(Actor::Resource) + 100.0;
     let events: usize = scenes.iter().map(|scene| scene.events.len()).sum();
-    let height = TOP + TITLE * coordinate(scenes.len()) + ROW * coordinate(events) + 20.0;
+    let height =
+        TOP + TITLE_HEIGHT * coordinate(scenes.len()) + ROW_HEIGHT * coordinate(events) + 20.0;
     let mut svg = String::new();
     let _ = write!(
         svg,
@@ -50,10 +51,10 @@ pub(super) fn draw(scenes: &[Scene], store: &str) -> String {
             base = y + 15.0,
             title = escape(scene.title),
         );
-        y += TITLE;
+        y += TITLE_HEIGHT;
         for event in &scene.events {
             row(&mut svg, event, y);
-            y += ROW;
+            y += ROW_HEIGHT;
         }
     }
     svg.push_str("</svg>\n");
@@ -64,7 +65,7 @@ fn row(svg: &mut String, event: &DemoEvent, y: f64) {
     let class = match event.tone {
         Tone::Plain => "plain",
         Tone::Good => "good",
-        Tone::Refused => "refused",
+        Tone::Rejected => "refused",
         Tone::Bad => "bad",
     };
     let at = event.at.as_secs_f64();
@@ -98,7 +99,7 @@ fn row(svg: &mut String, event: &DemoEvent, y: f64) {
 }
 
 fn lane(actor: Actor) -> f64 {
-    MARGIN + LANE * coordinate(actor as usize)
+    MARGIN + LANE_WIDTH * coordinate(actor as usize)
 }
 
 const STYLE: &str = "<style>

@@ -34,7 +34,7 @@ impl Actor {
 pub(super) enum Tone {
     Plain,
     Good,
-    Refused,
+    Rejected,
     Bad,
 }
 
@@ -107,7 +107,7 @@ fn render(event: &DemoEvent) -> String {
     let tone = match event.tone {
         Tone::Plain => Style::new(),
         Tone::Good => AnsiColor::Green.on_default(),
-        Tone::Refused => AnsiColor::Yellow.on_default(),
+        Tone::Rejected => AnsiColor::Yellow.on_default(),
         Tone::Bad => AnsiColor::Red.on_default().bold(),
     };
     let at = event.at.as_secs_f64();

@@ -10,7 +10,7 @@ use leasehold::{Ahead, Schedule};
 use serde::{Deserialize, Serialize};
 
 /// The hidden argument that starts a node. It is followed by a name, a key and a TTL.
-const ARGUMENT: &str = "__demo-node";
+const NODE_ARGUMENT: &str = "__demo-node";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum NodeOrder {
@@ -85,7 +85,7 @@ impl Node {
         ttl: Duration,
     ) -> std::io::Result<Self> {
         let mut process = Command::new(std::env::current_exe()?)
-            .args([ARGUMENT, name, key, &ttl.as_millis().to_string()])
+            .args([NODE_ARGUMENT, name, key, &ttl.as_millis().to_string()])
             // The URL may contain a password, and other users can read command-line arguments.
             .env("LEASEHOLD_STORE", store)
             .stdin(Stdio::piped())
@@ -97,7 +97,7 @@ impl Node {
         Ok(Self { process, orders, reports })
     }
 
-    pub(super) fn tell(&mut self, order: &NodeOrder) -> std::io::Result<()> {
+    pub(super) fn send(&mut self, order: &NodeOrder) -> std::io::Result<()> {
         writeln!(self.orders, "{}", serde_json::to_string(order)?)
     }
 
@@ -110,8 +110,8 @@ impl Node {
         }
     }
 
-    pub(super) fn ask(&mut self, order: &NodeOrder) -> std::io::Result<NodeReport> {
-        self.tell(order)?;
+    pub(super) fn request(&mut self, order: &NodeOrder) -> std::io::Result<NodeReport> {
+        self.send(order)?;
         self.report()
     }
 }
@@ -126,12 +126,12 @@ impl Drop for Node {
 
 pub(crate) fn main() -> Option<ExitCode> {
     let mut arguments = std::env::args_os().skip(1);
-    arguments.next().filter(|first| first == ARGUMENT)?;
+    arguments.next().filter(|first| first == NODE_ARGUMENT)?;
     // A stopped node would not notice stdin closing when the demo exits.
     leasehold_system::control::end_with_parent();
     let arguments: Vec<_> = arguments.filter_map(|argument| argument.into_string().ok()).collect();
     let Err(error) = serve(&arguments) else { return Some(ExitCode::SUCCESS) };
-    let _ = say(&NodeReport::Failed { why: error.to_string() });
+    let _ = send_report(&NodeReport::Failed { why: error.to_string() });
     Some(ExitCode::FAILURE)
 }
 
@@ -147,12 +147,12 @@ fn serve(arguments: &[String]) -> Result<(), Box<dyn std::error::Error>> {
     let mut node = NodeState::new(Client::build(builder)?, key)?;
     for line in std::io::stdin().lock().lines() {
         let order = serde_json::from_str(&line?)?;
-        say(&node.obey(order)?)?;
+        send_report(&node.handle_order(order)?)?;
     }
     Ok(())
 }
 
-fn say(report: &NodeReport) -> Result<(), Box<dyn std::error::Error>> {
+fn send_report(report: &NodeReport) -> Result<(), Box<dyn std::error::Error>> {
     // `println!` would panic if the demo was killed.
     writeln!(std::io::stdout(), "{}", serde_json::to_string(report)?)?;
     Ok(())
@@ -162,8 +162,8 @@ struct NodeState {
     client: Client,
     mutex: Lock,
     guard: Option<Guard>,
-    office_key: String,
-    office: Election,
+    election_key: String,
+    election: Election,
     leader: Option<Leader>,
     job_key: String,
     turn: Option<Turn>,
@@ -171,12 +171,12 @@ struct NodeState {
 
 impl NodeState {
     fn new(client: Client, key: &str) -> leasehold::Result<Self> {
-        let (office_key, job_key) = (format!("{key}/leader"), format!("{key}/job"));
+        let (election_key, job_key) = (format!("{key}/leader"), format!("{key}/job"));
         Ok(Self {
             mutex: client.mutex(key)?,
             guard: None,
-            office: client.election(&office_key)?,
-            office_key,
+            election: client.election(&election_key)?,
+            election_key,
             leader: None,
             job_key,
             turn: None,
@@ -184,7 +184,7 @@ impl NodeState {
         })
     }
 
-    fn obey(&mut self, order: NodeOrder) -> leasehold::Result<NodeReport> {
+    fn handle_order(&mut self, order: NodeOrder) -> leasehold::Result<NodeReport> {
         Ok(match order {
             NodeOrder::Try => match self.mutex.attempt()? {
                 Attempt::Held(guard) => self.granted(guard),
@@ -203,7 +203,7 @@ impl NodeState {
                 NodeReport::Released { ours: released == Some(leasehold::Released::Held) }
             }
             NodeOrder::Campaign(address) => {
-                let leader = self.office.campaign(&address)?;
+                let leader = self.election.campaign(&address)?;
                 NodeReport::Granted { fence: self.leader.insert(leader).term().get() }
             }
             NodeOrder::Proclaim(address) => {
@@ -211,7 +211,7 @@ impl NodeState {
                 NodeReport::Done
             }
             NodeOrder::WhoLeads => {
-                let leads = self.office.leader()?;
+                let leads = self.election.leader()?;
                 NodeReport::Leads { address: leads.map(|leads| leads.note.as_str().to_owned()) }
             }
             NodeOrder::Begin => {
@@ -228,7 +228,7 @@ impl NodeState {
             }
             NodeOrder::CleanUp => {
                 self.leader.take().map(Leader::resign).transpose()?;
-                for key in [&self.office_key, &self.job_key] {
+                for key in [&self.election_key, &self.job_key] {
                     self.client.forget(key)?;
                 }
                 NodeReport::Done

@@ -11,7 +11,7 @@ use crate::duration::show;
 use crate::output::{FAINT, STRONG, printable};
 
 /// A severity's singular name, plural name and style.
-const fn look(severity: Severity) -> (&'static str, &'static str, Style) {
+const fn severity_style(severity: Severity) -> (&'static str, &'static str, Style) {
     match severity {
         Severity::Fine => ("fine", "fine", AnsiColor::Green.on_default()),
         Severity::Note => ("note", "notes", STRONG),
@@ -38,19 +38,19 @@ pub(super) fn human(
         if found.of(severity).next().is_none() {
             continue;
         }
-        let (name, _, style) = look(severity);
+        let (name, _, style) = severity_style(severity);
         let _ = writeln!(text, "\n{style}{name}{style:#}");
         for finding in found.of(severity) {
             text.push_str(&entry(finding, several, indent, columns));
         }
     }
-    text.push_str(&promised(guarantees, columns));
-    text.push_str(&measured(found));
+    text.push_str(&guarantees_section(guarantees, columns));
+    text.push_str(&measurements_section(found));
     text
 }
 
 /// Lists this store type's guarantees, using the names that `--demand` accepts.
-fn promised(guarantees: Guarantees, columns: usize) -> String {
+fn guarantees_section(guarantees: Guarantees, columns: usize) -> String {
     let mut text = format!("\n{STRONG}guarantees of this store type{STRONG:#}\n");
     let width = columns.saturating_sub(2).max(20);
     let mut promises = vec![guarantees.properties.to_string()];
@@ -75,7 +75,7 @@ fn promised(guarantees: Guarantees, columns: usize) -> String {
 }
 
 pub(super) fn verdict(found: &Examination) -> String {
-    let (_, _, style) = look(found.worst());
+    let (_, _, style) = severity_style(found.worst());
     let says = match found.worst() {
         Severity::Fine | Severity::Note => "No risks to locks were found",
         Severity::Unknown | Severity::Warning if found.probe.is_none() => {
@@ -88,7 +88,7 @@ pub(super) fn verdict(found: &Examination) -> String {
     let counts: Vec<String> = [Severity::Danger, Severity::Warning, Severity::Unknown]
         .into_iter()
         .filter_map(|severity| {
-            let (one, more, _) = look(severity);
+            let (one, more, _) = severity_style(severity);
             match found.of(severity).count() {
                 0 => None,
                 1 => Some(format!("1 {one}")),
@@ -137,15 +137,15 @@ pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-fn measured(found: &Examination) -> String {
+fn measurements_section(found: &Examination) -> String {
     let mut text = format!("\n{STRONG}measured{STRONG:#}\n");
     for server in &found.servers {
-        let mut facts = vec![printable(&server.name)];
-        facts.extend(
+        let mut details = vec![printable(&server.name)];
+        details.extend(
             server.version.as_deref().map(|version| format!("version {}", printable(version))),
         );
-        facts.extend(server.role.as_deref().map(printable));
-        let _ = writeln!(text, "  {}", facts.join(", "));
+        details.extend(server.role.as_deref().map(printable));
+        let _ = writeln!(text, "  {}", details.join(", "));
         if let Some(trip) = &server.round_trip {
             let (min, median, max) = (millis(trip.min), millis(trip.median), millis(trip.max));
             let _ = writeln!(

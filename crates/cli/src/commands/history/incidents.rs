@@ -8,7 +8,7 @@ use super::actions;
 use super::table::{DAY_AND_TIME, broken, local, table};
 use crate::args::HistoryArgs;
 use crate::backend::Backend;
-use crate::exec::job::{because, killed, not_started, shown_code};
+use crate::exec::job::{not_started, reason_suffix, shown_code, signal_suffix};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
@@ -85,9 +85,9 @@ fn row(incident: &Incident) -> [String; 4] {
             let holds = incident.circle.iter().map(|(key, owner)| format!("{owner} held {key}"));
             printable(&format!("deadlock: {}", holds.collect::<Vec<_>>().join(", ")))
         }
-        (kind, _) => format!("{}{}", kind.as_str(), killed(incident.signal)),
+        (kind, _) => format!("{}{}", kind.as_str(), signal_suffix(incident.signal)),
     };
-    what += &because(incident.failure_reason.as_deref());
+    what += &reason_suffix(incident.failure_reason.as_deref());
     let mut when = local(incident.at, DAY_AND_TIME);
     if incident.after < incident.at {
         when.insert_str(0, "by ");

@@ -27,11 +27,11 @@ pub(super) fn table<const N: usize>(
     heading: [&str; N],
     rows: impl Iterator<Item = [String; N]>,
 ) -> String {
-    const WIDEST: usize = 40;
+    const MAX_COLUMN_WIDTH: usize = 40;
     let rows: Vec<_> = std::iter::once(heading.map(str::to_owned)).chain(rows).collect();
     let widths: [usize; N] = std::array::from_fn(|column| {
         let widths = rows.iter().map(|row| row[column].chars().count());
-        widths.filter(|width| *width <= WIDEST).max().unwrap_or_default()
+        widths.filter(|width| *width <= MAX_COLUMN_WIDTH).max().unwrap_or_default()
     });
     let mut text = String::new();
     for (number, row) in rows.iter().enumerate() {

@@ -8,10 +8,10 @@ use leasehold::{HoldState, KeyHistory, PastHold, PastRun, RunState};
 use crate::output::{FAINT, printable};
 
 /// The widths of a lane and of its name, in characters.
-const WIDTH: usize = 56;
+const LANE_WIDTH: usize = 56;
 const NAME: usize = 20;
 /// With more holders than this, they are grouped by host, or else into one lane.
-const LANES: usize = 8;
+const MAX_LANES: usize = 8;
 
 const LEGEND: [(char, &str); 5] = [
     ('=', "held"),
@@ -32,27 +32,27 @@ struct Bar<'a> {
 /// Draws the timeline. `show` formats the times on its axis.
 pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> String {
     let bars: Vec<_> = if history.runs.is_empty() {
-        history.holds.iter().flat_map(of_a_hold).collect()
+        history.holds.iter().flat_map(hold_bars).collect()
     } else {
-        history.runs.iter().map(|run| of_a_run(run, history.now)).collect()
+        history.runs.iter().map(|run| run_bar(run, history.now)).collect()
     };
     let first = bars.iter().map(|bar| bar.from).min().unwrap_or_default();
     let last = bars.iter().map(|bar| bar.until).max().unwrap_or_default();
     let column = |time: Duration| {
         let whole = last.saturating_sub(first).as_millis().max(1);
-        let column = time.saturating_sub(first).as_millis() * WIDTH as u128 / whole;
-        usize::try_from(column).unwrap_or(WIDTH).min(WIDTH - 1)
+        let column = time.saturating_sub(first).as_millis() * LANE_WIDTH as u128 / whole;
+        usize::try_from(column).unwrap_or(LANE_WIDTH).min(LANE_WIDTH - 1)
     };
     let namings: [fn(&str) -> &str; 3] =
         [|owner| owner, |owner| owner.split(':').next().unwrap_or(owner), |_| "all"];
-    let mut lanes: Vec<(&str, [char; WIDTH])> = Vec::new();
+    let mut lanes: Vec<(&str, [char; LANE_WIDTH])> = Vec::new();
     for name_of in namings {
         lanes.clear();
         for bar in &bars {
             let name = name_of(bar.owner);
             let at = lanes.iter().position(|(known, _)| *known == name).unwrap_or(lanes.len());
             if at == lanes.len() {
-                lanes.push((name, [' '; WIDTH]));
+                lanes.push((name, [' '; LANE_WIDTH]));
             }
             let (from, until) = (column(bar.from), column(bar.until));
             // Keep a failure visible when other holds fall into the same column.
@@ -62,7 +62,7 @@ pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> S
                 }
             }
         }
-        if lanes.len() <= LANES {
+        if lanes.len() <= MAX_LANES {
             break;
         }
     }
@@ -73,13 +73,13 @@ pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> S
     }
     let used = LEGEND.iter().filter(|(sign, _)| lanes.iter().any(|(_, it)| it.contains(sign)));
     let legend: Vec<_> = used.map(|(sign, meaning)| format!("{sign} {meaning}")).collect();
-    let (first, last, half) = (show(first), show(last), WIDTH / 2);
+    let (first, last, half) = (show(first), show(last), LANE_WIDTH / 2);
     let _ = writeln!(text, "{FAINT}{:NAME$}  {first:half$}{last:>half$}", "");
     let _ = writeln!(text, "{:NAME$}  {}{FAINT:#}", "", legend.join("   "));
     text
 }
 
-fn of_a_hold(hold: &PastHold) -> impl Iterator<Item = Bar<'_>> {
+fn hold_bars(hold: &PastHold) -> impl Iterator<Item = Bar<'_>> {
     let end = match hold.state {
         HoldState::Held => '>',
         HoldState::Released | HoldState::Ended => '=',
@@ -92,7 +92,7 @@ fn of_a_hold(hold: &PastHold) -> impl Iterator<Item = Bar<'_>> {
     unsure.into_iter().chain([Bar { owner, from: hold.began, until: seen, fill: '=', end }])
 }
 
-fn of_a_run(run: &PastRun, now: Duration) -> Bar<'_> {
+fn run_bar(run: &PastRun, now: Duration) -> Bar<'_> {
     let (owner, fill, end) = match run.state {
         RunState::Missed => ("no host", '.', '.'),
         RunState::Running => (run.owner.as_str(), '=', '>'),

@@ -6,7 +6,7 @@ use leasehold::{JobHealth, JobStatus, JobVerdict, Listing};
 use crate::exit::{self, Outcome};
 use crate::output::Output;
 
-const NAMED: usize = 3;
+const MAX_NAMED_JOBS: usize = 3;
 
 /// Prints the status line. `nothing` is the message for an empty list.
 pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) -> Outcome {
@@ -18,8 +18,8 @@ pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) 
         if count > 0 && *health == JobHealth::Fine {
             parts.push(format!("{count} {name}"));
         } else if count > 0 {
-            let keys: Vec<_> = of_it.take(NAMED).map(|job| job.key.as_str()).collect();
-            let more = if count > NAMED { ", ..." } else { "" };
+            let keys: Vec<_> = of_it.take(MAX_NAMED_JOBS).map(|job| job.key.as_str()).collect();
+            let more = if count > MAX_NAMED_JOBS { ", ..." } else { "" };
             parts.push(format!("{count} {name} ({}{more})", keys.join(", ")));
         }
     }

@@ -33,7 +33,7 @@ pub(crate) async fn idempotent(
     };
     let payload = args.payload.as_ref().map(read).transpose()?;
     let claim = CommandClaim::Idempotent(&args, payload.as_ref());
-    let flags = Flags::of_a_lock(&args.lock, args.wait.patience());
+    let flags = Flags::for_lock(&args.lock, args.wait.wait_time());
     let outcome = claimed::run(claim, flags, &args.command, common, output).await;
     outcome.map_err(|failure| args.lock.codes.apply(failure))
 }

@@ -24,14 +24,14 @@ pub(crate) async fn partitions(
         return Err(Failure::new(exit::USAGE, message));
     }
     let flags =
-        Flags { grace: command.grace, max_hold: command.max_hold, ..Flags::of_a_lock(&lock, None) };
+        Flags { grace: command.grace, max_hold: command.max_hold, ..Flags::for_lock(&lock, None) };
     let settings = Settings::checked(common, flags)?;
-    let client = settings.client(|client| settings.holding(client))?;
+    let client = settings.client(|client| settings.apply_hold_options(client))?;
     let numbers = (0..count.unwrap_or_default()).map(|number| number.to_string());
     let group = client.partition_group(group, names.into_iter().chain(numbers))?;
     let backend = Backend::Store(client.clone());
     execution::check(&command.command, &[], &settings.store.value)?;
-    if let Some(failure) = child::obstacle(&command.command[0]) {
+    if let Some(failure) = child::predict_start_failure(&command.command[0]) {
         return Err(failure);
     }
     let (mut signals, mut gains) = (Signals::listen()?, group.join()?);
@@ -39,21 +39,23 @@ pub(crate) async fn partitions(
     let outcome = loop {
         tokio::select! {
             biased;
-            signal = signals.end() => break Ok(Outcome::Interrupted(signal)),
+            signal = signals.terminated() => break Ok(Outcome::Interrupted(signal)),
             Some(()) = running.next() => {}
             gained = gains.next() => match gained {
-                Ok(partition) => running.push(own(partition, &command, &settings, &backend, output)),
+                Ok(partition) => {
+                    running.push(run_partition(partition, &command, &settings, &backend, output))
+                }
                 Err(error) => break Err(lock.codes.apply(error.into())),
             },
         }
     };
     drop(gains);
     running.collect::<()>().await;
-    signals.last(Backend::Store(client).close()).await;
+    signals.run_cleanup(Backend::Store(client).close()).await;
     outcome
 }
 
-async fn own(
+async fn run_partition(
     partition: Partition,
     command: &CommandArgs,
     settings: &Settings,

@@ -14,19 +14,19 @@ use leasehold_proxy::Proxy;
 use parking_lot::Mutex;
 
 /// The hidden argument that starts a worker. The suite's worker arguments follow, except the URL.
-const ARGUMENT: &str = "__torture-worker";
+const WORKER_ARGUMENT: &str = "__torture-worker";
 /// Passes the URL to a worker, because other users could read a password on its command line.
-const WORKER_STORE: &str = "LEASEHOLD_TORTURE_STORE";
+const STORE_VARIABLE: &str = "LEASEHOLD_TORTURE_STORE";
 /// Set for the engines and gateways of a test, which must not outlive it even if it is killed.
-pub(super) const CHILD: &str = "LEASEHOLD_TORTURE_CHILD";
+pub(super) const CHILD_VARIABLE: &str = "LEASEHOLD_TORTURE_CHILD";
 
 pub(crate) fn worker_main() -> Option<ExitCode> {
-    if std::env::var_os(CHILD).is_some() {
+    if std::env::var_os(CHILD_VARIABLE).is_some() {
         leasehold_system::control::end_with_parent();
     }
     let mut arguments = std::env::args_os().skip(1);
-    arguments.next().filter(|first| first == ARGUMENT)?;
-    let url = std::env::var(WORKER_STORE).unwrap_or_default();
+    arguments.next().filter(|first| first == WORKER_ARGUMENT)?;
+    let url = std::env::var(STORE_VARIABLE).unwrap_or_default();
     let rest = arguments.filter_map(|argument| argument.into_string().ok());
     let arguments: Vec<String> = std::iter::once(url).chain(rest).collect();
     Some(worker::run(&arguments, stores::connect))
@@ -36,7 +36,7 @@ fn worker(url: &str) -> Command {
     // Fall back to `PATH` if this executable's location is unknown.
     let program = std::env::current_exe().unwrap_or_else(|_| "leasehold".into());
     let mut command = Command::new(program);
-    command.arg(ARGUMENT).env(WORKER_STORE, url);
+    command.arg(WORKER_ARGUMENT).env(STORE_VARIABLE, url);
     command
 }
 

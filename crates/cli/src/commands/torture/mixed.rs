@@ -11,12 +11,12 @@ use leasehold_contract::turmoil::Programs;
 use leasehold_system::process::allow_many_files;
 use tempfile::NamedTempFile;
 
-use super::bench::CHILD;
+use super::bench::CHILD_VARIABLE;
 use crate::args::{TortureArgs, Workload};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-const CONCURRENCY: usize = 16;
+const DELETE_CONCURRENCY: usize = 16;
 
 /// The binaries of the mixed workload, or `None` for locks only. The file is their configuration.
 /// It is empty, so that the user's settings for a real gateway do not apply.
@@ -44,8 +44,10 @@ pub(super) fn programs(
     programs.previous = args.previous.as_ref().map(|it| checked("--previous", it)).transpose()?;
     programs.linger = args.linger.unwrap_or_default();
     programs.disturbances = args.disturb.len().try_into().unwrap_or(u32::MAX);
-    programs.env =
-        vec![("LEASEHOLD_CONFIG".into(), config.path().into()), (CHILD.into(), "1".into())];
+    programs.env = vec![
+        ("LEASEHOLD_CONFIG".into(), config.path().into()),
+        (CHILD_VARIABLE.into(), "1".into()),
+    ];
     Ok(Some((programs, config)))
 }
 
@@ -91,5 +93,5 @@ async fn delete_records(store: &dyn Store) -> leasehold::Result<()> {
         }
         Ok(())
     };
-    records.try_for_each_concurrent(CONCURRENCY, delete).await
+    records.try_for_each_concurrent(DELETE_CONCURRENCY, delete).await
 }

@@ -12,7 +12,7 @@ use crate::duration::show;
 use crate::output::STRONG;
 
 /// The guarantees that `--disturb` may test.
-const ENDURANCE: Properties = Properties::of(&[
+const DURABILITY: Properties = Properties::of(&[
     Property::SurvivesCrash,
     Property::SurvivesPowerLoss,
     Property::SurvivesMemberLoss,
@@ -88,7 +88,7 @@ impl<'a> Summary<'a> {
             network_faults: faults.cuts + faults.weathers,
             disturbances: faults.disturbances,
             failed_disturbances: self.failed_disturbances,
-            not_promised: (ENDURANCE - self.properties).iter().map(Property::as_str).collect(),
+            not_promised: (DURABILITY - self.properties).iter().map(Property::as_str).collect(),
             features: &self.coverage.features,
             reached: &self.coverage.reached,
             warnings: &self.coverage.warnings,
@@ -159,7 +159,7 @@ impl<'a> Summary<'a> {
             write!(f, " ({} failed)", self.failed_disturbances)?;
         }
         writeln!(f)?;
-        let missing = ENDURANCE - self.properties;
+        let missing = DURABILITY - self.properties;
         if !missing.is_empty() {
             writeln!(f, "Not guaranteed by this kind of store, so --disturb may break a rule:")?;
         }
@@ -200,14 +200,14 @@ mod tests {
     #[test]
     fn people_see_what_the_store_does_not_promise() {
         let report = report(Ok(Verdict { hand_offs: 7, ..Verdict::default() }), Writes::default());
-        let weaker = text(&report, Duration::ZERO, ENDURANCE - Property::SurvivesFailover.into());
+        let weaker = text(&report, Duration::ZERO, DURABILITY - Property::SurvivesFailover.into());
         assert!(weaker.contains("       7  handovers"), "{weaker}");
         let meaning = Property::SurvivesFailover.meaning();
         assert_eq!(
             weaker.lines().last().unwrap(),
             format!("  survives-failover         {meaning}")
         );
-        assert!(!text(&report, Duration::ZERO, ENDURANCE).contains("Not guaranteed"));
+        assert!(!text(&report, Duration::ZERO, DURABILITY).contains("Not guaranteed"));
     }
 
     #[test]
@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn work_after_a_lease_does_not_contradict_the_verdict() {
         let report = report(Ok(Verdict { stale: 3, ..Verdict::default() }), Writes::default());
-        let text = text(&report, Duration::from_secs(12), ENDURANCE);
+        let text = text(&report, Duration::from_secs(12), DURABILITY);
         assert!(text.contains("3  times a process kept working alongside"), "{text}");
         assert!(text.contains("12s  or more in quarantine") && !text.contains("never"), "{text}");
     }
@@ -232,7 +232,7 @@ mod tests {
     #[test]
     fn people_see_the_writes_also_if_a_rule_was_broken() {
         let writes = Writes { all: 9, lost: 4, refused: 3, accepted: 0 };
-        let text = text(&report(Err("two held".to_owned()), writes), Duration::ZERO, ENDURANCE);
+        let text = text(&report(Err("two held".to_owned()), writes), Duration::ZERO, DURABILITY);
         assert!(text.contains("two held\n       9  increments"), "{text}");
         assert!(text.contains("\n       4  of these increments lost"), "{text}");
         assert!(text.contains("\n       3  stale writes rejected"), "{text}");

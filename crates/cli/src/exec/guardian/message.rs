@@ -5,7 +5,7 @@ use leasehold::Moment;
 use leasehold_system::command::Ended;
 use leasehold_system::signal::Signal;
 
-pub(super) const LEN: usize = 17;
+pub(super) const MESSAGE_LEN: usize = 17;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum GuardianOrder {
@@ -42,15 +42,15 @@ pub(crate) enum GuardianReport {
     Alone,
 }
 
-fn message(tag: u8, first: u64, second: u64) -> [u8; LEN] {
-    let mut message = [0; LEN];
+fn message(tag: u8, first: u64, second: u64) -> [u8; MESSAGE_LEN] {
+    let mut message = [0; MESSAGE_LEN];
     message[0] = tag;
     message[1..9].copy_from_slice(&first.to_le_bytes());
     message[9..].copy_from_slice(&second.to_le_bytes());
     message
 }
 
-fn numbers(message: &[u8; LEN]) -> (u8, u64, u64) {
+fn split_message(message: &[u8; MESSAGE_LEN]) -> (u8, u64, u64) {
     let number = |from: usize| {
         let mut bytes = [0; 8];
         bytes.copy_from_slice(&message[from..from + 8]);
@@ -60,30 +60,30 @@ fn numbers(message: &[u8; LEN]) -> (u8, u64, u64) {
 }
 
 /// Used for signals, `errno` values and exit codes. Windows exit codes may be negative.
-fn wide(number: i32) -> u64 {
+fn encode_i32(number: i32) -> u64 {
     number.cast_unsigned().into()
 }
 
-fn small(number: u64) -> Option<i32> {
+fn decode_i32(number: u64) -> Option<i32> {
     u32::try_from(number).ok().map(u32::cast_signed)
 }
 
 impl GuardianOrder {
-    pub(super) fn encode(self) -> [u8; LEN] {
+    pub(super) fn encode(self) -> [u8; MESSAGE_LEN] {
         match self {
             Self::EndBy { term, kill } => {
                 message(b'D', term.map_or(u64::MAX, Moment::as_nanos), kill.as_nanos())
             }
             Self::Lifeline => message(b'L', 0, 0),
             Self::Start { length, arguments } => message(b'S', length as u64, arguments as u64),
-            Self::Send { signal } => message(b'G', wide(signal.number()), 0),
-            Self::SendAll { signal } => message(b'A', wide(signal.number()), 0),
+            Self::Send { signal } => message(b'G', encode_i32(signal.number()), 0),
+            Self::SendAll { signal } => message(b'A', encode_i32(signal.number()), 0),
         }
     }
 
-    pub(super) fn decode(message: &[u8; LEN]) -> Option<Self> {
-        let (tag, first, second) = numbers(message);
-        let signal = || Signal::from_number(small(first)?);
+    pub(super) fn decode(message: &[u8; MESSAGE_LEN]) -> Option<Self> {
+        let (tag, first, second) = split_message(message);
+        let signal = || Signal::from_number(decode_i32(first)?);
         Some(match tag {
             b'D' => Self::EndBy {
                 term: Some(first).filter(|&at| at != u64::MAX).map(Moment::from_nanos),
@@ -102,8 +102,8 @@ impl GuardianOrder {
 }
 
 impl GuardianReport {
-    pub(super) fn encode(self) -> [u8; LEN] {
-        let one = |tag, number: i32| message(tag, wide(number), 0);
+    pub(super) fn encode(self) -> [u8; MESSAGE_LEN] {
+        let one = |tag, number: i32| message(tag, encode_i32(number), 0);
         match self {
             Self::Ready => one(b'R', 0),
             Self::Started { id } => one(b'P', id.cast_signed()),
@@ -115,16 +115,16 @@ impl GuardianReport {
                     Ended::Exited(code) => (b'E', code),
                     Ended::Killed(signal) => (b'K', signal),
                 };
-                message(tag, wide(number), u64::from(alone))
+                message(tag, encode_i32(number), u64::from(alone))
             }
             Self::Asked => one(b'I', 0),
             Self::Alone => one(b'A', 0),
         }
     }
 
-    pub(super) fn decode(message: &[u8; LEN]) -> Option<Self> {
-        let (tag, first, second) = numbers(message);
-        let number = small(first)?;
+    pub(super) fn decode(message: &[u8; MESSAGE_LEN]) -> Option<Self> {
+        let (tag, first, second) = split_message(message);
+        let number = decode_i32(first)?;
         let ended = |ended| Self::Ended { ended, alone: second == 1 };
         Some(match tag {
             b'R' => Self::Ready,
@@ -158,7 +158,7 @@ mod tests {
         ] {
             assert_eq!(GuardianOrder::decode(&order.encode()), Some(order));
         }
-        assert_eq!(GuardianOrder::decode(&[0; LEN]), None);
+        assert_eq!(GuardianOrder::decode(&[0; MESSAGE_LEN]), None);
     }
 
     #[test]
@@ -177,6 +177,6 @@ mod tests {
         ] {
             assert_eq!(GuardianReport::decode(&report.encode()), Some(report));
         }
-        assert_eq!(GuardianReport::decode(&[0; LEN]), None);
+        assert_eq!(GuardianReport::decode(&[0; MESSAGE_LEN]), None);
     }
 }

@@ -13,14 +13,14 @@ use super::message::{GuardianOrder, GuardianReport};
 
 /// A killed process that is stuck in the kernel for longer than this does not continue the
 /// command's work.
-const LAST_WAIT: Duration = Duration::from_mins(1);
+const EXIT_TIMEOUT: Duration = Duration::from_mins(1);
 
-const AGAIN: Duration = Duration::from_millis(5);
+const KILL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Runs the guardian until its channel closes.
 pub(crate) fn main() -> ExitCode {
     let Ok(tree) = Tree::new() else { return ExitCode::from(64) };
-    let mut guarded = Guarded {
+    let mut guarded = GuardedTree {
         tree,
         has_processes: false,
         lifeline: None,
@@ -30,11 +30,11 @@ pub(crate) fn main() -> ExitCode {
     };
     // Whatever the error, no process may outlive the guardian's loop.
     let _ = guarded.watch();
-    guarded.end_all();
+    guarded.kill_all();
     ExitCode::SUCCESS
 }
 
-struct Guarded {
+struct GuardedTree {
     tree: Tree,
     /// The command was started, and we have not yet reported that all its processes are gone.
     has_processes: bool,
@@ -46,23 +46,23 @@ struct Guarded {
     killing: bool,
 }
 
-impl Guarded {
+impl GuardedTree {
     fn watch(&mut self) -> io::Result<()> {
         self.report(GuardianReport::Ready)?;
         loop {
             // Read orders first. If this process was stopped, they may contain a later deadline.
             while let Some((order, attached)) = self.tree.receive()? {
                 let order = GuardianOrder::decode(&order).ok_or(io::ErrorKind::InvalidData)?;
-                self.obey(order, attached)?;
+                self.handle_order(order, attached)?;
             }
-            self.look()?;
-            self.act();
+            self.report_changes()?;
+            self.send_due_signals();
             let next = [self.term, self.kill].into_iter().flatten().min();
-            self.tree.wait(next, self.is_killing().then_some(AGAIN))?;
+            self.tree.wait(next, self.is_killing().then_some(KILL_INTERVAL))?;
         }
     }
 
-    fn obey(&mut self, order: GuardianOrder, attached: Attached) -> io::Result<()> {
+    fn handle_order(&mut self, order: GuardianOrder, attached: Attached) -> io::Result<()> {
         match order {
             GuardianOrder::Lifeline => self.lifeline = Some(attached),
             GuardianOrder::EndBy { term, kill } => (self.term, self.kill) = (term, Some(kill)),
@@ -96,7 +96,7 @@ impl Guarded {
     }
 
     /// Reports changes in the command's state, and whether any processes remain.
-    fn look(&mut self) -> io::Result<()> {
+    fn report_changes(&mut self) -> io::Result<()> {
         let mut ended = None;
         let alone = loop {
             match self.tree.look()? {
@@ -116,7 +116,7 @@ impl Guarded {
         Ok(())
     }
 
-    fn act(&mut self) {
+    fn send_due_signals(&mut self) {
         let now = clock::now();
         if self.kill.is_some_and(|at| at <= now) {
             self.kill = None;
@@ -138,16 +138,16 @@ impl Guarded {
         self.killing && self.has_processes
     }
 
-    /// Waits up to [`LAST_WAIT`], because a process can be slow to exit during a disk write.
-    fn end_all(&mut self) {
-        let until = clock::now() + LAST_WAIT;
+    /// Waits up to [`EXIT_TIMEOUT`], because a process can be slow to exit during a disk write.
+    fn kill_all(&mut self) {
+        let until = clock::now() + EXIT_TIMEOUT;
         while clock::now() < until {
             match self.tree.look() {
                 Ok(Change::Empty) => return,
                 Ok(Change::Asked | Change::Ended(_) | Change::Stopped(_)) => {}
                 Ok(Change::Running) | Err(_) => {
                     self.tree.send_all(Signal::KILL);
-                    self.tree.wait_for_a_change(AGAIN);
+                    self.tree.wait_for_a_change(KILL_INTERVAL);
                 }
             }
         }

@@ -2,7 +2,7 @@
 
 /// Advice for subcommands that users often guess. clap only compares spelling, so it would suggest
 /// `slots` for `status`.
-pub(super) const VERBS: [(&str, &str); 6] = [
+pub(super) const GUESSED_VERBS: [(&str, &str); 6] = [
     ("lock", "use `run` to run a command under a lock, or `acquire` to take a lock for a script"),
     ("unlock", "use `release` for a lock taken with `acquire`, or `break` to force any lock free"),
     ("status", "`ls` lists the locks, and `inspect` shows one of them"),

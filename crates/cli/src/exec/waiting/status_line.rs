@@ -14,29 +14,29 @@ use crate::exit::{self, Failure};
 use crate::otel;
 use crate::output::{Output, columns, printable};
 
-const REDRAW: Duration = Duration::from_secs(1);
+const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Only applies without a terminal.
-const SHORT: Duration = Duration::from_secs(1);
+const MIN_LOGGED_WAIT: Duration = Duration::from_secs(1);
 
 /// The initial and maximum interval between progress messages without a terminal. CI services
 /// cancel a job that prints nothing for ten minutes.
-const SIGNS: (Duration, Duration) = (Duration::from_secs(30), Duration::from_mins(5));
+const PROGRESS_INTERVALS: (Duration, Duration) = (Duration::from_secs(30), Duration::from_mins(5));
 
 /// An outage this long is reported even with `--quiet`. Otherwise, a cron job with a mistyped
 /// address would wait forever in silence.
-const LONG: Duration = Duration::from_mins(1);
+const OUTAGE_WARNING_DELAY: Duration = Duration::from_mins(1);
 
 /// Reports the progress of a wait. On a terminal, it redraws one line. Otherwise, it logs the start
 /// of a long wait, occasional progress and the end. The library itself logs when store failures
 /// begin and end.
 #[derive(Debug)]
-pub(super) struct WaitingLine {
+pub(super) struct StatusLine {
     output: Output,
     since: Moment,
     state: watch::Sender<WaitState>,
     /// If the start was logged, the end must be logged too.
-    told: AtomicBool,
+    start_logged: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -47,41 +47,41 @@ struct WaitState {
     waits: Option<(Key, Ahead)>,
     /// What the holder was waiting for at the last check.
     why: Why,
-    trouble: Option<WaitTrouble>,
+    outage: Option<Outage>,
 }
 
 /// An ongoing failure of store requests for a key.
 #[derive(Debug)]
-struct WaitTrouble {
+struct Outage {
     key: Key,
     since: Moment,
     error: Error,
-    is_told: bool,
+    is_reported: bool,
 }
 
 impl WaitState {
-    /// Returns a warning, once, when the outage has lasted for [`LONG`].
-    fn lasting_trouble(&mut self, now: Moment) -> Option<String> {
-        let trouble = self.trouble.as_mut()?;
-        let lasts = now.since(trouble.since) >= LONG;
-        if !lasts || std::mem::replace(&mut trouble.is_told, true) {
+    /// Returns a warning, once, when the outage has lasted for [`OUTAGE_WARNING_DELAY`].
+    fn outage_warning(&mut self, now: Moment) -> Option<String> {
+        let outage = self.outage.as_mut()?;
+        let lasts = now.since(outage.since) >= OUTAGE_WARNING_DELAY;
+        if !lasts || std::mem::replace(&mut outage.is_reported, true) {
             return None;
         }
-        let (lasted, error) = (show(LONG), &trouble.error);
+        let (lasted, error) = (show(OUTAGE_WARNING_DELAY), &outage.error);
         Some(format!("store requests have been failing for {lasted}, still waiting: {error:?}"))
     }
 }
 
-impl WaitingLine {
+impl StatusLine {
     pub(super) fn new(output: Output, members: Option<usize>) -> Self {
         let state = watch::Sender::new(WaitState { members, ..WaitState::default() });
-        Self { output, since: clock::now(), state, told: AtomicBool::new(false) }
+        Self { output, since: clock::now(), state, start_logged: AtomicBool::new(false) }
     }
 
     pub(super) fn observe(&self, key: &Key, wait: &Wait<'_>) {
         self.state.send_modify(|state| match wait {
             Wait::Behind(ahead) => {
-                state.trouble = None;
+                state.outage = None;
                 let before = state.waits.replace((key.clone(), (*ahead).clone()));
                 let before = before.and_then(|(_, ahead)| ahead.holder?.claim);
                 if let Some(holder) = ahead.holder.as_ref().filter(|now| now.claim != before) {
@@ -89,10 +89,10 @@ impl WaitingLine {
                 }
             }
             Wait::Trouble(error) => {
-                let (key, error, old) = (key.clone(), (*error).clone(), state.trouble.take());
+                let (key, error, old) = (key.clone(), (*error).clone(), state.outage.take());
                 let since = old.as_ref().map_or_else(clock::now, |old| old.since);
-                let is_told = old.is_some_and(|old| old.is_told);
-                state.trouble = Some(WaitTrouble { key, since, error, is_told });
+                let is_reported = old.is_some_and(|old| old.is_reported);
+                state.outage = Some(Outage { key, since, error, is_reported });
             }
             _ => {}
         });
@@ -127,44 +127,44 @@ impl WaitingLine {
     pub(super) async fn keep_drawn(&self) {
         let mut changes = self.state.subscribe();
         // Draw nothing unless there is a wait, because a free lock is granted immediately.
-        let _ = changes.wait_for(|state| state.waits.is_some() || state.trouble.is_some()).await;
-        let mut sign = SIGNS.0;
+        let _ = changes.wait_for(|state| state.waits.is_some() || state.outage.is_some()).await;
+        let mut progress_due = PROGRESS_INTERVALS.0;
         loop {
-            if self.output.is_live() {
+            if self.output.can_redraw() {
                 self.draw();
-                let _ = tokio::time::timeout(REDRAW, changes.changed()).await;
+                let _ = tokio::time::timeout(REDRAW_INTERVAL, changes.changed()).await;
             } else {
-                tokio::time::sleep(SHORT).await;
-                self.tell_begin();
-                self.tell_trouble();
-                if self.waited() >= sign {
-                    sign = next_sign(self.waited());
-                    self.told.store(true, Ordering::Relaxed);
+                tokio::time::sleep(MIN_LOGGED_WAIT).await;
+                self.log_start();
+                self.log_outage();
+                if self.waited() >= progress_due {
+                    progress_due = next_progress_due(self.waited());
+                    self.start_logged.store(true, Ordering::Relaxed);
                     self.output.note(describe_wait(&self.state.borrow(), self.waited()));
                 }
             }
         }
     }
 
-    fn tell_trouble(&self) {
-        let mut said = None;
-        self.state.send_modify(|state| said = state.lasting_trouble(clock::now()));
-        if let Some(said) = said {
-            self.output.warn_anyway(said);
+    fn log_outage(&self) {
+        let mut warning = None;
+        self.state.send_modify(|state| warning = state.outage_warning(clock::now()));
+        if let Some(warning) = warning {
+            self.output.warn_anyway(warning);
         }
     }
 
-    fn tell_begin(&self) {
+    fn log_start(&self) {
         let state = self.state.borrow();
         // The library already logs store failures.
-        let waits = state.waits.is_some() && state.trouble.is_none();
-        if waits && !self.told.swap(true, Ordering::Relaxed) {
+        let waits = state.waits.is_some() && state.outage.is_none();
+        if waits && !self.start_logged.swap(true, Ordering::Relaxed) {
             self.output.note(describe_wait(&state, self.waited()));
         }
     }
 
-    pub(super) fn tell_end(&self) {
-        if self.told.load(Ordering::Relaxed) {
+    pub(super) fn log_end(&self) {
+        if self.start_logged.load(Ordering::Relaxed) {
             self.output.note(format_args!("got the lock after {}", show(self.waited())));
         }
     }
@@ -181,8 +181,8 @@ impl WaitingLine {
     }
 }
 
-fn next_sign(waited: Duration) -> Duration {
-    waited + waited.min(SIGNS.1)
+fn next_progress_due(waited: Duration) -> Duration {
+    waited + waited.min(PROGRESS_INTERVALS.1)
 }
 
 /// Describes the wait. The holder comes last, because long lines are truncated.
@@ -192,7 +192,7 @@ fn describe_wait(state: &WaitState, waited: Duration) -> String {
         let _ = write!(text, " {}", show(waited));
     }
     let pool = state.members.map(|all| format!("any of {all} keys, such as ")).unwrap_or_default();
-    if let Some(WaitTrouble { key, .. }) = &state.trouble {
+    if let Some(Outage { key, .. }) = &state.outage {
         // The library has logged the error.
         let _ = write!(text, " for {pool}{}: store requests are failing", printable(key.as_str()));
         return text;
@@ -259,23 +259,27 @@ mod tests {
         let pool = describe_wait(&WaitState { members: Some(3), ..state(None) }, Duration::ZERO);
         assert!(pool.starts_with("waiting for any of 3 keys, such as jobs/"), "{pool}");
         let error = Error::new(ErrorKind::Unavailable, "ask", "no such host");
-        let trouble =
-            WaitTrouble { key: key.clone(), since: Moment::ORIGIN, error, is_told: false };
-        let mut trouble = WaitState { trouble: Some(trouble), ..state(Some(0)) };
+        let outage = Outage { key: key.clone(), since: Moment::ORIGIN, error, is_reported: false };
+        let mut outage = WaitState { outage: Some(outage), ..state(Some(0)) };
         assert_eq!(
-            describe_wait(&trouble, Duration::ZERO),
+            describe_wait(&outage, Duration::ZERO),
             "waiting for jobs/\\u{1b}[2J: store requests are failing"
         );
         // Even with `--quiet`, a mistyped address must not cause a silent wait.
-        let told = [59, 60, 61]
-            .map(|second| trouble.lasting_trouble(Moment::ORIGIN + Duration::from_secs(second)));
-        assert!(told[1].as_ref().is_some_and(|told| told.contains("no such host")), "{told:?}");
-        assert!(told[0].is_none() && told[2].is_none(), "{told:?}");
+        let warnings = [59, 60, 61]
+            .map(|second| outage.outage_warning(Moment::ORIGIN + Duration::from_secs(second)));
+        assert!(
+            warnings[1].as_ref().is_some_and(|warnings| warnings.contains("no such host")),
+            "{warnings:?}"
+        );
+        assert!(warnings[0].is_none() && warnings[2].is_none(), "{warnings:?}");
     }
 
     #[test]
     fn signs_of_life_are_at_most_five_minutes_apart() {
-        let signs = std::iter::successors(Some(SIGNS.0), |sign| Some(next_sign(*sign)));
+        let signs = std::iter::successors(Some(PROGRESS_INTERVALS.0), |sign| {
+            Some(next_progress_due(*sign))
+        });
         let seconds: Vec<_> = signs.take(7).map(|sign| sign.as_secs()).collect();
         assert_eq!(seconds, [30, 60, 120, 240, 480, 780, 1080]);
     }

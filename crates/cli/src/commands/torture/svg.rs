@@ -9,14 +9,14 @@ use crate::drawing::{coordinate, escape};
 use crate::duration::show;
 
 const WIDTH: f64 = 1000.0;
-const LEFT: f64 = 110.0;
+const NAME_WIDTH: f64 = 110.0;
 const TOP: f64 = 92.0;
-const ROW: f64 = 56.0;
+const ROW_HEIGHT: f64 = 56.0;
 /// The height of a bar. Each process runs two attempts at a time, drawn one above the other.
 const BAR: f64 = 14.0;
 const LANES: u64 = 2;
 /// Approximate, in pixels.
-const LETTER: f64 = 6.5;
+const CHAR_WIDTH: f64 = 6.5;
 
 struct Scale {
     from: Moment,
@@ -26,7 +26,7 @@ struct Scale {
 impl Scale {
     fn x(&self, at: Moment) -> f64 {
         let part = at.since(self.from).as_secs_f64() * 1e9 / self.nanos;
-        (part.min(1.0) * (WIDTH - LEFT - 20.0) + LEFT).round()
+        (part.min(1.0) * (WIDTH - NAME_WIDTH - 20.0) + NAME_WIDTH).round()
     }
 }
 
@@ -34,7 +34,7 @@ impl Scale {
 pub(super) fn draw(scene: &Scene) -> String {
     let span = scene.to.since(scene.from);
     let scale = Scale { from: scene.from, nanos: span.as_secs_f64().max(1e-9) * 1e9 };
-    let bottom = TOP + coordinate(scene.rows.len()) * ROW;
+    let bottom = TOP + coordinate(scene.rows.len()) * ROW_HEIGHT;
     let mut svg = String::new();
     let _ = write!(
         svg,
@@ -49,7 +49,7 @@ pub(super) fn draw(scene: &Scene) -> String {
         key = escape(&scene.key),
         shown = show(span),
     );
-    about(&mut svg, scene, &scale, bottom);
+    highlight(&mut svg, scene, &scale, bottom);
     for (at, what) in &scene.faults {
         let x = scale.x(*at);
         let _ = write!(
@@ -64,7 +64,7 @@ pub(super) fn draw(scene: &Scene) -> String {
     let mut y = TOP;
     for row in &scene.rows {
         draw_row(&mut svg, row, scene, &scale, y);
-        y += ROW;
+        y += ROW_HEIGHT;
     }
     axis(&mut svg, scene, bottom);
     legend(&mut svg, bottom + 46.0);
@@ -72,7 +72,7 @@ pub(super) fn draw(scene: &Scene) -> String {
     svg
 }
 
-fn about(svg: &mut String, scene: &Scene, scale: &Scale, bottom: f64) {
+fn highlight(svg: &mut String, scene: &Scene, scale: &Scale, bottom: f64) {
     let (from, to) = (scale.x(scene.about.0), scale.x(scene.about.1));
     let class = if scene.is_overlap { "overlap" } else { "about" };
     let _ = writeln!(
@@ -165,20 +165,21 @@ fn draw_bar(svg: &mut String, bar: &Bar, scene: &Scene, scale: &Scale, (y, room)
 
 /// Shortens a long fencing token to its last digits. The others are the same across one picture.
 fn label(fence: &str) -> String {
-    const LAST: usize = 6;
-    match fence.len().checked_sub(LAST) {
+    const SHOWN_DIGITS: usize = 6;
+    match fence.len().checked_sub(SHOWN_DIGITS) {
         Some(at) if at > 1 => format!("…{}", &fence[at..]),
         _ => fence.to_owned(),
     }
 }
 
 fn axis(svg: &mut String, scene: &Scene, bottom: f64) {
-    const PARTS: u32 = 5;
+    const AXIS_INTERVALS: u32 = 5;
     let span = scene.to.since(scene.from);
-    for part in 0..=PARTS {
-        let x = LEFT + (WIDTH - LEFT - 20.0) * f64::from(part) / f64::from(PARTS);
-        let millis = (span * part / PARTS).as_secs_f64() * 1e3;
-        let anchor = if part == PARTS { "end" } else { "middle" };
+    for part in 0..=AXIS_INTERVALS {
+        let x =
+            NAME_WIDTH + (WIDTH - NAME_WIDTH - 20.0) * f64::from(part) / f64::from(AXIS_INTERVALS);
+        let millis = (span * part / AXIS_INTERVALS).as_secs_f64() * 1e3;
+        let anchor = if part == AXIS_INTERVALS { "end" } else { "middle" };
         let _ = write!(
             svg,
             "<line class=\"grid\" x1=\"{x}\" y1=\"{TOP}\" x2=\"{x}\" y2=\"{end}\"/>\n\
@@ -210,7 +211,7 @@ fn legend(svg: &mut String, y: f64) {
 }
 
 fn width_of(text: &str) -> f64 {
-    LETTER * coordinate(text.chars().count())
+    CHAR_WIDTH * coordinate(text.chars().count())
 }
 
 const STYLE: &str = "<style>
