@@ -20,34 +20,34 @@ use tokio::task::JoinHandle;
 use crate::{Bench, Chaos};
 
 /// A TTL that outlasts any case, so the session needs no renewals.
-pub(crate) const PATIENT: Duration = Duration::from_mins(15);
+pub(crate) const LASTING_TTL: Duration = Duration::from_mins(15);
 
 /// Timeout for an event that must happen. It is far longer than a loaded machine needs, and only
 /// serves to turn a hang into a failure.
-pub(crate) const SOON: Duration = Duration::from_mins(1);
+pub(crate) const HANG_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// A TTL short enough to wait out, but long enough for a few requests on a loaded machine.
-pub(crate) fn brief(store: &dyn Store) -> Duration {
+pub(crate) fn short_ttl(store: &dyn Store) -> Duration {
     let shortest = store.guarantees().min_ttl;
     (shortest * 2).clamp(Duration::from_secs(1), Duration::from_secs(2)).max(shortest)
 }
 
 /// A TTL that can be renewed in time despite a brief stall: `seconds`, or more if the store needs
 /// it.
-pub(crate) fn lease(store: &dyn Store, seconds: u64) -> Duration {
-    Duration::from_secs(seconds).max(brief(store))
+pub(crate) fn renewable_ttl(store: &dyn Store, seconds: u64) -> Duration {
+    Duration::from_secs(seconds).max(short_ttl(store))
 }
 
 pub(crate) async fn soon<F: IntoFuture>(what: &str, future: F) -> F::Output {
-    let outcome = tokio::time::timeout(SOON, future).await;
-    outcome.unwrap_or_else(|_| panic!("{what}: not within {SOON:?}"))
+    let outcome = tokio::time::timeout(HANG_TIMEOUT, future).await;
+    outcome.unwrap_or_else(|_| panic!("{what}: not within {HANG_TIMEOUT:?}"))
 }
 
-/// Yields up to `most` round numbers. Stops after a minute, once at least a quarter are done, so
+/// Yields up to `max` round numbers. Stops after a minute, once at least a quarter are done, so
 /// that a slow server does not hit the case timeout, which is meant to catch hangs.
-pub(crate) fn rounds(most: usize) -> impl Iterator<Item = usize> {
+pub(crate) fn rounds(max: usize) -> impl Iterator<Item = usize> {
     let until = clock::now() + Duration::from_mins(1);
-    (0..most).take_while(move |round| *round < most / 4 || clock::now() < until)
+    (0..max).take_while(move |round| *round < max / 4 || clock::now() < until)
 }
 
 /// Sleeps between polls. A register may confirm each read with a write, so a tight loop would
@@ -57,14 +57,14 @@ pub(crate) async fn poll_pause() {
     tokio::time::sleep(Duration::from_millis(5)).await;
 }
 
-/// Polls until `is_so` returns `true`, for events that have no notification.
-pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut is_so: impl FnMut() -> F) {
-    let looking = async {
-        while !is_so().await {
+/// Polls until `condition` returns `true`, for events that have no notification.
+pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
+    let polling = async {
+        while !condition().await {
             poll_pause().await;
         }
     };
-    soon(what, looking).await;
+    soon(what, polling).await;
 }
 
 /// Sleeps until `moment` has passed on the library's clock.
@@ -75,7 +75,7 @@ pub(crate) async fn sleep_until(moment: Moment) {
     }
 }
 
-pub(crate) fn say(line: &str) {
+pub(crate) fn print_line(line: &str) {
     let mut out = std::io::stdout().lock();
     if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {
         // The parent was interrupted and has stopped reading.
@@ -123,12 +123,12 @@ pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     .expect("fits")
 }
 
-pub(crate) fn is_of_test_runner(line: &str) -> bool {
+pub(crate) fn is_test_runner_output(line: &str) -> bool {
     matches!(line, "" | "running 1 test")
 }
 
 /// A store that does not know the remaining lease must not guess.
-pub(crate) fn assert_left(
+pub(crate) fn assert_time_left(
     store: &dyn Store,
     left: Option<Duration>,
     possible: RangeInclusive<Duration>,
@@ -144,7 +144,7 @@ pub(crate) fn note(text: &str) -> Note {
 }
 
 /// Checks that an error names the store, or the shard that failed.
-pub(crate) fn assert_at(error: &Error, store: &dyn Store) {
+pub(crate) fn assert_names_store(error: &Error, store: &dyn Store) {
     let shards = store.shards();
     let names = shards.iter().map(ToString::to_string).chain([store.to_string()]);
     assert!(names.into_iter().any(|name| error.store() == Some(&name)), "{error}");
@@ -156,7 +156,7 @@ pub(crate) async fn assert_times_out(lock: &Lock) {
     let mut wait = Duration::from_millis(50);
     loop {
         let error = lock.lock_within(wait).await.expect_err("it is held");
-        if error.kind() != ErrorKind::Unavailable || wait > SOON / 4 {
+        if error.kind() != ErrorKind::Unavailable || wait > HANG_TIMEOUT / 4 {
             assert_eq!(error.kind(), ErrorKind::TimedOut, "{error}");
             return;
         }
@@ -168,7 +168,7 @@ pub(crate) fn client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     Client::builder().shared_store(store).ttl(ttl).build().expect("a client")
 }
 
-pub(crate) fn troubled(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
+pub(crate) fn chaos_client(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
     let chaos = Chaos::new(bench.handle());
     // A background history write could consume a fault meant for another request.
     let builder = Client::builder().store(chaos.clone()).ttl(ttl).history(false);
@@ -177,7 +177,7 @@ pub(crate) fn troubled(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
 
 /// A client that signals a loss half a TTL before the deadline, in case the machine stalls between
 /// the signal and reading the clock.
-pub(crate) fn careful_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
+pub(crate) fn long_grace_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).grace(ttl / 2);
     builder.build().expect("a client")
 }
@@ -204,19 +204,19 @@ pub(crate) struct Actor {
 }
 
 impl Actor {
-    pub(crate) async fn patient(bench: &dyn Bench) -> Self {
-        Self::open(bench.handle(), PATIENT).await
+    pub(crate) async fn long_lived(bench: &dyn Bench) -> Self {
+        Self::open(bench.handle(), LASTING_TTL).await
     }
 
-    pub(crate) async fn brief(bench: &dyn Bench) -> Self {
+    pub(crate) async fn short_lived(bench: &dyn Bench) -> Self {
         let store = bench.handle();
-        let ttl = brief(&*store);
+        let ttl = short_ttl(&*store);
         Self::open(store, ttl).await
     }
 
     /// Acquires a free key in a session that is never renewed. Retries with a new session if a
     /// stall makes it expire before the grant.
-    pub(crate) async fn lapsing(
+    pub(crate) async fn with_expiring_hold(
         bench: &dyn Bench,
         ttl: Duration,
         wanted: impl Fn() -> Claim,
@@ -241,7 +241,8 @@ impl Actor {
 
     /// Opens a session that outlasts any case and that other handles may also use.
     pub(crate) async fn detached(bench: &dyn Bench) -> Self {
-        Self::begin(bench.handle(), &Terms { detached: true, ..terms(PATIENT, "an actor") }).await
+        Self::begin(bench.handle(), &Terms { detached: true, ..terms(LASTING_TTL, "an actor") })
+            .await
     }
 
     pub(crate) async fn open(store: Arc<dyn Store>, ttl: Duration) -> Self {
@@ -264,31 +265,32 @@ impl Actor {
     }
 
     pub(crate) fn of(store: Arc<dyn Store>, session: SessionId) -> Self {
-        Self { store, session, ttl: PATIENT, opened: clock::now(), waiting: Mutex::default() }
+        Self { store, session, ttl: LASTING_TTL, opened: clock::now(), waiting: Mutex::default() }
     }
 
     /// The request must be idempotent. Some stores time out after a fraction of the TTL, which can
     /// be too short for a busy server.
-    async fn ask<T, F>(&self, what: &str, request: impl Fn() -> F) -> Result<T>
+    async fn retry_on_timeout<T, F>(&self, what: &str, request: impl Fn() -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,
     {
-        let asking = async {
+        let retrying = async {
             loop {
                 let sent = clock::now();
-                let answer = request().await;
+                let response = request().await;
                 let was_slow = clock::now().since(sent) >= self.ttl / 10;
-                match answer {
+                match response {
                     Err(error) if was_slow && error.kind() == ErrorKind::Unavailable => {}
-                    answer => return answer,
+                    response => return response,
                 }
             }
         };
-        soon(what, asking).await
+        soon(what, retrying).await
     }
 
     pub(crate) async fn enter(&self, claim: &Claim, enter: Enter) -> Result<Place> {
-        let place = self.ask("enter", || self.store.enter(&self.session, claim, enter)).await;
+        let place =
+            self.retry_on_timeout("enter", || self.store.enter(&self.session, claim, enter)).await;
         if let Ok(Place::Waiting(waiting)) = &place {
             self.waiting.lock().expect("no panic").insert(claim.id, waiting.clone());
         }
@@ -297,10 +299,10 @@ impl Actor {
 
     /// Waits until a waiting claim is notified or is due to poll again.
     pub(crate) async fn woken(&self, claim: &Claim) -> Option<Fence> {
-        soon("woken", self.woken_at_last(claim)).await
+        soon("woken", self.woken_without_timeout(claim)).await
     }
 
-    async fn woken_at_last(&self, claim: &Claim) -> Option<Fence> {
+    async fn woken_without_timeout(&self, claim: &Claim) -> Option<Fence> {
         let waiting = self.waiting.lock().expect("no panic").get(&claim.id).cloned();
         let waiting = waiting.expect("the claim waits");
         self.store.woken(&self.session, claim, waiting).await.expect("a hint")
@@ -345,14 +347,14 @@ impl Actor {
 
     /// Waits for the grant as a client does, by repeating the request after each wake-up.
     pub(crate) async fn until_held(&self, claim: &Claim) -> Fence {
-        soon(&format!("a grant of {:?}", claim.key), self.held_at_last(claim)).await
+        soon(&format!("a grant of {:?}", claim.key), self.until_held_without_timeout(claim)).await
     }
 
-    pub(crate) async fn held_at_last(&self, claim: &Claim) -> Fence {
+    pub(crate) async fn until_held_without_timeout(&self, claim: &Claim) -> Fence {
         loop {
             match self.enter(claim, Enter::Wait).await.expect("answers") {
                 Place::Held(fence) => return fence,
-                Place::Waiting(_) => drop(self.woken_at_last(claim).await),
+                Place::Waiting(_) => drop(self.woken_without_timeout(claim).await),
                 refused @ Place::Refused(_) => panic!("a wait was refused: {refused:?}"),
             }
         }
@@ -374,7 +376,9 @@ impl Actor {
     }
 
     pub(crate) async fn leave(&self, claim: &Claim) -> Left {
-        self.ask("leave", || self.store.leave(&self.session, claim)).await.expect("it answers")
+        self.retry_on_timeout("leave", || self.store.leave(&self.session, claim))
+            .await
+            .expect("it answers")
     }
 
     pub(crate) async fn amend(&self, claim: &Claim) -> bool {
@@ -382,7 +386,9 @@ impl Actor {
     }
 
     pub(crate) async fn renew(&self, roll: &[Claim]) -> Renewed {
-        self.ask("renew", || self.store.renew(&self.session, roll)).await.expect("it answers")
+        self.retry_on_timeout("renew", || self.store.renew(&self.session, roll))
+            .await
+            .expect("it answers")
     }
 
     pub(crate) async fn inspect(&self, key_text: &str) -> Line {

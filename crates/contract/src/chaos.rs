@@ -87,7 +87,7 @@ pub struct Chaos {
 }
 
 struct Shared {
-    switches: Mutex<Switches>,
+    state: Mutex<ChaosState>,
     /// Incremented by [`Chaos::let_go`]. Delayed messages wait for the next increment.
     gate: watch::Sender<u64>,
     /// Counts received calls, so that a case can wait for them.
@@ -97,7 +97,7 @@ struct Shared {
 }
 
 #[derive(Default)]
-struct Switches {
+struct ChaosState {
     all: Option<Fault>,
     always: HashMap<Call, Fault>,
     once: HashMap<Call, Fault>,
@@ -124,7 +124,7 @@ impl Chaos {
     #[must_use]
     pub fn new(store: Arc<dyn Store>) -> Self {
         let shared = Shared {
-            switches: Mutex::default(),
+            state: Mutex::default(),
             gate: watch::Sender::new(0),
             arrived: watch::Sender::new(0),
             landed: watch::Sender::new(0),
@@ -140,27 +140,27 @@ impl Chaos {
 
     /// Injects `fault` into every subsequent call of this method.
     pub fn always(&self, call: Call, fault: Fault) {
-        self.switches().always.insert(call, fault);
+        self.state().always.insert(call, fault);
     }
 
     /// Injects `fault` into every subsequent call.
     pub fn all(&self, fault: Fault) {
-        let mut switches = self.switches();
-        switches.always.clear();
-        switches.all = Some(fault);
+        let mut state = self.state();
+        state.always.clear();
+        state.all = Some(fault);
     }
 
     /// Injects `fault` into the next call of this method.
     pub fn once(&self, call: Call, fault: Fault) {
-        self.switches().once.insert(call, fault);
+        self.state().once.insert(call, fault);
     }
 
     /// Stops injecting faults. Calls that already hang keep hanging.
     pub fn heal(&self) {
-        let mut switches = self.switches();
-        switches.all = None;
-        switches.always.clear();
-        switches.once.clear();
+        let mut state = self.state();
+        state.all = None;
+        state.always.clear();
+        state.once.clear();
     }
 
     /// Delivers all currently delayed requests and responses.
@@ -171,13 +171,13 @@ impl Chaos {
     /// Returns the calls received so far, in order.
     #[must_use]
     pub fn log(&self) -> Vec<Sent> {
-        self.switches().log.clone()
+        self.state().log.clone()
     }
 
     /// Returns how often this method was called.
     #[must_use]
     pub fn count(&self, call: Call) -> usize {
-        self.switches().log.iter().filter(|sent| sent.call == call).count()
+        self.state().log.iter().filter(|sent| sent.call == call).count()
     }
 
     /// Waits until this method has been called at least `count` times. Cancel safe.
@@ -196,32 +196,32 @@ impl Chaos {
 
     /// Returns the id of the claim that was recently granted this token, or that reserved it.
     pub(crate) fn claim_of(&self, key: &Key, fence: Fence) -> Option<ClaimId> {
-        let switches = self.switches();
-        let earlier = switches.grants.iter().filter(|it| it.0 == *key && it.1 <= fence);
+        let state = self.state();
+        let earlier = state.grants.iter().filter(|it| it.0 == *key && it.1 <= fence);
         earlier.max_by_key(|(_, fence, _)| *fence).map(|(.., id)| *id)
     }
 
-    fn remember(&self, claim: &Claim, place: &Place) {
+    fn remember_grant(&self, claim: &Claim, place: &Place) {
         if let Place::Held(fence) = place {
-            let grants = &mut self.switches().grants;
+            let grants = &mut self.state().grants;
             grants.truncate(REMEMBERED_GRANTS - 1);
             grants.push_front((claim.key.clone(), *fence, claim.id));
         }
     }
 
-    fn switches(&self) -> MutexGuard<'_, Switches> {
-        self.shared.switches.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, ChaosState> {
+        self.shared.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn arrive(&self, call: Call) -> Option<Fault> {
-        let mut switches = self.switches();
-        let often = switches.always.get(&call).copied().or(switches.all);
-        let fault = switches.once.remove(&call).or(often);
+    fn record_call(&self, call: Call) -> Option<Fault> {
+        let mut state = self.state();
+        let persistent = state.always.get(&call).copied().or(state.all);
+        let fault = state.once.remove(&call).or(persistent);
         // Simulations make millions of calls, too many to log.
         if self.network.is_none() {
-            switches.log.push(Sent { call, at: clock::now(), fault });
+            state.log.push(Sent { call, at: clock::now(), fault });
         }
-        drop(switches);
+        drop(state);
         self.shared.arrived.send_modify(|arrivals| *arrivals += 1);
         fault
     }
@@ -233,7 +233,7 @@ impl Chaos {
 
     /// Executes a call with its configured fault. `request` is not invoked if the fault prevents
     /// sending.
-    async fn through<T: Send + 'static, F>(
+    async fn intercept<T: Send + 'static, F>(
         &self,
         call: Call,
         request: impl FnOnce(Arc<dyn Store>) -> F + Clone,
@@ -243,14 +243,14 @@ impl Chaos {
     {
         let gate = self.shared.gate.subscribe();
         let attempt = "reach the store";
-        match self.arrive(call) {
+        match self.record_call(call) {
             None => match &self.network {
                 None => request(self.store.clone()).await,
                 Some(network) => {
                     let waits = matches!(call, Call::Changed | Call::Disturbed);
-                    let later = if call.may_repeat() { network.copy() } else { None };
-                    let copy = later.map(|later| (later, request.clone()(self.store.clone())));
-                    network.carry(request(self.store.clone()), copy, waits).await
+                    let later = if call.may_repeat() { network.duplicate_delay() } else { None };
+                    let duplicate = later.map(|later| (later, request.clone()(self.store.clone())));
+                    network.round_trip(request(self.store.clone()), duplicate, waits).await
                 }
             },
             Some(Fault::Freeze) => std::future::pending().await,
@@ -307,43 +307,43 @@ impl Store for Chaos {
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
         let terms = terms.clone();
-        self.through(Call::Open, |store| async move { store.open(&terms).await }).await
+        self.intercept(Call::Open, |store| async move { store.open(&terms).await }).await
     }
 
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
         let (terms, claim) = (terms.clone(), claim.clone());
-        self.through(Call::Open, |store| async move { store.open_for(&terms, &claim).await }).await
+        self.intercept(Call::Open, |store| async move { store.open_for(&terms, &claim).await })
+            .await
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let (session, roll) = (session.clone(), roll.to_vec());
-        self.through(Call::Renew, |store| async move { store.renew(&session, &roll).await }).await
+        self.intercept(Call::Renew, |store| async move { store.renew(&session, &roll).await }).await
     }
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Renew, |store| async move { store.renew_hold(&session, &claim).await })
+        self.intercept(Call::Renew, |store| async move { store.renew_hold(&session, &claim).await })
             .await
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
         let session = session.clone();
-        self.through(Call::Close, |store| async move { store.close(&session).await }).await
+        self.intercept(Call::Close, |store| async move { store.close(&session).await }).await
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
         let (session, sent) = (session.clone(), claim.clone());
-        self.through(
-            Call::Enter,
-            move |store| async move { store.enter(&session, &sent, enter).await },
-        )
+        self.intercept(Call::Enter, move |store| async move {
+            store.enter(&session, &sent, enter).await
+        })
         .await
-        .inspect(|place| self.remember(claim, place))
+        .inspect(|place| self.remember_grant(claim, place))
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
         let (session, claims) = (session.clone(), claims.to_vec());
-        self.through(
+        self.intercept(
             Call::EnterAll,
             |store| async move { store.enter_all(&session, &claims).await },
         )
@@ -352,18 +352,18 @@ impl Store for Chaos {
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
         let (session, sent) = (session.clone(), claim.clone());
-        self.through(Call::Changed, |store| async move { store.changed(&session, &sent).await })
+        self.intercept(Call::Changed, |store| async move { store.changed(&session, &sent).await })
             .await
-            .inspect(|place| place.iter().for_each(|place| self.remember(claim, place)))
+            .inspect(|place| place.iter().for_each(|place| self.remember_grant(claim, place)))
     }
 
     async fn disturbed(&self, session: &SessionId) {
         let session = session.clone();
-        let told = self.through(Call::Disturbed, |store| async move {
+        let notified = self.intercept(Call::Disturbed, |store| async move {
             store.disturbed(&session).await;
             Ok(())
         });
-        if told.await.is_err() {
+        if notified.await.is_err() {
             // A lost notification never arrives, rather than causing an error.
             std::future::pending::<()>().await;
         }
@@ -376,24 +376,29 @@ impl Store for Chaos {
 
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Leave, |store| async move { store.leave(&session, &claim).await }).await
+        self.intercept(Call::Leave, |store| async move { store.leave(&session, &claim).await })
+            .await
     }
 
     async fn forget_claim(&self, session: &SessionId, claim: &Claim) -> Result<()> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Leave, |store| async move { store.forget_claim(&session, &claim).await })
-            .await
+        self.intercept(
+            Call::Leave,
+            |store| async move { store.forget_claim(&session, &claim).await },
+        )
+        .await
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Amend, |store| async move { store.shorten(&session, &claim).await })
+        self.intercept(Call::Amend, |store| async move { store.shorten(&session, &claim).await })
             .await
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Amend, |store| async move { store.amend(&session, &claim).await }).await
+        self.intercept(Call::Amend, |store| async move { store.amend(&session, &claim).await })
+            .await
     }
 
     async fn reserve(
@@ -403,7 +408,7 @@ impl Store for Chaos {
         count: NonZeroU32,
     ) -> Result<Option<Fences>> {
         let (session, claim) = (session.clone(), claim.clone());
-        self.through(Call::Reserve, move |store| async move {
+        self.intercept(Call::Reserve, move |store| async move {
             store.reserve(&session, &claim, count).await
         })
         .await
@@ -411,7 +416,7 @@ impl Store for Chaos {
 
     async fn read(&self, key: &Key) -> Result<Reading> {
         let key = key.clone();
-        self.through(Call::Read, |store| async move { store.read(&key).await }).await
+        self.intercept(Call::Read, |store| async move { store.read(&key).await }).await
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
@@ -421,7 +426,7 @@ impl Store for Chaos {
             Provided::Unchanged(version) => Err(version),
             Provided::Held(session, claim) => Ok((session.clone(), claim.clone())),
         };
-        self.through(Call::Write, move |store| async move {
+        self.intercept(Call::Write, move |store| async move {
             let provided = match &held {
                 Err(version) => Provided::Unchanged(*version),
                 Ok((session, claim)) => Provided::Held(session, claim),
@@ -433,12 +438,12 @@ impl Store for Chaos {
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
         let (key, order) = (key.clone(), order.clone());
-        self.through(Call::Take, move |store| async move { store.take(&key, &order).await }).await
+        self.intercept(Call::Take, move |store| async move { store.take(&key, &order).await }).await
     }
 
     async fn seal(&self, session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
         let (session, claim, record) = (session.clone(), claim.clone(), record.clone());
-        self.through(
+        self.intercept(
             Call::Write,
             |store| async move { store.seal(&session, &claim, &record).await },
         )
@@ -455,7 +460,7 @@ impl Store for Chaos {
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         let (key, claim) = (key.clone(), *claim);
-        self.through(Call::Revoke, move |store| async move { store.revoke(&key, &claim).await })
+        self.intercept(Call::Revoke, move |store| async move { store.revoke(&key, &claim).await })
             .await
     }
 
@@ -463,39 +468,40 @@ impl Store for Chaos {
         let (key, claim) = (key.clone(), *claim);
         let revoke =
             move |store: Arc<dyn Store>| async move { store.revoke_waiter(&key, &claim).await };
-        self.through(Call::Revoke, revoke).await
+        self.intercept(Call::Revoke, revoke).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         let key = key.clone();
-        self.through(Call::Inspect, |store| async move { store.inspect(&key).await }).await
+        self.intercept(Call::Inspect, |store| async move { store.inspect(&key).await }).await
     }
 
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         let key = key.clone();
-        self.through(Call::Inspect, move |store| async move { store.head(&key, most).await }).await
+        self.intercept(Call::Inspect, move |store| async move { store.head(&key, most).await })
+            .await
     }
 
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let key = key.clone();
-        self.through(Call::Inspect, |store| async move { store.is_awaited(&key).await }).await
+        self.intercept(Call::Inspect, |store| async move { store.is_awaited(&key).await }).await
     }
 
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
-        self.through(Call::Keys, |store| async move { store.keys(&prefix).await }).await
+        self.intercept(Call::Keys, |store| async move { store.keys(&prefix).await }).await
     }
 
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         let prefix = prefix.to_owned();
-        self.through(Call::Keys, |store| async move { store.awaited(&prefix).await }).await
+        self.intercept(Call::Keys, |store| async move { store.awaited(&prefix).await }).await
     }
 }
 
 #[async_trait]
 impl Examine for Chaos {
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
-        self.through(Call::Examine, move |store| async move { store.examine(ttl).await }).await
+        self.intercept(Call::Examine, move |store| async move { store.examine(ttl).await }).await
     }
 }
 

@@ -30,14 +30,17 @@ pub struct StoreFault {
     pub cases: &'static [&'static str],
 }
 
-const fn own(name: &'static str, meaning: &'static str) -> StoreFault {
+const fn store_specific(name: &'static str, meaning: &'static str) -> StoreFault {
     StoreFault { name, meaning, cases: &[] }
 }
 
 /// The faults that every store must address.
 pub const CATALOGUE: &[StoreFault] = &[
-    own("demoted-server", "A server loses its role or its quorum, and its connections stay open."),
-    own("stale-read", "A read is answered from an older copy of the data."),
+    store_specific(
+        "demoted-server",
+        "A server loses its role or its quorum, and its connections stay open.",
+    ),
+    store_specific("stale-read", "A read is answered from an older copy of the data."),
     StoreFault {
         name: "late-request",
         meaning: "A request is carried out after its caller has asked again or given up.",
@@ -58,7 +61,7 @@ pub const CATALOGUE: &[StoreFault] = &[
             "a_job_through_lost_replies_is_done_once",
         ],
     },
-    own("throttled-request", "The server refuses a request because it has too many."),
+    store_specific("throttled-request", "The server refuses a request because it has too many."),
     StoreFault {
         name: "far-client",
         meaning: "Each request of one client takes much longer than those of the others.",
@@ -68,12 +71,24 @@ pub const CATALOGUE: &[StoreFault] = &[
             "rule_2_a_slow_answer_moves_no_deadline",
         ],
     },
-    own("blocked-row", "Another program keeps the data of one key locked."),
-    own("changed-address", "The address in the URL leads to another server than before."),
-    own("changed-credential", "A password, a token or a certificate is replaced while in use."),
-    own("slewing-clock", "The clock of the server runs faster or slower than that of a client."),
-    own("lost-data", "The server comes back empty, or with older data."),
-    own("silent-member", "One of several servers keeps its connections and answers nothing."),
+    store_specific("blocked-row", "Another program keeps the data of one key locked."),
+    store_specific(
+        "changed-address",
+        "The address in the URL leads to another server than before.",
+    ),
+    store_specific(
+        "changed-credential",
+        "A password, a token or a certificate is replaced while in use.",
+    ),
+    store_specific(
+        "slewing-clock",
+        "The clock of the server runs faster or slower than that of a client.",
+    ),
+    store_specific("lost-data", "The server comes back empty, or with older data."),
+    store_specific(
+        "silent-member",
+        "One of several servers keeps its connections and answers nothing.",
+    ),
 ];
 
 /// Checks that a store's `rows` address every fault, and returns those marked `untested:`.
@@ -85,30 +100,30 @@ pub const CATALOGUE: &[StoreFault] = &[
 /// Returns a message with one line for each missing row, and for each row that names an unknown
 /// fault or test or gives no reason.
 pub fn check<'a>(rows: &'a str, tests: &BTreeSet<String>) -> Result<Vec<&'a str>, String> {
-    let (mut answered, mut untested, mut wrong) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let (mut covered, mut untested, mut errors) = (BTreeSet::new(), Vec::new(), Vec::new());
     for (number, row) in (1..).zip(rows.lines().map(str::trim)) {
         if row.is_empty() || row.starts_with('#') {
             continue;
         }
-        let (fault, answer) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
-        answered.insert(fault);
+        let (fault, coverage) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
+        covered.insert(fault);
         if !CATALOGUE.iter().any(|known| known.name == fault) {
-            wrong.push(format!("line {number}: {fault:?} is no fault of the catalogue"));
+            errors.push(format!("line {number}: {fault:?} is no fault of the catalogue"));
         }
-        let answer = answer.trim();
-        match answer.split_once(':') {
+        let coverage = coverage.trim();
+        match coverage.split_once(':') {
             Some(("cannot", reason)) if !reason.is_empty() => {}
             Some(("untested", missing)) if !missing.is_empty() => untested.push(row),
-            _ if tests.contains(answer) || NAMES.contains(&answer) => {}
-            _ => wrong.push(format!(
-                "line {number}: {answer:?} is not the name of a test, `cannot: REASON` or \
+            _ if tests.contains(coverage) || NAMES.contains(&coverage) => {}
+            _ => errors.push(format!(
+                "line {number}: {coverage:?} is not the name of a test, `cannot: REASON` or \
                  `untested: WHAT IS MISSING`"
             )),
         }
     }
-    let open = CATALOGUE.iter().filter(|it| it.cases.is_empty() && !answered.contains(it.name));
-    wrong.extend(open.map(|fault| format!("add a row for {}: {}", fault.name, fault.meaning)));
-    if wrong.is_empty() { Ok(untested) } else { Err(wrong.join("\n")) }
+    let open = CATALOGUE.iter().filter(|it| it.cases.is_empty() && !covered.contains(it.name));
+    errors.extend(open.map(|fault| format!("add a row for {}: {}", fault.name, fault.meaning)));
+    if errors.is_empty() { Ok(untested) } else { Err(errors.join("\n")) }
 }
 
 /// Returns the names of all `#[test]` and `#[tokio::test]` functions in the Rust files under
@@ -159,8 +174,8 @@ mod tests {
             ("lost-data", "\"\" is not"),
             ("lost-date forgets", "\"lost-date\" is no fault"),
         ] {
-            let wrong = check(&rows_with(row), &tests).expect_err(row);
-            assert!(wrong.contains(says), "{wrong}");
+            let errors = check(&rows_with(row), &tests).expect_err(row);
+            assert!(errors.contains(says), "{errors}");
         }
     }
 

@@ -68,7 +68,7 @@ impl std::error::Error for Violation {}
 pub fn check(mut history: Vec<Held>) -> Result<(), Violation> {
     // Holds with equal start times may have been granted in any order.
     history.sort_by_key(|held| (held.from, held.fence));
-    let mut keys: HashMap<&Key, Past<'_>> = HashMap::new();
+    let mut keys: HashMap<&Key, KeyState<'_>> = HashMap::new();
     for held in &history {
         keys.entry(&held.key).or_default().admit(held)?;
     }
@@ -77,23 +77,23 @@ pub fn check(mut history: Vec<Held>) -> Result<(), Violation> {
 
 /// The holds seen so far on one key.
 #[derive(Default)]
-struct Past<'a> {
+struct KeyState<'a> {
     /// The holds that are still active.
     holders: Vec<&'a Held>,
     /// For each kind of share, the hold with the highest fencing token.
     greatest: Vec<&'a Held>,
 }
 
-impl<'a> Past<'a> {
+impl<'a> KeyState<'a> {
     fn admit(&mut self, held: &'a Held) -> Result<(), Violation> {
         self.holders.retain(|before| before.to > held.from);
         let together = || self.holders.iter().copied().chain([held]);
         let units: u64 = together().map(|each| u64::from(each.share.units)).sum();
         let limit = together().map(|each| each.share.limit).min().unwrap_or(u32::MAX);
-        if let Some(beside) = self.holders.last()
+        if let Some(concurrent) = self.holders.last()
             && units > u64::from(limit)
         {
-            return Err(Violation::Overlap((*beside).clone(), held.clone()));
+            return Err(Violation::Overlap((*concurrent).clone(), held.clone()));
         }
         for before in &self.greatest {
             if held.excludes(before) && held.fence <= before.fence {
@@ -178,8 +178,8 @@ mod tests {
         let reader = |fence, from, to| shared("k", Share::READER, fence, from, to);
         let writer = |fence, from, to| shared("k", Share::WRITER, fence, from, to);
         check(vec![reader(2, 10, 20), reader(1, 11, 30), writer(3, 30, 40)]).unwrap();
-        let beside = vec![reader(1, 10, 20), reader(2, 11, 30), writer(3, 29, 40)];
-        assert!(matches!(check(beside), Err(Violation::Overlap(..))));
+        let concurrent = vec![reader(1, 10, 20), reader(2, 11, 30), writer(3, 29, 40)];
+        assert!(matches!(check(concurrent), Err(Violation::Overlap(..))));
         let mutex_beside = vec![reader(1, 10, 20), held("k", 2, 19, 40)];
         assert!(matches!(check(mutex_beside), Err(Violation::Overlap(..))));
     }

@@ -11,7 +11,7 @@ use leasehold::{Away, Effect, ErrorKind, Property, Result, Schedule};
 use leasehold_core::{Enter, Left, Provided, Record};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, note, share};
+use crate::actor::{Actor, LASTING_TTL, claim, client, key, note, share};
 
 /// A store or bench capability that a case may require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,15 +89,15 @@ pub(crate) async fn records(bench: &dyn Bench) -> bool {
     if store.guarantees().has(Property::Records) {
         return true;
     }
-    let record = Record::new(b"x", PATIENT).expect("a record");
-    assert_refused(&*store, store.read(&key("k")).await);
-    assert_refused(&*store, store.write(&key("k"), Provided::Unchanged(None), &record).await);
-    let client = client(Arc::clone(&store), PATIENT);
-    assert_refused(&*store, client.job("k", Schedule::version("v1").expect("a schedule")));
-    assert_refused(&*store, client.limiter("k", "1/s", Away::Open));
-    assert_refused(&*store, client.idempotency_key("k"));
-    assert_refused(&*store, client.mutex("k").and_then(|lock| lock.newest_wins(None)));
-    assert_refused(&*store, client.forget("k").await);
+    let record = Record::new(b"x", LASTING_TTL).expect("a record");
+    assert_unsupported(&*store, store.read(&key("k")).await);
+    assert_unsupported(&*store, store.write(&key("k"), Provided::Unchanged(None), &record).await);
+    let client = client(Arc::clone(&store), LASTING_TTL);
+    assert_unsupported(&*store, client.job("k", Schedule::version("v1").expect("a schedule")));
+    assert_unsupported(&*store, client.limiter("k", "1/s", Away::Open));
+    assert_unsupported(&*store, client.idempotency_key("k"));
+    assert_unsupported(&*store, client.mutex("k").and_then(|lock| lock.newest_wins(None)));
+    assert_unsupported(&*store, client.forget("k").await);
     lacks(Need::Records);
     false
 }
@@ -109,27 +109,27 @@ pub(crate) async fn counting(bench: &dyn Bench) -> bool {
     if store.guarantees().has(Property::Counting) {
         return true;
     }
-    let alice = Actor::open(Arc::clone(&store), PATIENT).await;
+    let alice = Actor::open(Arc::clone(&store), LASTING_TTL).await;
     for (units, limit) in [(1, 3), (3, 5), (1, u32::MAX)] {
         for enter in [Enter::Try, Enter::Wait] {
-            assert_refused(&*store, alice.enter(&share("k", units, limit), enter).await);
+            assert_unsupported(&*store, alice.enter(&share("k", units, limit), enter).await);
         }
     }
     assert_eq!(alice.line("k").await, (vec![], vec![]), "the refusal left nothing");
     let hold = claim("k");
     alice.holds(&hold).await;
     let amended = hold.amended(note("another"), NonZeroU32::MIN);
-    assert_refused(&*store, store.amend(&alice.session, &amended).await);
+    assert_unsupported(&*store, store.amend(&alice.session, &amended).await);
     assert_eq!(alice.leave(&hold).await, Left::Released, "the hold is as it was");
-    let client = client(Arc::clone(&store), PATIENT);
-    assert_refused(&*store, client.rwlock("k"));
-    assert_refused(&*store, client.semaphore("k", 2));
+    let client = client(Arc::clone(&store), LASTING_TTL);
+    assert_unsupported(&*store, client.rwlock("k"));
+    assert_unsupported(&*store, client.semaphore("k", 2));
     lacks(Need::Counting);
     false
 }
 
 /// Checks that a request for the key `k` was rejected as unsupported.
-fn assert_refused<T>(store: &dyn Store, outcome: Result<T>) {
+fn assert_unsupported<T>(store: &dyn Store, outcome: Result<T>) {
     let Err(error) = outcome else { panic!("a store that lacks an ability says so at once") };
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unsupported, Effect::None), "{error}");
     assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");

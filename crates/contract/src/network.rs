@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 /// Similar to the timeouts of real networked stores.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A simulated network between one client and the store.
 ///
@@ -63,7 +63,7 @@ impl Network {
     }
 
     /// The next message's latency, or `None` if it is dropped.
-    fn message(&self) -> Option<Duration> {
+    fn next_latency(&self) -> Option<Duration> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (lost, slowest) = (state.lost, state.slowest);
         let arrives = state.random.fraction() >= lost;
@@ -71,7 +71,7 @@ impl Network {
     }
 
     /// The delay of the next request's duplicate, or `None` if it is not duplicated.
-    pub(crate) fn copy(&self) -> Option<Duration> {
+    pub(crate) fn duplicate_delay(&self) -> Option<Duration> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (repeated, latest) = (state.repeated, state.latest);
         let repeats = state.random.fraction() < repeated;
@@ -84,17 +84,17 @@ impl Network {
     ///
     /// If `waits` is set, the request only waits for a notification. It is then cancelled with its
     /// caller, and hangs instead of timing out.
-    pub(crate) async fn carry<T: Send + 'static, F>(
+    pub(crate) async fn round_trip<T: Send + 'static, F>(
         &self,
         request: F,
-        copy: Option<(Duration, F)>,
+        duplicate: Option<(Duration, F)>,
         waits: bool,
     ) -> Result<T>
     where
         F: Future<Output = Result<T>> + Send + 'static,
     {
-        let (mut answer, answered) = oneshot::channel();
-        if let Some(there) = self.message() {
+        let (mut respond, response) = oneshot::channel();
+        if let Some(there) = self.next_latency() {
             let network = self.clone();
             self.server.spawn(async move {
                 // sleep: request latency.
@@ -102,31 +102,31 @@ impl Network {
                 let reply = tokio::select! {
                     biased;
                     reply = request => reply,
-                    () = answer.closed(), if waits => return,
+                    () = respond.closed(), if waits => return,
                 };
-                if let Some((later, copy)) = copy {
+                if let Some((later, duplicate)) = duplicate {
                     network.server.spawn(async move {
                         // sleep: the duplicate's delay.
                         tokio::time::sleep(later).await;
-                        let _dropped = copy.await;
+                        let _dropped = duplicate.await;
                     });
                 }
-                if let Some(back) = network.message() {
+                if let Some(back) = network.next_latency() {
                     // sleep: response latency.
                     tokio::time::sleep(back).await;
-                    let _ = answer.send(reply);
+                    let _ = respond.send(reply);
                 }
             });
         } else {
-            drop(answer);
+            drop(respond);
         }
-        match answered.await {
+        match response.await {
             Ok(reply) => reply,
             Err(_lost) if waits => std::future::pending().await,
             Err(_lost) => {
                 // sleep: the store's request timeout.
-                tokio::time::sleep(TIMEOUT).await;
-                let detail = format!("no answer within {TIMEOUT:?}");
+                tokio::time::sleep(REQUEST_TIMEOUT).await;
+                let detail = format!("no answer within {REQUEST_TIMEOUT:?}");
                 let error = Error::new(ErrorKind::Unavailable, "reach the store", detail);
                 Err(error.outcome_unknown())
             }

@@ -11,15 +11,15 @@ use crate::cases::{Case, NAMES, progress_time};
 use crate::needs::{Need, unmet_in};
 use crate::{Bench, CASES, turmoil};
 
-const ESSENTIAL: &str = include_str!("../essential-cases.txt");
-const OF_THE_CLIENT: &str = include_str!("../client-cases.txt");
+const ESSENTIAL_CASES: &str = include_str!("../essential-cases.txt");
+const CLIENT_CASES: &str = include_str!("../client-cases.txt");
 
 /// The base timeout for a case. With the extra time per checker round, it fires a minute before the
 /// test runner would kill the case without explanation (`.config/nextest.toml`).
-const LIMIT: Duration = Duration::from_mins(3);
+const CASE_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// Cases that stop the [server](Bench::server), which would disrupt concurrent cases.
-const STOP_THE_SERVER: [&str; 8] = [
+const SERVER_STOPPING_CASES: [&str; 8] = [
     "a_closed_limiter_allows_nothing_while_the_store_is_away",
     "a_hold_outlives_a_crash_of_the_server_where_that_is_promised",
     "a_waiter_outlasts_the_server",
@@ -39,8 +39,8 @@ const STOP_THE_SERVER: [&str; 8] = [
 ///
 /// Panics if the store fails the case, the case times out, or no case has this name.
 pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
-    let outcome = outcome_of(name, bench);
-    report(&name_of_test(), name, &outcome);
+    let outcome = run_case(name, bench);
+    report(&test_name(), name, &outcome);
     if let Err(panic) = outcome {
         resume_unwind(panic);
     }
@@ -49,7 +49,7 @@ pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
 /// `Err` holds a failed case's panic, and `Ok(Some(_))` an unmet prerequisite.
 type Outcome = thread::Result<Option<Need>>;
 
-fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
+fn run_case<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -58,8 +58,8 @@ fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     let whole = async {
         let case = case_named(name);
         let bench = bench().await;
-        let limit = LIMIT + Duration::from_secs(30) * turmoil::rounds();
-        let limit = limit + progress_time().unwrap_or_default().saturating_sub(LIMIT / 2);
+        let limit = CASE_TIMEOUT + Duration::from_secs(30) * turmoil::rounds();
+        let limit = limit + progress_time().unwrap_or_default().saturating_sub(CASE_TIMEOUT / 2);
         let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;
         ended.unwrap_or_else(|_| panic!("{name} does not end: given up after {limit:?}"))
     };
@@ -69,7 +69,7 @@ fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     outcome
 }
 
-fn name_of_test() -> String {
+fn test_name() -> String {
     let of_thread = |_| thread::current().name().unwrap_or_default().to_owned();
     std::env::var("NEXTEST_TEST_NAME").unwrap_or_else(of_thread)
 }
@@ -122,15 +122,16 @@ pub fn run_each<B: Bench>(
 ) {
     let parts = std::env::var("LEASEHOLD_CASES").unwrap_or_default();
     let chosen = choose(cases.into_iter().collect(), &parts).into_iter();
-    let (alone, together): (Vec<_>, Vec<_>) = chosen.partition(|it| STOP_THE_SERVER.contains(it));
-    let (test, failed) = (name_of_test(), Mutex::new(Vec::new()));
+    let (alone, together): (Vec<_>, Vec<_>) =
+        chosen.partition(|it| SERVER_STOPPING_CASES.contains(it));
+    let (test, failed) = (test_name(), Mutex::new(Vec::new()));
     for (names, threads) in [(together, at_once.max(1)), (alone, 1)] {
         let names = Mutex::new(names.into_iter());
         let next = || names.lock().expect("no panic").next();
         let work = || {
             while let Some(name) = next() {
                 let began = leasehold::clock::now();
-                let outcome = outcome_of(name, &bench);
+                let outcome = run_case(name, &bench);
                 let took = leasehold::clock::now().since(began);
                 println!("{} {name} in {took:.1?}", report(&test, name, &outcome));
                 failed.lock().expect("no panic").extend(outcome.is_err().then_some(name));
@@ -158,13 +159,13 @@ fn choose(mut cases: Vec<&'static str>, parts: &str) -> Vec<&'static str> {
 /// Returns the names of a subset of cases that covers every use case, store request, safety rule,
 /// and server or link fault.
 pub fn essential_cases() -> impl Iterator<Item = &'static str> {
-    NAMES.iter().copied().filter(|name| is_listed(ESSENTIAL, name))
+    NAMES.iter().copied().filter(|name| is_listed(ESSENTIAL_CASES, name))
 }
 
 /// Returns the names of the cases that test the store. The remaining cases test the client, and
 /// send no additional kinds of request.
 pub fn store_cases() -> impl Iterator<Item = &'static str> {
-    NAMES.iter().copied().filter(|name| !is_listed(OF_THE_CLIENT, name))
+    NAMES.iter().copied().filter(|name| !is_listed(CLIENT_CASES, name))
 }
 
 fn is_listed(list: &str, name: &str) -> bool {
@@ -215,7 +216,8 @@ mod tests {
 
     #[test]
     fn each_name_in_a_list_matches_a_case() {
-        let lines = ESSENTIAL.lines().chain(OF_THE_CLIENT.lines()).chain(STOP_THE_SERVER);
+        let lines =
+            ESSENTIAL_CASES.lines().chain(CLIENT_CASES.lines()).chain(SERVER_STOPPING_CASES);
         for line in lines.filter(|line| !line.starts_with('#')) {
             assert!(NAMES.iter().any(|name| is_listed(line, name)), "no case is called {line}");
         }

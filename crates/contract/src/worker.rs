@@ -30,10 +30,10 @@ use leasehold::store::Store;
 use leasehold::{Away, Client, Error, Key, Limiter, Lock, Released, Result, clock};
 use tokio::runtime::Handle;
 
-use crate::actor::{PATIENT, client, is_of_test_runner, say};
-use crate::turmoil::toil;
+use crate::actor::{LASTING_TTL, client, is_test_runner_output, print_line};
+use crate::turmoil::lock_randomly;
 
-const LANES: u64 = 32;
+const CONCURRENT_LOCKS: u64 = 32;
 
 /// Calls [`run`] with this process's command-line arguments.
 ///
@@ -70,12 +70,12 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
             }
             [url, "contend", key, turns, file] => {
                 let turns = turns.parse().expect("a number of turns");
-                let client = client(connect(url)?, PATIENT);
+                let client = client(connect(url)?, LASTING_TTL);
                 contend(&mutex(&client, key)?, turns, Path::new(file)).await?;
                 client.close().await
             }
             [url, "admit", key, rate, burst, time] => {
-                let client = client(connect(url)?, PATIENT);
+                let client = client(connect(url)?, LASTING_TTL);
                 let key = Key::new(key).expect("a valid key");
                 let burst = burst.parse().expect("a number of permits");
                 let limiter = client.limiter(key, *rate, Away::Closed)?.burst(burst)?;
@@ -85,7 +85,7 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
             [url, "toil", ttl, seed, file, linger @ ..] => {
                 let seed = seed.parse().expect("a number");
                 let linger = linger.first().map_or(Duration::ZERO, |linger| millis(linger));
-                toil(connect(url)?, millis(ttl), linger, seed, Path::new(file)).await
+                lock_randomly(connect(url)?, millis(ttl), linger, seed, Path::new(file)).await
             }
             [url, "churn", ttl, rate, keys] => {
                 let rate = rate.parse().expect("a number of locks a second");
@@ -105,7 +105,7 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
 }
 
 /// Set only when a test binary is started as a worker.
-const IS_WORKER: &str = "LEASEHOLD_CONTRACT_WORKER";
+const WORKER_ENV: &str = "LEASEHOLD_CONTRACT_WORKER";
 
 /// Returns a command that re-executes the current test binary as a worker for the store at `url`.
 ///
@@ -118,7 +118,7 @@ const IS_WORKER: &str = "LEASEHOLD_CONTRACT_WORKER";
 #[must_use]
 pub fn command(url: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
-    command.env(IS_WORKER, "yes").arg("the_test_program_is_a_worker");
+    command.env(WORKER_ENV, "yes").arg("the_test_program_is_a_worker");
     // The test runner treats arguments after `--` as test names, which match nothing.
     command.args(["--exact", "--nocapture", "--quiet", "--test-threads=1", "--", url]);
     command
@@ -127,14 +127,14 @@ pub fn command(url: &str) -> Command {
 /// The body of the test that [`worker!`](crate::worker!) generates.
 #[doc(hidden)]
 pub fn in_test(connect: impl Fn(&str) -> Result<Arc<dyn Store>>) {
-    if std::env::var_os(IS_WORKER).is_some() {
+    if std::env::var_os(WORKER_ENV).is_some() {
         let args: Vec<_> = std::env::args().skip_while(|word| word != "--").skip(1).collect();
         // Exit before the test runner appends its summary to the worker's output.
         std::process::exit(i32::from(run(&args, connect) != ExitCode::SUCCESS));
     }
     let output = command("memory:").args(["hold", "k", "30000"]).output().expect("it starts");
     let said = String::from_utf8_lossy(&output.stdout);
-    let first = said.lines().find(|line| !is_of_test_runner(line));
+    let first = said.lines().find(|line| !is_test_runner_output(line));
     assert!(first.is_some_and(|line| line.starts_with("held ")), "{output:?}");
 }
 
@@ -162,10 +162,10 @@ fn mutex(client: &Client, key: &str) -> Result<Lock> {
 
 async fn hold(mutex: &Lock) -> Result<()> {
     let guard = mutex.lock().await?;
-    say(&format!("held {}", guard.fence()));
+    print_line(&format!("held {}", guard.fence()));
     tokio::task::block_in_place(|| {
         for _ in std::io::stdin().lock().lines().map_while(std::io::Result::ok) {
-            say(if guard.check().is_ok() { "good" } else { "lost" });
+            print_line(if guard.check().is_ok() { "good" } else { "lost" });
         }
     });
     std::process::exit(0);
@@ -184,7 +184,7 @@ async fn contend(mutex: &Lock, turns: u32, file: &Path) -> Result<()> {
         std::fs::write(file, (number + 1).to_string()).expect("the file can be written");
         guard.check()?;
         let to = clock::now();
-        say(&format!("{} {} {}", guard.fence(), from.as_nanos(), to.as_nanos()));
+        print_line(&format!("{} {} {}", guard.fence(), from.as_nanos(), to.as_nanos()));
         assert_eq!(guard.release().await?, Released::Held);
     }
     Ok(())
@@ -207,7 +207,7 @@ async fn admit(limiter: &Limiter, time: Duration) -> Result<()> {
         }
     }
     for (from, to) in calls {
-        say(&format!("{} {}", from.as_nanos(), to.as_nanos()));
+        print_line(&format!("{} {}", from.as_nanos(), to.as_nanos()));
     }
     Ok(())
 }
@@ -215,16 +215,16 @@ async fn admit(limiter: &Limiter, time: Duration) -> Result<()> {
 /// About one hold in a hundred outlasts its TTL, to exercise renewal.
 async fn churn(client: &Client, rate: u32, keys: u64) -> Result<()> {
     let ttl = client.timing().ttl();
-    let tell = |word: &str| {
-        say(&format!("{word} {}", Handle::current().metrics().num_alive_tasks()));
+    let report = |word: &str| {
+        print_line(&format!("{word} {}", Handle::current().metrics().num_alive_tasks()));
     };
-    let lanes = (0..LANES).map(|lane| async move {
-        let mut ticks = tokio::time::interval(Duration::from_secs(LANES) / rate);
+    let lanes = (0..CONCURRENT_LOCKS).map(|lane| async move {
+        let mut ticks = tokio::time::interval(Duration::from_secs(CONCURRENT_LOCKS) / rate);
         for turn in 0.. {
             ticks.tick().await;
-            let number = turn * LANES + lane;
+            let number = turn * CONCURRENT_LOCKS + lane;
             let guard = mutex(client, &format!("churn/{}", number % keys))?.lock().await?;
-            tell("held");
+            report("held");
             // Multiples of 100 would occur only in some lanes, which would fall behind.
             if number.is_multiple_of(101) {
                 // sleep: forces renewals.
@@ -232,7 +232,7 @@ async fn churn(client: &Client, rate: u32, keys: u64) -> Result<()> {
             }
             // If the release fails, the lease expires on its own.
             if matches!(guard.release().await, Ok(Released::Lost)) {
-                tell("lost");
+                report("lost");
             }
         }
         Ok::<(), Error>(())

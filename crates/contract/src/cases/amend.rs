@@ -8,7 +8,7 @@ use crate::Bench;
 use crate::actor::{Actor, claim, note, share};
 
 pub(crate) async fn a_hold_takes_another_note_and_keeps_its_fence(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
     let waiting = claim("k");
@@ -30,7 +30,7 @@ pub(crate) async fn a_hold_takes_another_note_and_keeps_its_fence(bench: &dyn Be
 }
 
 pub(crate) async fn a_writer_that_reads_on_lets_readers_in_without_a_gap(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [reader, late] = [share("k", 1, u32::MAX), share("k", 1, u32::MAX)];
     let [writer, next] = [share("k", u32::MAX, u32::MAX), share("k", u32::MAX, u32::MAX)];
     let written = alice.holds(&writer).await;
@@ -56,7 +56,7 @@ pub(crate) async fn a_writer_that_reads_on_lets_readers_in_without_a_gap(bench: 
 }
 
 pub(crate) async fn nobody_amends_what_they_do_not_hold(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiting, unknown] = [claim("k"), claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiting).await;

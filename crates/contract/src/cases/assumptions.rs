@@ -5,16 +5,16 @@ use leasehold::{Property, clock};
 use leasehold_core::{Enter, Left, Place, Provided, Record};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, key, lease, sleep_until};
+use crate::actor::{Actor, LASTING_TTL, claim, key, renewable_ttl, sleep_until};
 use crate::needs::{Need, lacks};
 
 /// With a lease per claim, a repeated `enter` extends it. With a lease per session, a renewal
 /// extends even the claims that it does not list, which is why a late `enter` must be released.
 pub(crate) async fn a_lease_is_extended_as_its_scope_says(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     for seconds in [3, 6, 12, 24] {
-        let (ttl, on) = (lease(&*bob.store, seconds), format!("k{seconds}"));
-        let (alice, hold, fence) = Actor::lapsing(bench, ttl, || claim(&on)).await;
+        let (ttl, on) = (renewable_ttl(&*bob.store, seconds), format!("k{seconds}"));
+        let (alice, hold, fence) = Actor::with_expiring_hold(bench, ttl, || claim(&on)).await;
         let is_per_claim = alice.store.guarantees().lease == LeaseScope::Claim;
         let (mut extended, mut is_in_time) = (alice.opened, true);
         while is_in_time && extended < alice.opened + ttl * 3 / 2 {
@@ -40,7 +40,7 @@ pub(crate) async fn a_lease_is_extended_as_its_scope_says(bench: &dyn Bench) {
 }
 
 pub(crate) async fn renew_hold_tells_a_hold_from_an_ended_claim(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::detached(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::detached(bench).await, Actor::long_lived(bench).await];
     let (hold, other_handle) = (claim("k"), bench.handle());
     alice.holds(&hold).await;
     let holds = async || other_handle.renew_hold(&alice.session, &hold).await.expect("responds");
@@ -51,12 +51,13 @@ pub(crate) async fn renew_hold_tells_a_hold_from_an_ended_claim(bench: &dyn Benc
 }
 
 pub(crate) async fn a_seal_needs_the_hold_and_may_be_repeated(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let guarantees = alice.store.guarantees();
     if !guarantees.seals || !guarantees.has(Property::Records) {
         return lacks(Need::Seals);
     }
-    let [ours, other] = [b"ours", b"them"].map(|it| Record::new(it, PATIENT).expect("a record"));
+    let [ours, other] =
+        [b"ours", b"them"].map(|it| Record::new(it, LASTING_TTL).expect("a record"));
     let seal = async |actor: &Actor, claim, record| {
         actor.store.seal(&actor.session, claim, record).await.expect("responds")
     };

@@ -11,10 +11,10 @@ use tokio::sync::oneshot;
 use tokio::task::unconstrained;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, is_lost, key, soon, spawn, terms};
+use crate::actor::{Actor, LASTING_TTL, claim, is_lost, key, soon, spawn, terms};
 
 /// More polls than any call here needs.
-const POLLS: usize = 12;
+const MAX_POLLS: usize = 12;
 
 /// Polls `future` at most `polls` times and then drops it, or drops it earlier if it stays pending
 /// for too long.
@@ -40,9 +40,9 @@ pub(super) async fn dropped_after<F: Future>(polls: usize, future: F) -> Option<
 }
 
 pub(crate) async fn rule_6_a_dropped_enter_is_undone_by_a_leave(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::brief(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::short_lived(bench).await, Actor::long_lived(bench).await];
     for enter in [Enter::Try, Enter::Wait] {
-        for polls in 0..POLLS {
+        for polls in 0..MAX_POLLS {
             let k = format!("{enter:?} {polls}");
             let attempt = claim(&k);
             dropped_after(polls, alice.store.enter(&alice.session, &attempt, enter)).await;
@@ -54,11 +54,11 @@ pub(crate) async fn rule_6_a_dropped_enter_is_undone_by_a_leave(bench: &dyn Benc
 }
 
 pub(crate) async fn rule_6_a_dropped_enter_alone_lasts_one_ttl_at_most(bench: &dyn Bench) {
-    let bob = &Actor::patient(bench).await;
+    let bob = &Actor::long_lived(bench).await;
     // Each waits out a lease, so run them concurrently. `FuturesUnordered` only polls woken
     // futures.
     let dropped = (0..4).map(|polls| async move {
-        let alice = Actor::brief(bench).await;
+        let alice = Actor::short_lived(bench).await;
         let k = format!("{polls}");
         let attempt = claim(&k);
         dropped_after(polls, alice.store.enter(&alice.session, &attempt, Enter::Wait)).await;
@@ -70,8 +70,8 @@ pub(crate) async fn rule_6_a_dropped_enter_alone_lasts_one_ttl_at_most(bench: &d
 }
 
 pub(crate) async fn a_dropped_enter_can_be_asked_again(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
-    for polls in 0..POLLS {
+    let alice = Actor::long_lived(bench).await;
+    for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
         let hold = claim(&k);
         let first = alice.store.enter(&alice.session, &hold, Enter::Wait);
@@ -86,8 +86,8 @@ pub(crate) async fn a_dropped_enter_can_be_asked_again(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_dropped_leave_can_be_asked_again(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
-    for polls in 0..POLLS {
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
+    for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
         let hold = claim(&k);
         alice.holds(&hold).await;
@@ -99,8 +99,8 @@ pub(crate) async fn a_dropped_leave_can_be_asked_again(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_dropped_wait_is_not_deaf_afterwards(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
-    for polls in 0..POLLS {
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
+    for polls in 0..MAX_POLLS {
         let k = format!("{polls}");
         let [hold, waiter] = [claim(&k), claim(&k)];
         alice.holds(&hold).await;
@@ -113,13 +113,13 @@ pub(crate) async fn a_dropped_wait_is_not_deaf_afterwards(bench: &dyn Bench) {
 }
 
 pub(crate) async fn other_dropped_calls_leave_the_store_usable(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let roll: Vec<Claim> = vec![hold.clone()];
     let fence = alice.holds(&hold).await;
     let never = claim("k").id;
-    let terms = terms(PATIENT, "dropped");
-    for polls in 0..POLLS {
+    let terms = terms(LASTING_TTL, "dropped");
+    for polls in 0..MAX_POLLS {
         dropped_after(polls, alice.store.renew(&alice.session, &roll)).await;
         dropped_after(polls, alice.store.inspect(&hold.key)).await;
         dropped_after(polls, alice.store.keys("")).await;
@@ -129,8 +129,8 @@ pub(crate) async fn other_dropped_calls_leave_the_store_usable(bench: &dyn Bench
         assert!(!is_lost(&alice.renew(&roll).await, &hold), "after {polls} polls");
         assert_eq!(alice.tries(&hold).await, Place::Held(fence));
     }
-    for polls in 0..POLLS {
-        let closing = Actor::patient(bench).await;
+    for polls in 0..MAX_POLLS {
+        let closing = Actor::long_lived(bench).await;
         let k = format!("closing {polls}");
         closing.holds(&claim(&k)).await;
         dropped_after(polls, closing.store.close(&closing.session)).await;

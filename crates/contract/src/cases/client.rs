@@ -9,8 +9,8 @@ use tokio::task::JoinSet;
 use super::queue::take_turns;
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, SOON, assert_left, assert_times_out, claim, client, detached_client, key,
-    lease, revoke_holder, sleep_until, soon, spawn, troubled, until,
+    Actor, HANG_TIMEOUT, LASTING_TTL, assert_time_left, assert_times_out, chaos_client, claim,
+    client, detached_client, key, renewable_ttl, revoke_holder, sleep_until, soon, spawn, until,
 };
 use crate::chaos::{Call, Fault};
 use crate::history;
@@ -18,7 +18,7 @@ use crate::history;
 pub(crate) async fn a_hundred_tasks_lock_one_at_a_time(bench: &dyn Bench) {
     const TASKS: usize = 100;
     const TURNS: usize = 3;
-    let clients = [(); 5].map(|()| client(bench.handle(), PATIENT));
+    let clients = [(); 5].map(|()| client(bench.handle(), LASTING_TTL));
     let tasks: JoinSet<_> = (0..TASKS)
         .map(|n| take_turns(clients[n % clients.len()].mutex("k").expect("a mutex"), TURNS))
         .collect();
@@ -30,13 +30,13 @@ pub(crate) async fn a_hundred_tasks_lock_one_at_a_time(bench: &dyn Bench) {
 pub(crate) async fn a_refused_attempt_says_who_holds(bench: &dyn Bench) {
     let alice = Client::builder()
         .shared_store(bench.handle())
-        .ttl(PATIENT)
+        .ttl(LASTING_TTL)
         .owner("alice")
         .build()
         .expect("a client");
     let mutex = alice.mutex("k").expect("a mutex").note("busy").expect("a note");
     let guard = mutex.lock().await.expect("free");
-    let bob = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+    let bob = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
     let ahead = match bob.attempt().await.expect("answers") {
         Attempt::Refused(ahead) => ahead,
         Attempt::Held(guard) => panic!("two holders: {guard:?}"),
@@ -50,7 +50,7 @@ pub(crate) async fn a_refused_attempt_says_who_holds(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_client_that_locks_twice_waits_for_itself(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
     assert!(mutex.try_lock().await.expect("answers").is_none(), "no re-entry");
@@ -65,7 +65,7 @@ pub(crate) async fn a_client_that_locks_twice_waits_for_itself(bench: &dyn Bench
 }
 
 pub(crate) async fn dropping_a_guard_releases_it(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     for _ in 0..5 {
         let guard = alice.mutex("k").expect("a mutex").lock().await.expect("locks");
         let waiting = bob.mutex("k").expect("a mutex");
@@ -77,7 +77,7 @@ pub(crate) async fn dropping_a_guard_releases_it(bench: &dyn Bench) {
 
 /// The attempt must not be rejected because the store still has the client's own previous hold.
 pub(crate) async fn a_try_right_after_a_dropped_guard_gets_the_lock(bench: &dyn Bench) {
-    let mutex = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+    let mutex = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
     for _ in 0..5 {
         let tried = soon("a try", mutex.try_lock()).await.expect("answers");
         drop(tried.expect("nobody else wants it"));
@@ -85,7 +85,7 @@ pub(crate) async fn a_try_right_after_a_dropped_guard_gets_the_lock(bench: &dyn 
 }
 
 pub(crate) async fn closing_a_client_frees_everything_and_loses_its_guards(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
     let mut guards = Vec::new();
     for n in 0..10 {
         guards.push(alice.mutex(&*format!("k{n}")).expect("a mutex").lock().await.expect("free"));
@@ -100,7 +100,7 @@ pub(crate) async fn closing_a_client_frees_everything_and_loses_its_guards(bench
 }
 
 pub(crate) async fn a_timed_out_lock_leaves_nothing(bench: &dyn Bench) {
-    let (alice, bob) = (Actor::patient(bench).await, client(bench.handle(), PATIENT));
+    let (alice, bob) = (Actor::long_lived(bench).await, client(bench.handle(), LASTING_TTL));
     let hold = claim("k");
     alice.holds(&hold).await;
     let mutex = bob.mutex("k").expect("a mutex");
@@ -115,17 +115,17 @@ pub(crate) async fn a_timed_out_lock_leaves_nothing(bench: &dyn Bench) {
         assert!(unheard || error.kind() == ErrorKind::TimedOut, "{error}");
         assert_eq!(error.key(), Some(&key("k")), "{error}");
         assert!(waited >= wait, "gave up after {waited:?} of {wait:?}");
-        assert!(waited < wait + SOON, "gave up only after {waited:?} of {wait:?}");
+        assert!(waited < wait + HANG_TIMEOUT, "gave up only after {waited:?} of {wait:?}");
     }
     assert_times_out(&mutex).await;
     until("nobody waits", || async { alice.line("k").await == (vec![hold.id], vec![]) }).await;
     alice.leave(&hold).await;
-    let late = soon("a lock in time", mutex.lock_within(SOON)).await.expect("free now");
+    let late = soon("a lock in time", mutex.lock_within(HANG_TIMEOUT)).await.expect("free now");
     assert_eq!(late.release().await.expect("releases"), Released::Held);
 }
 
 pub(crate) async fn a_release_says_whether_the_hold_was_still_ours(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
     let guard = mutex.lock().await.expect("free");
     assert_eq!(guard.release().await.expect("releases"), Released::Held);
@@ -139,7 +139,7 @@ pub(crate) async fn a_release_says_whether_the_hold_was_still_ours(bench: &dyn B
 }
 
 pub(crate) async fn a_revoked_holder_learns_it_at_once(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     revoke_holder(&*bench.handle(), "k").await;
     // The next scheduled renewal is minutes away.
@@ -150,7 +150,7 @@ pub(crate) async fn a_revoked_holder_learns_it_at_once(bench: &dyn Bench) {
 
 /// The loss notification may arrive before the response that grants the lock.
 pub(crate) async fn a_hold_revoked_before_its_answer_was_read_is_noticed(bench: &dyn Bench) {
-    let ((chaos, alice), bob) = (troubled(bench, PATIENT), Actor::patient(bench).await);
+    let ((chaos, alice), bob) = (chaos_client(bench, LASTING_TTL), Actor::long_lived(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
     chaos.once(Call::Enter, Fault::HoldReply);
     let locking = spawn(async move { mutex.lock().await });
@@ -170,8 +170,8 @@ pub(crate) async fn a_hold_revoked_before_its_answer_was_read_is_noticed(bench: 
 
 pub(crate) async fn a_guard_outlives_its_ttl_and_renewals_are_shared(bench: &dyn Bench) {
     const GUARDS: usize = 300;
-    let ttl = lease(&*bench.handle(), 10);
-    let (chaos, alice) = troubled(bench, ttl);
+    let ttl = renewable_ttl(&*bench.handle(), 10);
+    let (chaos, alice) = chaos_client(bench, ttl);
     let every = alice.timing().renew_every();
     let begun = clock::now();
     let mut guards = Vec::new();
@@ -194,18 +194,18 @@ pub(crate) async fn a_guard_outlives_its_ttl_and_renewals_are_shared(bench: &dyn
 }
 
 pub(crate) async fn a_detached_hold_is_in_the_hands_of_who_has_its_token(bench: &dyn Bench) {
-    let alice = detached_client(bench.handle(), PATIENT);
+    let alice = detached_client(bench.handle(), LASTING_TTL);
     let guard = soon("free", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
     let (fence, token) = (guard.fence(), guard.detach().token());
     alice.close().await.expect("closes");
 
-    let bob = detached_client(bench.handle(), PATIENT);
+    let bob = detached_client(bench.handle(), LASTING_TTL);
     let grant = leasehold::Grant::from_token(key("k"), &token).expect("a token");
     assert!(bob.mutex("k").expect("a mutex").try_lock().await.expect("answers").is_none());
     let standing = bob.check(&grant).await.expect("answers").expect("it outlives its client");
     assert!(standing.fence.is_none_or(|seen| seen == fence), "{standing:?}");
     // The drift margin is subtracted.
-    assert_left(&**bob.store(), standing.left, Duration::ZERO..=grant.acts_for());
+    assert_time_left(&**bob.store(), standing.left, Duration::ZERO..=grant.acts_for());
     let sent = clock::now();
     let deadline = bob.renew(&grant).await.expect("answers").expect("still ours");
     assert!(deadline >= sent + grant.acts_for(), "the renewal gives it the whole TTL again");
@@ -223,8 +223,8 @@ pub(crate) async fn a_detached_hold_is_in_the_hands_of_who_has_its_token(bench: 
 
 /// A script can check a hold without knowing the TTL it was acquired with.
 pub(crate) async fn a_grant_is_judged_by_its_own_timing(bench: &dyn Bench) {
-    let short = lease(&*bench.handle(), 10);
-    for (granted, other) in [(short, PATIENT), (PATIENT, short)] {
+    let short = renewable_ttl(&*bench.handle(), 10);
+    for (granted, other) in [(short, LASTING_TTL), (LASTING_TTL, short)] {
         let [alice, bob] = [granted, other].map(|ttl| detached_client(bench.handle(), ttl));
         let begun = clock::now();
         let guard = soon("free", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
@@ -238,7 +238,7 @@ pub(crate) async fn a_grant_is_judged_by_its_own_timing(bench: &dyn Bench) {
         let standing = bob.check(&grant).await.expect("answers").expect("it is held");
         // The store's clock may have a resolution of a second.
         let latest = deadline.since(asked) + took + Duration::from_secs(1);
-        assert_left(&**bob.store(), standing.left, Duration::ZERO..=latest);
+        assert_time_left(&**bob.store(), standing.left, Duration::ZERO..=latest);
         assert_eq!(bob.release(&grant).await.expect("answers"), Released::Held);
     }
 }

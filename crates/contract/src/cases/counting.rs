@@ -4,10 +4,10 @@ use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Enter, Left};
 
 use crate::Bench;
-use crate::actor::{Actor, brief, claim, share, spawn, until};
+use crate::actor::{Actor, claim, share, short_ttl, spawn, until};
 
 pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [one, two] = [share("k", 1, 3), share("k", 2, 3)];
     alice.holds(&one).await;
     bob.holds(&two).await;
@@ -26,7 +26,7 @@ pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &d
 }
 
 pub(crate) async fn readers_share_and_a_writer_is_alone(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let reader = || share("k", 1, u32::MAX);
     let [first, second, writer, late] =
         [reader(), reader(), share("k", u32::MAX, u32::MAX), reader()];
@@ -44,9 +44,9 @@ pub(crate) async fn readers_share_and_a_writer_is_alone(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_lapsed_reader_frees_the_writer(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let reader = || share("k", 1, u32::MAX);
-    let _lapsing = Actor::lapsing(bench, brief(&*bob.store), reader).await;
+    let _lapsing = Actor::with_expiring_hold(bench, short_ttl(&*bob.store), reader).await;
     let living = reader();
     bob.holds(&living).await;
     let writer = share("k", u32::MAX, u32::MAX);
@@ -59,7 +59,7 @@ pub(crate) async fn a_lapsed_reader_frees_the_writer(bench: &dyn Bench) {
 }
 
 pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [five, waiting] = [share("k", 3, 5), share("k", 4, 5)];
     alice.holds(&five).await;
     bob.waits(&waiting).await;
@@ -95,7 +95,7 @@ pub(crate) async fn claims_that_disagree_on_the_limit_are_refused(bench: &dyn Be
 }
 
 pub(crate) async fn a_mutex_is_a_writer_by_another_name(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [reader, late] = [share("k", 1, u32::MAX), share("k", 1, u32::MAX)];
     let [mutex, writer] = [claim("k"), share("k", u32::MAX, u32::MAX)];
     let read = alice.holds(&reader).await;
@@ -121,17 +121,17 @@ pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn
     use std::sync::atomic::{AtomicU32, Ordering};
 
     const LIMIT: u32 = 7;
-    let probe = Actor::patient(bench).await;
+    let probe = Actor::long_lived(bench).await;
     let inside = Arc::new(AtomicU32::new(0));
     let mut tasks = Vec::new();
     for n in 0..100_u32 {
-        let actor = Actor::patient(bench).await;
+        let actor = Actor::long_lived(bench).await;
         let inside = Arc::clone(&inside);
         tasks.push(spawn(async move {
             let units = 1 + n % 3;
             let hold = share("k", units, LIMIT);
             // No extra timeout, because a hundred contenders take a while.
-            actor.held_at_last(&hold).await;
+            actor.until_held_without_timeout(&hold).await;
             let now = inside.fetch_add(units, Ordering::SeqCst) + units;
             assert!(now <= LIMIT, "{now} of {LIMIT} units held");
             tokio::task::yield_now().await;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use leasehold::store::Store;
 use leasehold::{ErrorKind, Examination, Property, Severity};
 
-use crate::actor::{Actor, PATIENT, assert_at, claim, client, is_lost, soon, until};
+use crate::actor::{Actor, LASTING_TTL, assert_names_store, claim, client, is_lost, soon, until};
 use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Reach};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
-    let client = client(store, PATIENT);
+    let client = client(store, LASTING_TTL);
     // No extra timeout, because a bucket may stall each racing write for seconds.
     let found = client.examine("try/").await;
     client.close().await.expect("nothing is held");
@@ -45,7 +45,7 @@ pub(crate) async fn an_examination_measures_and_judges(bench: &dyn Bench) {
 }
 
 pub(crate) async fn an_examination_leaves_nothing_and_disturbs_nobody(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let (held, waits) = (claim("k"), claim("k"));
     alice.holds(&held).await;
     bob.waits(&waits).await;
@@ -54,7 +54,7 @@ pub(crate) async fn an_examination_leaves_nothing_and_disturbs_nobody(bench: &dy
     // The caller cancels during the probe's `enter`. The probe must still release its claim.
     chaos.once(Call::Enter, Fault::HoldReply);
     let watched: Arc<dyn Store> = Arc::new(chaos.clone());
-    let impatient = client(watched, PATIENT);
+    let impatient = client(watched, LASTING_TTL);
     tokio::select! {
         _ = impatient.examine("try/") => panic!("it ended although its enter was held back"),
         () = chaos.arrived(Call::Enter, 1) => {}
@@ -82,7 +82,7 @@ pub(crate) async fn a_lock_that_cannot_be_taken_is_a_finding(bench: &dyn Bench) 
         let chaos = Chaos::new(bench.handle());
         chaos.always(call, Fault::Fail);
         let watched: Arc<dyn Store> = Arc::new(chaos.clone());
-        let found = client(watched, PATIENT).examine("try/").await.expect("examines");
+        let found = client(watched, LASTING_TTL).examine("try/").await.expect("examines");
         let probed = found.about("probe").next().expect("the probe is told of");
         assert_eq!(probed.severity, Severity::Danger, "{call:?}: {probed:?}");
         assert!(probed.says.contains("chaos refused it"), "{call:?}: {probed:?}");
@@ -91,7 +91,7 @@ pub(crate) async fn a_lock_that_cannot_be_taken_is_a_finding(bench: &dyn Bench) 
 }
 
 pub(crate) async fn rule_9_an_examination_shows_no_secret(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let held = claim("k");
     alice.holds(&held).await;
     let found = examine(bench.handle()).await.expect("examines");
@@ -114,7 +114,7 @@ pub(crate) async fn an_examination_of_a_dead_server_is_an_error(bench: &dyn Benc
     server.kill();
     let error = examine(Arc::clone(&store)).await.expect_err("nobody listens");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-    assert_at(&error, &*store);
+    assert_names_store(&error, &*store);
     server.start();
     examine(store).await.expect("examines again");
 }

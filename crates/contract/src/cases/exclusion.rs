@@ -10,14 +10,14 @@ use leasehold_core::{Left, Place};
 use tokio::task::JoinSet;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, assert_left, claim, key, note, terms, until};
+use crate::actor::{Actor, LASTING_TTL, assert_time_left, claim, key, note, terms, until};
 use crate::history::{self, Held};
 
 pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
     let store = bench.handle();
-    let session = store.open(&terms(PATIENT, "alice on host 7")).await.expect("opens");
+    let session = store.open(&terms(LASTING_TTL, "alice on host 7")).await.expect("opens");
     let alice = Actor::of(store, session);
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let mut hold = claim("k");
     hold.note = note("rebuilding the index");
     let fence = alice.holds(&hold).await;
@@ -29,13 +29,13 @@ pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
         assert_eq!(holder.owner.as_str(), "alice on host 7");
         assert_eq!(holder.note.as_str(), "rebuilding the index");
         assert_eq!(holder.fence, Some(fence));
-        assert_left(&*bob.store, holder.left, PATIENT / 2..=PATIENT);
+        assert_time_left(&*bob.store, holder.left, LASTING_TTL / 2..=LASTING_TTL);
         assert_eq!((holder.units, holder.limit), (1, 1));
     }
 }
 
 pub(crate) async fn a_refused_try_leaves_nothing(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     alice.holds(&hold).await;
     let attempt = claim("k");
@@ -62,12 +62,12 @@ pub(crate) async fn a_hundred_contenders_hold_one_at_a_time(bench: &dyn Bench) {
 
 /// Acquires the key `turns` times and returns the holds.
 async fn contend(store: Arc<dyn Store>, turns: usize) -> Vec<Held> {
-    let actor = Actor::open(store, PATIENT).await;
+    let actor = Actor::open(store, LASTING_TTL).await;
     let mut holds = Vec::new();
     for _ in 0..turns {
         let hold = claim("k");
         // No extra timeout, because a hundred contenders take a while.
-        let fence = actor.held_at_last(&hold).await;
+        let fence = actor.until_held_without_timeout(&hold).await;
         let from = clock::now();
         tokio::task::yield_now().await;
         holds.push(Held { key: key("k"), share: Share::MUTEX, fence, from, to: clock::now() });
@@ -78,7 +78,7 @@ async fn contend(store: Arc<dyn Store>, turns: usize) -> Vec<Held> {
 }
 
 pub(crate) async fn two_claims_of_one_session_are_two(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let [first, second] = [claim("k"), claim("k")];
     let fence = alice.holds(&first).await;
     alice.waits(&second).await;
@@ -95,7 +95,7 @@ pub(crate) async fn two_claims_of_one_session_are_two(bench: &dyn Bench) {
 }
 
 pub(crate) async fn keys_do_not_exclude_each_other(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     for n in 0..20 {
         alice.holds(&claim(&format!("k{n}"))).await;
     }

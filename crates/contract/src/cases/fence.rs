@@ -6,11 +6,11 @@ use leasehold::Property;
 use leasehold_core::{Fence, Left};
 
 use crate::Bench;
-use crate::actor::{Actor, brief, claim, rounds, share, soon, spawn};
+use crate::actor::{Actor, claim, rounds, share, short_ttl, soon, spawn};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let mut fences = Vec::new();
     for _ in 0..2 {
         let released = claim("k");
@@ -25,11 +25,12 @@ pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn
         fences.push(fence);
         bench.sever(&severed.key).await;
 
-        let closing = Actor::patient(bench).await;
+        let closing = Actor::long_lived(bench).await;
         fences.push(closing.until_free("k").await.1);
         closing.close().await;
 
-        let (_lapsing, _, fence) = Actor::lapsing(bench, brief(&*alice.store), || claim("k")).await;
+        let (_lapsing, _, fence) =
+            Actor::with_expiring_hold(bench, short_ttl(&*alice.store), || claim("k")).await;
         fences.push(fence);
         let (after, fence) = alice.until_free("k").await;
         fences.push(fence);
@@ -39,7 +40,7 @@ pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn
 }
 
 pub(crate) async fn rule_5_fences_grow_through_hand_overs(bench: &dyn Bench) {
-    let actors = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let actors = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let mut hold = claim("k");
     let mut fence = actors[0].holds(&hold).await;
     for n in rounds(50) {
@@ -57,7 +58,7 @@ pub(crate) async fn rule_5_fences_grow_through_reopening(bench: &dyn Bench) {
     let mut last = Fence::new(0);
     for _ in 0..5 {
         // All earlier handles are gone, so only the service's own data matters.
-        let actor = Actor::patient(bench).await;
+        let actor = Actor::long_lived(bench).await;
         let hold = claim("k");
         let fence = actor.until_held(&hold).await;
         assert!(fence > last, "{fence:?} after {last:?}");
@@ -77,19 +78,20 @@ pub(crate) async fn rule_5_fences_grow_through_a_restart_of_the_server(bench: &d
         }
         // Use a long session, because a store may reset leases when it restarts. The previous
         // round's hold would then outlast a short session opened now.
-        let patient = Actor::patient(bench).await;
+        let patient = Actor::long_lived(bench).await;
         let (free, fence) = patient.until_free("k").await;
         assert!(fence > last, "{fence:?} after {last:?}");
         last = fence;
         patient.leave(&free).await;
-        let (.., fence) = Actor::lapsing(bench, brief(&*patient.store), || claim("k")).await;
+        let (.., fence) =
+            Actor::with_expiring_hold(bench, short_ttl(&*patient.store), || claim("k")).await;
         assert!(fence > last, "{fence:?} after {last:?}");
         last = fence;
     }
 }
 
 pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     if !alice.store.guarantees().has(Property::Counting) {
         // Concurrent grants need different keys here, and tokens are only ordered per key.
         let [a, b] = [claim("a"), claim("b")];
@@ -100,7 +102,7 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
     let each = 25.min(alice.store.guarantees().longest_line / 4);
     let mut tasks = Vec::new();
     for _ in 0..4 {
-        let actor = Actor::patient(bench).await;
+        let actor = Actor::long_lived(bench).await;
         tasks.push(spawn(async move {
             let mut fences = Vec::new();
             for _ in 0..each {

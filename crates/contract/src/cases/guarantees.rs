@@ -7,16 +7,16 @@ use leasehold::{Client, ErrorKind, Properties, Property};
 use leasehold_core::{Enter, Place, Renewed};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, poll_pause, soon};
+use crate::actor::{Actor, LASTING_TTL, claim, poll_pause, soon};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(bench: &dyn Bench) {
     // Some properties are only known after connecting.
-    let store = Actor::patient(bench).await.store;
+    let store = Actor::long_lived(bench).await.store;
     let has = store.guarantees().properties;
     let demand = |properties: Properties| {
         let store = Arc::clone(&store);
-        Client::builder().shared_store(store).ttl(PATIENT).demand(properties).build()
+        Client::builder().shared_store(store).ttl(LASTING_TTL).demand(properties).build()
     };
     let client = demand(has).expect("it has what it says that it has");
     drop(soon("free", client.mutex("k").expect("a mutex").lock()).await.expect("connected too"));
@@ -35,7 +35,7 @@ pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(
 pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised(
     bench: &dyn Bench,
 ) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
     if let Some(server) = bench.server() {
@@ -59,7 +59,7 @@ pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised
         }
     });
     assert_eq!(renewed.await, Renewed::Extended { lost: vec![] });
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let place = bob.enter(&claim("k"), Enter::Try).await.expect("answers");
     assert!(matches!(place, Place::Refused(_)), "{place:?}");
     let place = alice.enter(&hold, Enter::Wait).await.expect("answers");

@@ -6,12 +6,12 @@ use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Enter, Fence, Key, Left, Note, Place};
 
 use crate::Bench;
-use crate::actor::{Actor, assert_at, claim, is_lost, key, note, soon};
+use crate::actor::{Actor, assert_names_store, claim, is_lost, key, note, soon};
 
 /// Keys that have a special meaning for some store, shell, language or terminal, and keys that look
 /// alike.
 #[rustfmt::skip]
-const HOSTILE: &[&str] = &[
+const TRICKY_KEYS: &[&str] = &[
     "a}b", "a{b", "{}x", "{}", "{u}:1", "{u}:2", "{a}{b}", "}{", "{", "}", "{{a}}", "x{y", "*",
     "?", "[", "]", "[a-z]", "*?[", "a*", "\\", "\\*", "\\\\", "^", "$", "'", "''", "\"", "`",
     "';--", "'); DROP TABLE claims;--", "\" OR \"\"=\"", "%", "_", "%s", "\n", "\r\n", "\t", " ",
@@ -24,9 +24,9 @@ const HOSTILE: &[&str] = &[
     "\u{fffd}", "\u{10ffff}", "\u{e000}", "\u{d7ff}", "\u{80}", "\u{ff}",
 ];
 
-/// [`HOSTILE`] plus keys at or near the maximum length.
+/// [`TRICKY_KEYS`] plus keys at or near the maximum length.
 fn hostile() -> Vec<String> {
-    let mut keys: Vec<String> = HOSTILE.iter().copied().map(str::to_owned).collect();
+    let mut keys: Vec<String> = TRICKY_KEYS.iter().copied().map(str::to_owned).collect();
     keys.push("k".repeat(512));
     keys.push("k".repeat(511));
     keys.push("鍵".repeat(170));
@@ -39,7 +39,7 @@ fn hostile() -> Vec<String> {
 }
 
 pub(crate) async fn hostile_keys_are_keys_like_any_other(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let keys = hostile();
     let holds: Vec<_> = keys.iter().map(|text| claim(text)).collect();
     let mut fences: Vec<Fence> = Vec::new();
@@ -69,7 +69,7 @@ pub(crate) async fn hostile_keys_are_keys_like_any_other(bench: &dyn Bench) {
 }
 
 pub(crate) async fn keys_are_listed_by_literal_prefix(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let keys = hostile();
     for text in &keys {
         alice.holds(&claim(text)).await;
@@ -85,7 +85,7 @@ pub(crate) async fn keys_are_listed_by_literal_prefix(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_name_that_the_store_keeps_for_itself_is_refused_or_free(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     for text in ["leasehold:{x}:meta:k", "leasehold:{7wo}:line:k", "leasehold:{}:wait:k"] {
         let hold = claim(text);
         match alice.enter(&hold, Enter::Wait).await {
@@ -97,7 +97,7 @@ pub(crate) async fn a_name_that_the_store_keeps_for_itself_is_refused_or_free(be
                 assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
                 assert_eq!(error.effect(), Effect::None, "{error}");
                 assert_eq!(error.key(), Some(&hold.key), "{error}");
-                assert_at(&error, &*alice.store);
+                assert_names_store(&error, &*alice.store);
             }
         }
     }
@@ -109,7 +109,7 @@ pub(crate) async fn owners_and_notes_come_back_verbatim(bench: &dyn Bench) {
     for (n, text) in texts.into_iter().chain([longest.as_str()]).enumerate() {
         let store = bench.handle();
         let session =
-            store.open(&crate::actor::terms(crate::actor::PATIENT, text)).await.expect("opens");
+            store.open(&crate::actor::terms(crate::actor::LASTING_TTL, text)).await.expect("opens");
         let actor = Actor::of(store, session);
         let k = format!("{n}");
         let mut hold = claim(&k);
@@ -123,7 +123,7 @@ pub(crate) async fn owners_and_notes_come_back_verbatim(bench: &dyn Bench) {
 
 pub(crate) async fn five_thousand_keys_at_once(bench: &dyn Bench) {
     const KEYS: usize = 5_000;
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let holds: Vec<_> = (0..KEYS).map(|n| claim(&format!("job/{n:05}"))).collect();
     for some in holds.chunks(100) {
         futures::future::join_all(some.iter().map(|hold| alice.holds(hold))).await;

@@ -8,12 +8,15 @@ use leasehold::{ErrorKind, Property, clock};
 use leasehold_core::{Enter, Left, Place};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, assert_at, brief, claim, is_lost, keep_renewed, lease, until};
+use crate::actor::{
+    Actor, LASTING_TTL, assert_names_store, claim, is_lost, keep_renewed, renewable_ttl, short_ttl,
+    until,
+};
 
 pub(crate) async fn an_unrenewed_hold_lapses_but_not_before_its_ttl(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let ttl = brief(&*bob.store);
-    let (alice, _, fence) = Actor::lapsing(bench, ttl, || claim("k")).await;
+    let bob = Actor::long_lived(bench).await;
+    let ttl = short_ttl(&*bob.store);
+    let (alice, _, fence) = Actor::with_expiring_hold(bench, ttl, || claim("k")).await;
     let next = bob.until_held(&claim("k")).await;
     let lasted = clock::now().since(alice.opened);
     // The store's clock may run a little faster than ours, within the drift margin.
@@ -23,7 +26,7 @@ pub(crate) async fn an_unrenewed_hold_lapses_but_not_before_its_ttl(bench: &dyn 
 
 pub(crate) async fn a_renewed_hold_goes_on(bench: &dyn Bench) {
     for seconds in [1, 2, 4, 8, 16] {
-        let ttl = lease(&*bench.handle(), seconds);
+        let ttl = renewable_ttl(&*bench.handle(), seconds);
         if goes_on_while_renewed(bench, &format!("k{seconds}"), ttl).await {
             return;
         }
@@ -34,8 +37,8 @@ pub(crate) async fn a_renewed_hold_goes_on(bench: &dyn Bench) {
 /// Holds a key for three TTLs while another client tries to acquire it. Returns `false` if a
 /// renewal was late.
 async fn goes_on_while_renewed(bench: &dyn Bench, k: &str, ttl: Duration) -> bool {
-    let bob = Actor::patient(bench).await;
-    let (alice, hold, _) = Actor::lapsing(bench, ttl, || claim(k)).await;
+    let bob = Actor::long_lived(bench).await;
+    let (alice, hold, _) = Actor::with_expiring_hold(bench, ttl, || claim(k)).await;
     let begun = clock::now();
     let watching = async {
         while clock::now().since(begun) < ttl * 3 {
@@ -60,8 +63,9 @@ async fn goes_on_while_renewed(bench: &dyn Bench, k: &str, ttl: Duration) -> boo
 }
 
 pub(crate) async fn rule_1_nothing_revives_a_lapsed_hold(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let (alice, stale, old) = Actor::lapsing(bench, brief(&*bob.store), || claim("k")).await;
+    let bob = Actor::long_lived(bench).await;
+    let (alice, stale, old) =
+        Actor::with_expiring_hold(bench, short_ttl(&*bob.store), || claim("k")).await;
     let (hold, fence) = bob.until_free("k").await;
 
     let renewed = alice.renew(std::slice::from_ref(&stale)).await;
@@ -75,8 +79,9 @@ pub(crate) async fn rule_1_nothing_revives_a_lapsed_hold(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_lapsed_hold_is_lost_even_if_nobody_came(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let (alice, stale, _) = Actor::lapsing(bench, brief(&*bob.store), || claim("k")).await;
+    let bob = Actor::long_lived(bench).await;
+    let (alice, stale, _) =
+        Actor::with_expiring_hold(bench, short_ttl(&*bob.store), || claim("k")).await;
     // Only inspect the key, so that no other claim is granted.
     until("the hold lapses", || async { bob.line("k").await == (vec![], vec![]) }).await;
     let renewed = alice.renew(std::slice::from_ref(&stale)).await;
@@ -100,23 +105,23 @@ async fn stand_in_line(actor: &Actor, count: usize) {
 }
 
 pub(crate) async fn a_crowd_of_dead_waiters_costs_one_ttl(bench: &dyn Bench) {
-    const DEAD: usize = 40;
-    let bob = Actor::patient(bench).await;
+    const DEAD_WAITERS: usize = 40;
+    let bob = Actor::long_lived(bench).await;
     // Long enough to queue all the waiters.
-    let ttl = brief(&*bob.store) * 2;
+    let ttl = short_ttl(&*bob.store) * 2;
     // The wait below would time out if each dead claim cost a TTL.
-    assert!(ttl * u32::try_from(DEAD).expect("small") > crate::actor::SOON);
-    let (alice, ..) = Actor::lapsing(bench, ttl, || claim("k")).await;
-    stand_in_line(&alice, DEAD).await;
+    assert!(ttl * u32::try_from(DEAD_WAITERS).expect("small") > crate::actor::HANG_TIMEOUT);
+    let (alice, ..) = Actor::with_expiring_hold(bench, ttl, || claim("k")).await;
+    stand_in_line(&alice, DEAD_WAITERS).await;
     let waiter = claim("k");
     bob.until_held(&waiter).await;
     assert_eq!(bob.line("k").await, (vec![waiter.id], vec![]));
 }
 
 pub(crate) async fn a_release_passes_over_the_dead_in_one_step(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     // Long enough to queue all the waiters.
-    let (ttl, guarantees) = (lease(&*bob.store, 3), bob.store.guarantees());
+    let (ttl, guarantees) = (renewable_ttl(&*bob.store, 3), bob.store.guarantees());
     let dead = Actor::open(bench.handle(), ttl).await;
     let hold = claim("k");
     alice.holds(&hold).await;
@@ -134,7 +139,7 @@ pub(crate) async fn a_release_passes_over_the_dead_in_one_step(bench: &dyn Bench
 }
 
 pub(crate) async fn closing_a_session_ends_all_its_claims_at_once(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let holds: Vec<_> = (0..5).map(|n| claim(&format!("k{n}"))).collect();
     for hold in &holds {
         alice.holds(hold).await;
@@ -156,14 +161,14 @@ pub(crate) async fn closing_a_session_ends_all_its_claims_at_once(bench: &dyn Be
 }
 
 pub(crate) async fn an_ended_session_claims_nothing_more(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     alice.close().await;
     for enter in [Enter::Try, Enter::Wait] {
         let error = alice.enter(&claim("k"), enter).await.expect_err("the session is closed");
         assert_eq!(error.kind(), ErrorKind::SessionEnded, "{error}");
         assert_eq!(error.effect(), leasehold::Effect::None, "{error}");
         assert_eq!(error.key().map(leasehold_core::Key::as_str), Some("k"), "{error}");
-        assert_at(&error, &*alice.store);
+        assert_names_store(&error, &*alice.store);
         assert!(error.is_transient(), "another session helps");
     }
     assert_eq!(bob.line("k").await, (vec![], vec![]));
@@ -171,9 +176,9 @@ pub(crate) async fn an_ended_session_claims_nothing_more(bench: &dyn Bench) {
 }
 
 pub(crate) async fn rule_6_a_late_enter_leaves_no_lasting_ghost(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let by_claim = bob.store.guarantees().lease == LeaseScope::Claim;
-    let ttl = if by_claim { lease(&*bob.store, 4) } else { PATIENT };
+    let ttl = if by_claim { renewable_ttl(&*bob.store, 4) } else { LASTING_TTL };
     let alice = Actor::open(bench.handle(), ttl).await;
     // The caller gave up and sent `leave`, but its `enter` arrives afterwards.
     let ghost = claim("k");

@@ -8,12 +8,12 @@ use leasehold::store::{LeaseScope, Store};
 use leasehold_core::{Enter, Left, Line, Place};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, spawn, troubled};
+use crate::actor::{Actor, LASTING_TTL, chaos_client, claim, client, key, short_ttl, soon, spawn};
 use crate::chaos::{Call, Chaos};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
-    let actors = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let actors = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let mut fence = actors[0].holds(&hold).await;
     let room = actors[0].store.guarantees().longest_line - 1;
@@ -43,8 +43,11 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
 }
 
 pub(crate) async fn asking_again_keeps_the_place_and_the_fence(bench: &dyn Bench) {
-    let [alice, bob, carol] =
-        [Actor::patient(bench).await, Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob, carol] = [
+        Actor::long_lived(bench).await,
+        Actor::long_lived(bench).await,
+        Actor::long_lived(bench).await,
+    ];
     let [hold, second, third] = [claim("k"), claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     for enter in [Enter::Try, Enter::Wait, Enter::Try] {
@@ -63,8 +66,8 @@ pub(crate) async fn asking_again_keeps_the_place_and_the_fence(bench: &dyn Bench
 }
 
 pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
-    let bob = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let [hold, first, second, third] = [claim("k"), claim("k"), claim("k"), claim("k")];
     alice.holds(&hold).await;
     for waiter in [&first, &second, &third] {
@@ -83,7 +86,7 @@ pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn B
 }
 
 pub(crate) async fn a_hand_over_wakes_the_waiter(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for _ in 0..10 {
         let [hold, waiter] = [claim("k"), claim("k")];
         alice.holds(&hold).await;
@@ -106,7 +109,7 @@ pub(crate) async fn a_hand_over_wakes_the_waiter(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_change_before_the_wait_began_is_not_slept_through(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiter).await;
@@ -117,7 +120,7 @@ pub(crate) async fn a_change_before_the_wait_began_is_not_slept_through(bench: &
 }
 
 pub(crate) async fn an_impatient_waiter_can_be_woken_again_and_again(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiter).await;
@@ -130,7 +133,7 @@ pub(crate) async fn an_impatient_waiter_can_be_woken_again_and_again(bench: &dyn
 }
 
 pub(crate) async fn the_line_is_seen_as_it_is(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     assert_eq!(alice.inspect("k").await, Line::default(), "nobody yet");
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
@@ -155,7 +158,7 @@ pub(crate) async fn the_line_is_seen_as_it_is(bench: &dyn Bench) {
 }
 
 pub(crate) async fn the_head_of_a_line_counts_the_others(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     alice.holds(&claim("k")).await;
     for _ in 0..3 {
         bob.waits(&claim("k")).await;
@@ -171,12 +174,12 @@ pub(crate) async fn the_head_of_a_line_counts_the_others(bench: &dyn Bench) {
 }
 
 pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     for free in ["a", "b", "c", "k"] {
         alice.holds(&claim(free)).await;
     }
     bob.waits(&claim("k")).await;
-    let (chaos, carol) = troubled(bench, PATIENT);
+    let (chaos, carol) = chaos_client(bench, LASTING_TTL);
     let why = carol.why("a", "").await.expect("answers");
     assert_eq!(why.links.len(), 1);
     // A store may also list keys that have no waiters.
@@ -190,11 +193,11 @@ pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Be
 }
 
 pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let hold = claim("k");
     bob.holds(&hold).await;
     let chaos = Chaos::new(bench.handle());
-    let ttl = brief(&chaos);
+    let ttl = short_ttl(&chaos);
     let mutex = client(Arc::new(chaos.clone()), ttl).mutex("k").expect("a mutex");
     let waiting = spawn(async move { mutex.lock().await });
     if chaos.guarantees().has(Property::Line) || chaos.guarantees().lease == LeaseScope::Session {

@@ -10,16 +10,16 @@ use tokio::task::JoinSet;
 
 use super::queue::take_turns;
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, soon};
+use crate::actor::{Actor, LASTING_TTL, soon};
 use crate::chaos::{Call, Chaos};
 use crate::history;
 use crate::needs::{Need, lacks};
 
 /// Outlasts any case.
-const LONG: Duration = Duration::from_mins(10);
+const LONG_LINGER: Duration = Duration::from_mins(10);
 
 fn lingering(store: Arc<dyn Store>, linger: Duration) -> ClientBuilder {
-    Client::builder().shared_store(store).ttl(PATIENT).linger(linger)
+    Client::builder().shared_store(store).ttl(LASTING_TTL).linger(linger)
 }
 
 pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Bench) {
@@ -29,19 +29,22 @@ pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Benc
     if !chaos.guarantees().reserves {
         return lacks(Need::Reserves);
     }
-    let alice = lingering(Arc::new(chaos.clone()), LONG).quantum(LONG).build().expect("a client");
+    let alice = lingering(Arc::new(chaos.clone()), LONG_LINGER)
+        .quantum(LONG_LINGER)
+        .build()
+        .expect("a client");
     let holds = soon("the turns", take_turns(alice.mutex("k").expect("a mutex"), TURNS)).await;
     assert!(holds.is_sorted_by(|one, next| one.fence < next.fence), "a fence did not grow");
     let sent = [Call::Enter, Call::Reserve, Call::Leave, Call::Inspect].map(|it| chaos.count(it));
     assert!(sent.iter().sum::<usize>() <= TURNS / 10, "{sent:?} requests for {TURNS} turns");
     alice.close().await.expect("closes");
-    let (_, fence) = Actor::patient(bench).await.until_free("k").await;
+    let (_, fence) = Actor::long_lived(bench).await.until_free("k").await;
     assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
 }
 
 /// The caller's single-threaded runtime stays blocked after the release.
 pub(crate) async fn an_idle_hold_goes_back_while_its_caller_computes(bench: &dyn Bench) {
-    let builder = lingering(bench.handle(), Duration::from_millis(50)).quantum(LONG);
+    let builder = lingering(bench.handle(), Duration::from_millis(50)).quantum(LONG_LINGER);
     let ((released, release), (_goes_on, end)) = (tokio::sync::oneshot::channel(), channel::<()>());
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -52,7 +55,7 @@ pub(crate) async fn an_idle_hold_goes_back_while_its_caller_computes(bench: &dyn
         });
     });
     let holds = soon("the release", release).await.expect("the thread locks");
-    let (_, fence) = Actor::patient(bench).await.until_free("k").await;
+    let (_, fence) = Actor::long_lived(bench).await.until_free("k").await;
     assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
 }
 
@@ -62,7 +65,7 @@ pub(crate) async fn clients_that_linger_take_turns_and_never_overlap(bench: &dyn
     let turns = Arc::new(tokio::sync::Mutex::new(Vec::new()));
     let mut tasks = JoinSet::new();
     for number in 0..CLIENTS {
-        let client = lingering(bench.handle(), LONG).build().expect("a client");
+        let client = lingering(bench.handle(), LONG_LINGER).build().expect("a client");
         let turns = Arc::clone(&turns);
         tasks.spawn(async move {
             let (mutex, mut holds) = (client.mutex("k").expect("a mutex"), Vec::new());

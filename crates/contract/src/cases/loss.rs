@@ -9,21 +9,23 @@ use futures::future::join_all;
 use leasehold::store::Store;
 use leasehold::{Client, ErrorKind, Guard, Moment, Released, clock};
 
-use crate::actor::{Actor, PATIENT, careful_client, client, lease, revoke_holder, soon, spawn};
+use crate::actor::{
+    Actor, LASTING_TTL, client, long_grace_client, renewable_ttl, revoke_holder, soon, spawn,
+};
 use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Server};
 
 /// The TTL for a lock that will be lost. Half of it outlasts a machine stall.
 fn ttl(store: &dyn Store) -> Duration {
-    lease(store, 4)
+    renewable_ttl(store, 4)
 }
 
 /// Acquires a lock, injects `fault` into `call` or all calls, and checks that the loss is signalled
 /// before the deadline. Returns `false` if a stall made the result inconclusive.
 async fn lost_in_time(bench: &dyn Bench, call: Option<Call>, fault: Fault) -> bool {
     let chaos = Chaos::new(bench.handle());
-    let alice = careful_client(Arc::new(chaos.clone()), ttl(&chaos));
+    let alice = long_grace_client(Arc::new(chaos.clone()), ttl(&chaos));
     let mutex = alice.mutex(format!("{call:?} {fault:?}")).expect("a mutex");
     let guard = soon("a lock", mutex.lock()).await.expect("locks");
     match call {
@@ -89,7 +91,7 @@ pub(crate) async fn rule_3_loss_comes_before_the_deadline_without_the_server(ben
 /// inconclusive.
 async fn lost_without(server: &dyn Server, bench: &dyn Bench, stop: bool) -> bool {
     let store = bench.handle();
-    let alice = careful_client(Arc::clone(&store), ttl(&*store));
+    let alice = long_grace_client(Arc::clone(&store), ttl(&*store));
     let mutex = alice.mutex(if stop { "stopped" } else { "gone" }).expect("a mutex");
     let guard = soon("a lock", mutex.lock()).await.expect("locks");
     if stop {
@@ -103,7 +105,7 @@ async fn lost_without(server: &dyn Server, bench: &dyn Bench, stop: bool) -> boo
     } else {
         server.start();
     }
-    let next = client(bench.handle(), PATIENT).mutex(guard.key().clone()).expect("a mutex");
+    let next = client(bench.handle(), LASTING_TTL).mutex(guard.key().clone()).expect("a mutex");
     let next = soon("the next", next.lock()).await.expect("locks");
     assert!(next.fence() > guard.fence(), "{:?} after {:?}", next.fence(), guard.fence());
     in_time
@@ -134,8 +136,8 @@ pub(crate) async fn rule_3_and_4_the_first_check_after_a_stop_fails(bench: &dyn 
 
 pub(crate) async fn rule_4_check_holds_until_the_loss_and_never_after(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
-    let alice = careful_client(Arc::new(chaos.clone()), ttl(&chaos));
-    let bob = Actor::patient(bench).await;
+    let alice = long_grace_client(Arc::new(chaos.clone()), ttl(&chaos));
+    let bob = Actor::long_lived(bench).await;
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     let before = chaos.log().len();
     chaos.all(Fault::Freeze);
@@ -167,7 +169,7 @@ pub(crate) async fn rule_4_run_drops_its_future_on_loss(bench: &dyn Bench) {
             self.0.store(true, Ordering::SeqCst);
         }
     }
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let (entered, started) = tokio::sync::oneshot::channel();
     let dropped = Arc::new(AtomicBool::new(false));
     let flag = Dropped(Arc::clone(&dropped));
@@ -189,7 +191,7 @@ pub(crate) async fn rule_4_run_drops_its_future_on_loss(bench: &dyn Bench) {
     let fine = alice.mutex("k").expect("a mutex").run(async |guard| guard.fence()).await;
     assert!(fine.is_ok(), "undisturbed work ends well: {fine:?}");
     assert!(
-        client(bench.handle(), PATIENT)
+        client(bench.handle(), LASTING_TTL)
             .mutex("k")
             .expect("a mutex")
             .try_lock()
@@ -207,11 +209,11 @@ pub(crate) async fn rule_7_max_hold_ends_what_renewals_would_keep(bench: &dyn Be
 /// Returns `false` if a stall made the result inconclusive.
 async fn ends_after_the_longest_hold(bench: &dyn Bench) -> bool {
     let store = bench.handle();
-    let ttl = lease(&*store, 8);
+    let ttl = renewable_ttl(&*store, 8);
     let max_hold = ttl * 5 / 4;
     let alice = Client::builder().shared_store(store).ttl(ttl).grace(ttl / 8).max_hold(max_hold);
     let alice = alice.build().expect("a client");
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let begun = clock::now();
     let guard = soon("a lock", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
     let granted = clock::now();
@@ -232,8 +234,8 @@ async fn ends_after_the_longest_hold(bench: &dyn Bench) -> bool {
 pub(crate) async fn rule_7_renewal_stops_with_the_last_handle(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
     let every = Duration::from_millis(500);
-    let bob = Actor::patient(bench).await;
-    let alice = Client::builder().store(chaos.clone()).ttl(PATIENT).renew_every(every);
+    let bob = Actor::long_lived(bench).await;
+    let alice = Client::builder().store(chaos.clone()).ttl(LASTING_TTL).renew_every(every);
     let alice = alice.build().expect("a client");
     let mutex = alice.mutex("k").expect("a mutex");
     let guard = mutex.lock().await.expect("free");
@@ -253,8 +255,8 @@ pub(crate) async fn rule_7_renewal_stops_with_the_last_handle(bench: &dyn Bench)
 }
 
 pub(crate) async fn the_last_handle_frees_everything_at_once(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let alice = client(bench.handle(), PATIENT);
+    let bob = Actor::long_lived(bench).await;
+    let alice = client(bench.handle(), LASTING_TTL);
     let mut guards = Vec::new();
     for n in 0..10 {
         guards.push(alice.mutex(&*format!("k{n}")).expect("a mutex").lock().await.expect("free"));

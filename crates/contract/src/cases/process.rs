@@ -10,8 +10,8 @@ use leasehold_system::control::Victim;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout};
 
-use crate::actor::is_of_test_runner;
-use crate::actor::{Actor, brief, claim, key, lease, soon, until};
+use crate::actor::is_test_runner_output;
+use crate::actor::{Actor, claim, key, renewable_ttl, short_ttl, soon, until};
 use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Reach, turmoil};
@@ -56,7 +56,7 @@ impl Worker {
         while let Some(line) = self.lines.next_line().await.expect("readable") {
             rest.push(line);
         }
-        rest.retain(|line| !is_of_test_runner(line));
+        rest.retain(|line| !is_test_runner_output(line));
         assert!(self.child.wait().await.expect("it ends").success(), "a worker failed");
         rest
     }
@@ -65,7 +65,7 @@ impl Worker {
         loop {
             let line = soon("a line of the worker", self.lines.next_line()).await;
             let line = line.expect("readable").expect("the worker goes on");
-            if !is_of_test_runner(&line) {
+            if !is_test_runner_output(&line) {
                 return line;
             }
         }
@@ -109,7 +109,7 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
     const TURNS: usize = 20;
     if bench.reach() == Reach::Process {
         // Verify that this store's locks do not affect other processes.
-        let alice = Actor::patient(bench).await;
+        let alice = Actor::long_lived(bench).await;
         alice.holds(&claim("k")).await;
         let (_worker, _) = Worker::holding(bench, "k", Duration::from_mins(1)).await;
         return lacks(Need::Processes);
@@ -148,8 +148,8 @@ pub(crate) async fn a_killed_holder_frees_its_hold(bench: &dyn Bench) {
     if bench.reach() == Reach::Process {
         return lacks(Need::Processes);
     }
-    let bob = Actor::patient(bench).await;
-    let (worker, fence) = Worker::holding(bench, "k", lease(&*bob.store, 6)).await;
+    let bob = Actor::long_lived(bench).await;
+    let (worker, fence) = Worker::holding(bench, "k", renewable_ttl(&*bob.store, 6)).await;
     bob.refused(&claim("k")).await;
     let waiter = claim("k");
     bob.waits(&waiter).await;
@@ -158,10 +158,10 @@ pub(crate) async fn a_killed_holder_frees_its_hold(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_killed_waiter_does_not_hold_up_the_line(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
-    let ttl = brief(&*bob.store).as_millis().to_string();
+    let ttl = short_ttl(&*bob.store).as_millis().to_string();
     let worker = Worker::spawn(bench.worker(), &["hold", "k", &ttl]);
     if bench.reach() == Reach::Processes && bob.store.guarantees().has(Property::Line) {
         until("the worker is in line", || async { !bob.line("k").await.1.is_empty() }).await;
@@ -173,8 +173,8 @@ pub(crate) async fn a_killed_waiter_does_not_hold_up_the_line(bench: &dyn Bench)
 }
 
 pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let ttl = brief(&*bob.store) * 2;
+    let bob = Actor::long_lived(bench).await;
+    let ttl = short_ttl(&*bob.store) * 2;
     let (mut worker, fence) = Worker::holding(bench, "k", ttl).await;
     worker.stop(&*bob.store).await;
     let later = if bench.reach() == Reach::Processes {

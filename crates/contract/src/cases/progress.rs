@@ -9,10 +9,10 @@ use leasehold::{Client, Released, clock};
 use leasehold_proxy::Direction;
 
 use crate::Bench;
-use crate::actor::{claim, client, key, lease};
+use crate::actor::{claim, client, key, renewable_ttl};
 use crate::needs::{Need, lacks};
 
-const ONE_WAY: Duration = Duration::from_millis(150);
+const ONE_WAY_DELAY: Duration = Duration::from_millis(150);
 
 /// A register's clients race to write one value, and the nearest would always win. Other stores
 /// keep an unbounded queue on the server.
@@ -35,15 +35,15 @@ pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
         handles.push(handle);
     }
     for proxy in proxies {
-        proxy.delay(Direction::Requests, ONE_WAY);
-        proxy.delay(Direction::Replies, ONE_WAY);
+        proxy.delay(Direction::Requests, ONE_WAY_DELAY);
+        proxy.delay(Direction::Replies, ONE_WAY_DELAY);
     }
     // If the machine stalls, start over with longer leases.
     for stretch in [1, 2, 4] {
-        let ttl = lease(&*near, 10 * stretch);
+        let ttl = renewable_ttl(&*near, 10 * stretch);
         let mut waiters = Vec::new();
         for handle in &handles {
-            waiters.push(client(Arc::clone(handle), lease(&*near, seconds * stretch)));
+            waiters.push(client(Arc::clone(handle), renewable_ttl(&*near, seconds * stretch)));
         }
         let (holder, on) = (client(Arc::clone(&far), ttl), format!("k{stretch}"));
         let time = progress_time().unwrap_or(ttl * 3 / 2);
@@ -61,7 +61,7 @@ async fn outlasts(
     on: &str,
     time: Duration,
 ) -> Result<(), Duration> {
-    const PAUSE: Duration = Duration::from_millis(100);
+    const POLL_INTERVAL: Duration = Duration::from_millis(100);
     let guard = holder.mutex(on).expect("a mutex").lock().await.expect("locks");
     let mut waits = Vec::new();
     for waiter in waiters {
@@ -77,12 +77,12 @@ async fn outlasts(
         while guard.check().is_ok() && clock::now() < end {
             let began = clock::now();
             // sleep: overruns if the machine stalls.
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             was_awaited |= near.is_awaited(&key(on)).await.unwrap_or(false);
             // Measure a write, since only writes may be slow. A register confirms this rejection
             // with one.
             let _ = near.revoke(&key("unused"), &claim("unused").id).await;
-            slowest = slowest.max(clock::now().since(began + PAUSE));
+            slowest = slowest.max(clock::now().since(began + POLL_INTERVAL));
         }
     };
     tokio::select! {

@@ -13,7 +13,9 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, revoke_holder, share, soon, spawn, until};
+use crate::actor::{
+    Actor, LASTING_TTL, claim, client, key, revoke_holder, share, soon, spawn, until,
+};
 use crate::chaos::{Call, Chaos};
 use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
@@ -40,8 +42,8 @@ pub(crate) async fn tasks_of_one_client_hold_one_at_a_time(bench: &dyn Bench) {
     // Long enough for many turns, even if a slow disk delays each fencing token.
     let quantum = Duration::from_secs(1);
     let builder = Client::builder().shared_store(Arc::new(chaos.clone()));
-    let alice = builder.ttl(PATIENT).quantum(quantum).build().expect("a client");
-    let bob = client(bench.handle(), PATIENT);
+    let alice = builder.ttl(LASTING_TTL).quantum(quantum).build().expect("a client");
+    let bob = client(bench.handle(), LASTING_TTL);
     let mut tasks = JoinSet::new();
     for _ in 0..TASKS {
         let mutex = alice.mutex("k").expect("a mutex");
@@ -60,7 +62,7 @@ pub(crate) async fn tasks_of_one_client_hold_one_at_a_time(bench: &dyn Bench) {
 
 pub(crate) async fn a_thousand_tasks_that_wait_are_one_to_the_store(bench: &dyn Bench) {
     const TASKS: usize = 1000;
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
     let hold = claim("k");
     let fence = bob.holds(&hold).await;
     let (told, mut order) = tokio::sync::mpsc::unbounded_channel();
@@ -91,7 +93,7 @@ pub(crate) async fn a_thousand_tasks_that_wait_are_one_to_the_store(bench: &dyn 
 }
 
 pub(crate) async fn others_see_the_callers_in_the_queue_of_a_client(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), client(bench.handle(), PATIENT));
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL));
     let _held = bob.mutex("k").expect("a mutex").lock().await.expect("locks");
     let mut tasks = JoinSet::new();
     for _ in 0..12 {
@@ -111,7 +113,7 @@ pub(crate) async fn others_see_the_callers_in_the_queue_of_a_client(bench: &dyn 
 }
 
 pub(crate) async fn a_busy_client_lets_others_in(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let is_over = Arc::new(AtomicBool::new(false));
     let mut tasks = JoinSet::new();
     for _ in 0..8 {
@@ -133,7 +135,7 @@ pub(crate) async fn a_busy_client_lets_others_in(bench: &dyn Bench) {
 pub(crate) async fn a_client_keeps_a_hold_while_no_other_client_waits(bench: &dyn Bench) {
     let (chaos, quantum) = (Chaos::new(bench.handle()), Duration::from_millis(400));
     let builder = Client::builder().shared_store(Arc::new(chaos.clone()));
-    let alice = builder.ttl(PATIENT).quantum(quantum).build().expect("a client");
+    let alice = builder.ttl(LASTING_TTL).quantum(quantum).build().expect("a client");
     let guarantees = alice.store().guarantees();
     if !guarantees.has(Property::Line) {
         return lacks(Need::Line);
@@ -164,14 +166,14 @@ pub(crate) async fn a_client_keeps_a_hold_while_no_other_client_waits(bench: &dy
         }
     };
     soon("a hold that lasts for two quanta", lasts).await;
-    let mutex = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+    let mutex = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
     drop(soon("the other client", mutex.lock()).await.expect("locks"));
     is_over.store(true, Ordering::Release);
     soon("the tasks", tasks.join_all()).await;
 }
 
 pub(crate) async fn a_key_is_awaited_while_a_claim_stands_in_line(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let (name, [hold, next]) = (key("k"), [claim("k"), claim("k")]);
     let is_awaited = async || {
         let looking = alice.store.is_awaited(&name);
@@ -198,7 +200,7 @@ pub(crate) async fn a_key_is_awaited_while_a_claim_stands_in_line(bench: &dyn Be
 }
 
 pub(crate) async fn a_loss_is_told_to_the_task_that_holds_now(bench: &dyn Bench) {
-    let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT);
+    let builder = Client::builder().shared_store(bench.handle()).ttl(LASTING_TTL);
     // A long quantum ensures a local hand-over even on a slow machine.
     let alice = builder.quantum(Duration::from_mins(1)).build().expect("a client");
     let mutex = alice.mutex("k").expect("a mutex");
@@ -215,7 +217,7 @@ pub(crate) async fn a_loss_is_told_to_the_task_that_holds_now(bench: &dyn Bench)
 }
 
 pub(crate) async fn tasks_that_give_up_hold_up_nobody(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     for round in 0..20 {
         let guard = soon("free", mutex.lock()).await.expect("locks");
@@ -239,13 +241,13 @@ pub(crate) async fn tasks_that_give_up_hold_up_nobody(bench: &dyn Bench) {
             }
         }
     }
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     bob.until_free("k").await;
 }
 
 pub(crate) async fn a_task_that_gives_up_leaves_its_place_to_the_next(bench: &dyn Bench) {
-    let [alice, carol] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
-    let bob = Actor::patient(bench).await;
+    let [alice, carol] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
+    let bob = Actor::long_lived(bench).await;
     if !alice.store().guarantees().has(Property::Line) {
         return lacks(Need::Line);
     }
@@ -276,7 +278,7 @@ pub(crate) async fn a_task_that_gives_up_leaves_its_place_to_the_next(bench: &dy
 }
 
 pub(crate) async fn reserved_fences_lie_between_the_grants_around_them(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, next] = [claim("k"), claim("k")];
     let reserve = async |actor: &Actor, of: &Claim, count: u32| {
         let count = NonZeroU32::new(count).expect("above zero");

@@ -12,7 +12,7 @@ use leasehold_core::{
 };
 
 use crate::Bench;
-use crate::actor::{PATIENT, claim, key, random_bytes, rounds, share, terms};
+use crate::actor::{LASTING_TTL, claim, key, random_bytes, rounds, share, terms};
 
 const KEYS: [&str; 3] = ["a", "b", "{c}"];
 const STEPS: usize = 400;
@@ -67,7 +67,7 @@ impl Twin {
     }
 
     async fn open(&mut self) {
-        let terms = terms(PATIENT, "random");
+        let terms = terms(LASTING_TTL, "random");
         let session = self.store(self.sessions.len()).open(&terms).await.expect("opens");
         self.table.open(clock::now(), session.clone(), terms);
         self.sessions.push(session);
@@ -281,7 +281,7 @@ impl Twin {
         self.store(at).close(&old).await.expect("closes");
         self.table.close(clock::now(), &old);
         self.claims.retain(|(session, _)| *session != at);
-        let terms = terms(PATIENT, "random");
+        let terms = terms(LASTING_TTL, "random");
         let session = self.store(at).open(&terms).await.expect("opens");
         self.table.open(clock::now(), session.clone(), terms);
         self.sessions[at] = session;

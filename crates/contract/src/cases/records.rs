@@ -8,7 +8,7 @@ use leasehold::{Client, HoldState, Property, clock};
 use leasehold_core::{Claim, Left, Provided, Reading, Record, SessionId, Version};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, spawn, until};
+use crate::actor::{Actor, LASTING_TTL, claim, client, key, short_ttl, soon, spawn, until};
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -45,7 +45,7 @@ impl Actor {
 }
 
 pub(crate) async fn a_record_is_read_as_it_was_written(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     assert_eq!(alice.read("k").await.written, None);
     let every_byte: Vec<u8> = (0..=255).cycle().take(Record::MAX_BYTES).collect();
     let values = [&b""[..], b"\0", b"1 2 3", "\u{1F512}".as_bytes(), &every_byte];
@@ -67,7 +67,7 @@ pub(crate) async fn a_record_is_read_as_it_was_written(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_record_changes_only_from_the_version_that_was_read(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     assert!(alice.put_from("k", None, b"one").await);
     assert!(!bob.put_from("k", None, b"two").await, "there is one already");
     let first = bob.version("k").await;
@@ -86,13 +86,13 @@ pub(crate) async fn a_record_changes_only_from_the_version_that_was_read(bench: 
 }
 
 pub(crate) async fn increments_of_a_record_are_not_lost(bench: &dyn Bench) {
-    const EACH: u64 = 20;
-    let probe = Actor::patient(bench).await;
+    const INCREMENTS: u64 = 20;
+    let probe = Actor::long_lived(bench).await;
     let mut tasks = Vec::new();
     for _ in 0..5 {
-        let actor = Actor::patient(bench).await;
+        let actor = Actor::long_lived(bench).await;
         tasks.push(spawn(async move {
-            for _ in 0..EACH {
+            for _ in 0..INCREMENTS {
                 soon("an increment", increment(&actor)).await;
             }
         }));
@@ -100,7 +100,7 @@ pub(crate) async fn increments_of_a_record_are_not_lost(bench: &dyn Bench) {
     for task in tasks {
         task.await.expect("an incrementing task ends well");
     }
-    assert_eq!(probe.value("k").await.as_deref(), Some((5 * EACH).to_string().as_bytes()));
+    assert_eq!(probe.value("k").await.as_deref(), Some((5 * INCREMENTS).to_string().as_bytes()));
 }
 
 async fn increment(actor: &Actor) {
@@ -117,7 +117,7 @@ async fn increment(actor: &Actor) {
 }
 
 pub(crate) async fn a_record_is_written_under_a_hold_only_while_it_is_held(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiting] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiting).await;
@@ -139,8 +139,8 @@ pub(crate) async fn a_record_is_written_under_a_hold_only_while_it_is_held(bench
     assert_eq!(alice.value("k").await.as_deref(), Some(&b"next"[..]));
 
     // An expired hold cannot write.
-    let ttl = brief(&*alice.store);
-    let (carol, lapsing, _) = Actor::lapsing(bench, ttl, || claim("lapsing")).await;
+    let ttl = short_ttl(&*alice.store);
+    let (carol, lapsing, _) = Actor::with_expiring_hold(bench, ttl, || claim("lapsing")).await;
     // sleep: lets the lease expire.
     tokio::time::sleep(ttl * 6 / 5).await;
     let (_, _) = alice.until_free("lapsing").await;
@@ -159,7 +159,7 @@ pub(crate) async fn a_record_is_written_under_a_hold_only_while_it_is_held(bench
 }
 
 pub(crate) async fn a_record_is_kept_for_its_time(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let keep = Duration::from_secs(2);
     let brief = Record::new(b"brief", keep).expect("a record");
     assert!(alice.put_from("long", None, b"long").await);
@@ -185,7 +185,7 @@ pub(crate) async fn a_record_is_kept_for_its_time(bench: &dyn Bench) {
 }
 
 pub(crate) async fn records_and_lines_leave_each_other_alone(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     assert!(alice.put_from("k", None, b"kept").await);
     assert_eq!(alice.store.keys("").await.expect("lists"), vec![], "a record is no claim");
     assert_eq!(alice.line("k").await, (vec![], vec![]));
@@ -196,13 +196,13 @@ pub(crate) async fn records_and_lines_leave_each_other_alone(bench: &dyn Bench) 
     assert_eq!(bob.holds(&hold).await, fence);
     bob.close().await;
     alice.close().await;
-    let carol = Actor::patient(bench).await;
+    let carol = Actor::long_lived(bench).await;
     assert_eq!(carol.value("k").await.as_deref(), Some(&b"under a hold"[..]), "sessions end");
     assert!(carol.holds(&claim("k")).await > fence);
 }
 
 pub(crate) async fn dropped_calls_on_a_record_leave_the_store_usable(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let store = Arc::clone(&alice.store);
     for n in 0..20_u8 {
         let (on, new) = (key("k"), record(&[n]));
@@ -219,7 +219,7 @@ pub(crate) async fn dropped_calls_on_a_record_leave_the_store_usable(bench: &dyn
 
 /// A store without records returns empty statistics rather than an error.
 pub(crate) async fn the_experience_of_several_holders_adds_up(bench: &dyn Bench) {
-    let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let clients = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let keeps = clients[0].store().guarantees().has(Property::Records);
     for (holds, minutes) in [(1, 3), (2, 4)] {
         for client in &clients {
@@ -234,9 +234,9 @@ pub(crate) async fn the_experience_of_several_holders_adds_up(bench: &dyn Bench)
 }
 
 pub(crate) async fn the_history_names_a_holder_and_its_fence(bench: &dyn Bench) {
-    let (reader, mut expected) = (client(bench.handle(), PATIENT), Vec::new());
+    let (reader, mut expected) = (client(bench.handle(), LASTING_TTL), Vec::new());
     for owner in ["alice", "bob"] {
-        let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT);
+        let builder = Client::builder().shared_store(bench.handle()).ttl(LASTING_TTL);
         let holder = builder.owner(owner).history(true).build().expect("a client");
         let guard = holder.mutex("k").expect("a key").lock().await.expect("is free");
         expected.push((owner, Some(guard.fence()), HoldState::Released));

@@ -8,11 +8,13 @@ use leasehold::{Client, ClientBuilder, ErrorKind, Guard, Released, Timing};
 
 use super::cancel::dropped_after;
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, lease, soon, spawn, troubled, until};
+use crate::actor::{
+    Actor, LASTING_TTL, chaos_client, claim, client, key, renewable_ttl, soon, spawn, until,
+};
 use crate::chaos::{Chaos, Fault};
 
 /// More polls than acquiring a lock needs.
-const POLLS: usize = 16;
+const MAX_POLLS: usize = 16;
 
 /// Waits until the key has `holders` holders and no waiters, because dropped futures release their
 /// claims in the background.
@@ -25,11 +27,11 @@ async fn only(actor: &Actor, on: &str, holders: usize) {
 }
 
 pub(crate) async fn rule_6_dropping_a_lock_at_any_await_leaves_nothing(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
-    for polls in 0..POLLS {
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
+    for polls in 0..MAX_POLLS {
         // Try a free and a held lock, both with and without an open session.
         for fresh in [false, true] {
-            let alice = if fresh { client(bench.handle(), PATIENT) } else { alice.clone() };
+            let alice = if fresh { client(bench.handle(), LASTING_TTL) } else { alice.clone() };
             let mutex = alice.mutex("k").expect("a mutex");
             drop(dropped_after(polls, mutex.lock()).await);
             only(&bob, "k", 0).await;
@@ -39,7 +41,7 @@ pub(crate) async fn rule_6_dropping_a_lock_at_any_await_leaves_nothing(bench: &d
             bob.until_held(&hold).await;
             drop(dropped_after(polls, mutex.lock()).await);
             only(&bob, "k", 1).await;
-            drop(dropped_after(polls, mutex.lock_within(PATIENT)).await);
+            drop(dropped_after(polls, mutex.lock_within(LASTING_TTL)).await);
             only(&bob, "k", 1).await;
             bob.leave(&hold).await;
             bob.leave(&bob.until_free("k").await.0).await;
@@ -48,9 +50,9 @@ pub(crate) async fn rule_6_dropping_a_lock_at_any_await_leaves_nothing(bench: &d
 }
 
 pub(crate) async fn rule_6_dropping_a_release_at_any_await_releases(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
-    for polls in 0..POLLS {
+    for polls in 0..MAX_POLLS {
         let guard = soon("free", mutex.lock()).await.expect("locks");
         if let Some(released) = dropped_after(polls, guard.release()).await {
             assert_eq!(released.expect("releases"), Released::Held);
@@ -60,9 +62,9 @@ pub(crate) async fn rule_6_dropping_a_release_at_any_await_releases(bench: &dyn 
 }
 
 pub(crate) async fn rule_6_dropping_a_run_at_any_await_releases(bench: &dyn Bench) {
-    let (alice, bob) = (client(bench.handle(), PATIENT), Actor::patient(bench).await);
+    let (alice, bob) = (client(bench.handle(), LASTING_TTL), Actor::long_lived(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
-    for polls in 0..POLLS {
+    for polls in 0..MAX_POLLS {
         let work = async |_: &Guard| tokio::task::yield_now().await;
         drop(dropped_after(polls, mutex.run(work)).await);
         bob.leave(&bob.until_free("k").await.0).await;
@@ -71,8 +73,8 @@ pub(crate) async fn rule_6_dropping_a_run_at_any_await_releases(bench: &dyn Benc
 
 pub(crate) async fn rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left(bench: &dyn Bench) {
     use crate::chaos::Call;
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 8));
+    let bob = Actor::long_lived(bench).await;
     // Another hold keeps the session alive, along with any leaked claim.
     let other = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let enters = chaos.count(Call::Enter);
@@ -129,7 +131,7 @@ pub(crate) async fn rule_8_bad_timing_is_refused_at_construction(bench: &dyn Ben
 pub(crate) async fn rule_9_no_token_and_no_password_is_ever_shown(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
     let store: Arc<dyn Store> = Arc::new(chaos.clone());
-    let alice = client(Arc::clone(&store), PATIENT);
+    let alice = client(Arc::clone(&store), LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     let guard = mutex.lock().await.expect("free");
     let line = store.inspect(&key("k")).await.expect("answers");
@@ -149,7 +151,7 @@ pub(crate) async fn rule_9_no_token_and_no_password_is_ever_shown(bench: &dyn Be
     let direct = bench.handle();
     if let Some(server) = bench.server() {
         server.kill();
-        let error = client(direct, PATIENT).mutex("k").expect("a mutex").try_lock().await;
+        let error = client(direct, LASTING_TTL).mutex("k").expect("a mutex").try_lock().await;
         let error = error.expect_err("nobody listens");
         shown.push(format!("{error} {error:?}"));
         server.start();

@@ -8,7 +8,7 @@ use crate::actor::{Actor, claim, is_lost, key, share, soon};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_1_nobody_leaves_for_another(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
     let stranger = claim("k");
@@ -22,7 +22,7 @@ pub(crate) async fn rule_1_nobody_leaves_for_another(bench: &dyn Bench) {
 }
 
 pub(crate) async fn rule_1_a_second_leave_does_not_free_the_next_holder(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [first, second] = [claim("k"), claim("k")];
     alice.holds(&first).await;
     bob.waits(&second).await;
@@ -36,7 +36,7 @@ pub(crate) async fn rule_1_a_second_leave_does_not_free_the_next_holder(bench: &
 }
 
 pub(crate) async fn a_renewal_of_what_was_left_says_lost(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [kept, left, never] = [claim("kept"), claim("left"), claim("never")];
     alice.holds(&kept).await;
     alice.holds(&left).await;
@@ -52,8 +52,11 @@ pub(crate) async fn a_renewal_of_what_was_left_says_lost(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_revoked_hold_is_free_and_its_owner_learns_it(bench: &dyn Bench) {
-    let [alice, bob, operator] =
-        [Actor::patient(bench).await, Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob, operator] = [
+        Actor::long_lived(bench).await,
+        Actor::long_lived(bench).await,
+        Actor::long_lived(bench).await,
+    ];
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     bob.waits(&waiter).await;
@@ -68,7 +71,7 @@ pub(crate) async fn a_revoked_hold_is_free_and_its_owner_learns_it(bench: &dyn B
 }
 
 pub(crate) async fn a_revoked_waiter_is_out_of_the_line(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     alice.holds(&hold).await;
     bob.waits(&waiter).await;
@@ -84,7 +87,7 @@ pub(crate) async fn a_revoked_waiter_is_out_of_the_line(bench: &dyn Bench) {
 }
 
 pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let end = async |claim: &Claim| alice.store.revoke_waiter(&claim.key, &claim.id).await;
     if !alice.store.guarantees().freezes {
         let refusal = end(&claim("k")).await.expect_err("`freezes` is not set");
@@ -109,7 +112,7 @@ pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
 }
 
 pub(crate) async fn revoking_takes_the_right_claim_on_the_right_key(bench: &dyn Bench) {
-    let alice = Actor::patient(bench).await;
+    let alice = Actor::long_lived(bench).await;
     let [hold, other] = [claim("k"), claim("other")];
     let fence = alice.holds(&hold).await;
     alice.holds(&other).await;
@@ -126,7 +129,7 @@ pub(crate) async fn revoking_takes_the_right_claim_on_the_right_key(bench: &dyn 
 }
 
 pub(crate) async fn a_hold_ended_behind_our_back_is_lost(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let hold = claim("k");
     let fence = alice.holds(&hold).await;
     bench.sever(&hold.key).await;
@@ -139,7 +142,7 @@ pub(crate) async fn a_hold_ended_behind_our_back_is_lost(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_waiter_gets_what_was_ended_behind_our_back(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     let [hold, waiter] = [claim("k"), claim("k")];
     let fence = alice.holds(&hold).await;
     bob.waits(&waiter).await;

@@ -10,17 +10,17 @@ use leasehold::{Client, ErrorKind, Moment, Property, Released, Wait, clock};
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_at, brief, careful_client, claim, client, key, lease, poll_pause,
-    sleep_until, soon, spawn, troubled, until,
+    Actor, LASTING_TTL, assert_names_store, chaos_client, claim, client, key, long_grace_client,
+    poll_pause, renewable_ttl, short_ttl, sleep_until, soon, spawn, until,
 };
 use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_2_a_late_grant_is_no_grant_and_is_given_back(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
-    let ttl = lease(&chaos, 8);
-    let alice = careful_client(Arc::new(chaos.clone()), ttl);
-    let bob = Actor::patient(bench).await;
+    let ttl = renewable_ttl(&chaos, 8);
+    let alice = long_grace_client(Arc::new(chaos.clone()), ttl);
+    let bob = Actor::long_lived(bench).await;
     chaos.once(Call::Enter, Fault::HoldReply);
     let mutex = alice.mutex("k").expect("a mutex");
     let attempt = spawn(async move { mutex.try_lock().await });
@@ -42,7 +42,7 @@ pub(crate) async fn rule_2_a_slow_answer_moves_no_deadline(bench: &dyn Bench) {
 }
 
 async fn slow_answer_moves_no_deadline(bench: &dyn Bench, slow: Call) {
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 8));
     let mutex = alice.mutex(format!("{slow:?}")).expect("a mutex");
     chaos.once(slow, Fault::HoldReply);
     let locking = spawn(async move { mutex.lock().await });
@@ -87,15 +87,15 @@ fn deadline_by(chaos: &Chaos, client: &Client, answered: fn(Option<Fault>) -> bo
 pub(crate) async fn rule_2_a_hand_over_counts_from_the_last_acknowledged_renewal(
     bench: &dyn Bench,
 ) {
-    let bob = &Actor::patient(bench).await;
-    let ttl = lease(&*bob.store, 6);
+    let bob = &Actor::long_lived(bench).await;
+    let ttl = renewable_ttl(&*bob.store, 6);
     // The time between the last renewal and the hand-over must count against the lease.
     let times = [Duration::ZERO, ttl / 4, ttl * 2 / 5];
     join_all(times.map(|passed| hand_over_after(bench, bob, ttl, passed))).await;
 }
 
 async fn hand_over_after(bench: &dyn Bench, bob: &Actor, ttl: Duration, passed: Duration) {
-    let (chaos, alice) = troubled(bench, ttl);
+    let (chaos, alice) = chaos_client(bench, ttl);
     let on = format!("{passed:?}");
     let hold = claim(&on);
     bob.holds(&hold).await;
@@ -119,8 +119,8 @@ async fn hand_over_after(bench: &dyn Bench, bob: &Actor, ttl: Duration, passed: 
 }
 
 pub(crate) async fn a_short_lease_is_renewed_before_the_guard_is_given_out(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
-    let (chaos, alice) = troubled(bench, lease(&*bob.store, 8));
+    let bob = Actor::long_lived(bench).await;
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bob.store, 8));
     let every = alice.timing().renew_every();
     for _ in 0..3 {
         let hold = claim("k");
@@ -141,9 +141,9 @@ pub(crate) async fn a_short_lease_is_renewed_before_the_guard_is_given_out(bench
 }
 
 pub(crate) async fn an_unknown_enter_is_resolved_by_its_claim(bench: &dyn Bench) {
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     for wait in [false, true] {
-        let (chaos, alice) = troubled(bench, PATIENT);
+        let (chaos, alice) = chaos_client(bench, LASTING_TTL);
         chaos.once(Call::Enter, Fault::DropReply);
         let mutex = alice.mutex("k").expect("a mutex");
         let guard = if wait {
@@ -161,8 +161,8 @@ pub(crate) async fn an_unknown_enter_is_resolved_by_its_claim(bench: &dyn Bench)
 }
 
 pub(crate) async fn an_unknown_enter_does_not_stand_in_line_twice(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
+    let bob = Actor::long_lived(bench).await;
     let hold = claim("k");
     bob.holds(&hold).await;
     chaos.once(Call::Enter, Fault::DropReply);
@@ -190,8 +190,8 @@ pub(crate) async fn an_unknown_enter_does_not_stand_in_line_twice(bench: &dyn Be
 }
 
 pub(crate) async fn a_refusal_that_got_lost_leaves_nothing(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
+    let bob = Actor::long_lived(bench).await;
     let hold = claim("k");
     bob.holds(&hold).await;
     chaos.once(Call::Enter, Fault::DropReply);
@@ -202,8 +202,8 @@ pub(crate) async fn a_refusal_that_got_lost_leaves_nothing(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_release_whose_reply_got_lost_is_a_release(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
+    let bob = Actor::long_lived(bench).await;
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     chaos.once(Call::Leave, Fault::DropReply);
     assert_eq!(soon("release", guard.release()).await.expect("resolved"), Released::Held);
@@ -214,7 +214,7 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(ben
     let chaos = Chaos::new(bench.handle());
     // The release starts before the loss signal is due, and must finish before the deadline, which
     // is half a TTL later.
-    let alice = careful_client(Arc::new(chaos.clone()), lease(&chaos, 4));
+    let alice = long_grace_client(Arc::new(chaos.clone()), renewable_ttl(&chaos, 4));
     let mutex = alice.mutex("k").expect("a mutex");
     loop {
         let guard = mutex.lock().await.expect("free");
@@ -238,7 +238,7 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(ben
 /// The work finished before the release started, so it was protected even though the lease expires
 /// before the response arrives.
 pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, brief(&*bench.handle()) * 2);
+    let (chaos, alice) = chaos_client(bench, short_ttl(&*bench.handle()) * 2);
     let mutex = alice.mutex("k").expect("a mutex");
     loop {
         let guard = soon("a lock", mutex.lock()).await.expect("locks");
@@ -270,7 +270,7 @@ pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: 
 /// The store still has the hold, but a backup could have restored it after others held the key.
 pub(crate) async fn a_release_after_a_signalled_loss_says_lost(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
-    let alice = careful_client(Arc::new(chaos.clone()), lease(&chaos, 4));
+    let alice = long_grace_client(Arc::new(chaos.clone()), renewable_ttl(&chaos, 4));
     let guard = soon("a lock", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
     chaos.always(Call::Renew, Fault::Freeze);
     soon("the loss", guard.lost()).await;
@@ -279,8 +279,8 @@ pub(crate) async fn a_release_after_a_signalled_loss_says_lost(bench: &dyn Bench
 }
 
 pub(crate) async fn a_dropped_guard_is_released_through_trouble(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT / 15);
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL / 15);
+    let bob = Actor::long_lived(bench).await;
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     chaos.always(Call::Leave, Fault::Fail);
     drop(guard);
@@ -297,8 +297,8 @@ pub(crate) async fn a_renewal_that_crosses_the_release_revives_nothing(bench: &d
 }
 
 async fn release_during_a_renewal(bench: &dyn Bench, crossing: Fault) {
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 12));
-    let bob = Actor::patient(bench).await;
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 12));
+    let bob = Actor::long_lived(bench).await;
     let on = format!("{crossing:?}");
     // Another hold keeps the renewals going.
     let other = alice.mutex(format!("{on}/other")).expect("a mutex").lock().await.expect("free");
@@ -317,7 +317,7 @@ async fn release_during_a_renewal(bench: &dyn Bench, crossing: Fault) {
 }
 
 pub(crate) async fn a_waiter_outlasts_trouble_and_says_so(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let troubled = Arc::new(AtomicBool::new(false));
     let seen = Arc::clone(&troubled);
     chaos.all(Fault::Fail);
@@ -332,7 +332,7 @@ pub(crate) async fn a_waiter_outlasts_trouble_and_says_so(bench: &dyn Bench) {
     assert_eq!(error.key(), Some(&key("k")), "{error}");
     let error = mutex.try_lock().await.expect_err("a try does not wait for a dead server");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-    assert_at(&error, &chaos);
+    assert_names_store(&error, &chaos);
 
     let opens = chaos.count(Call::Open);
     let waiting = spawn(async move { mutex.lock().await });
@@ -345,7 +345,7 @@ pub(crate) async fn a_waiter_outlasts_trouble_and_says_so(bench: &dyn Bench) {
 
 /// A server that drops packets never responds, and a waiter must not hang silently.
 pub(crate) async fn a_wait_for_a_store_that_never_answers_says_so(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let told = Arc::new(tokio::sync::Semaphore::new(0));
     let seen = Arc::clone(&told);
     chaos.all(Fault::Freeze);
@@ -365,7 +365,7 @@ pub(crate) async fn a_wait_for_a_store_that_never_answers_says_so(bench: &dyn Be
 
 pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
     let store = bench.handle();
-    let alice = client(Arc::clone(&store), lease(&*store, 6));
+    let alice = client(Arc::clone(&store), renewable_ttl(&*store, 6));
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
     let Some(server) = bench.server() else {
@@ -379,7 +379,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
     server.kill();
     let error = mutex.try_lock().await.expect_err("nobody listens");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-    assert_at(&error, &*store);
+    assert_names_store(&error, &*store);
     let waiting = spawn(async move { mutex.lock().await });
     server.start();
     let guard = soon("granted", waiting).await.expect("no panic").expect("locks");
@@ -388,11 +388,11 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
 
 pub(crate) async fn a_client_whose_session_lapsed_opens_another(bench: &dyn Bench) {
     // A release after the deadline is sent once, with a timeout of a sixth of the TTL.
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 10));
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     chaos.always(Call::Renew, Fault::Freeze);
     soon("the loss", guard.lost()).await;
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     let (hold, _) = bob.until_free("k").await;
     chaos.heal();
     assert_eq!(guard.release().await.expect("answers"), Released::Lost);

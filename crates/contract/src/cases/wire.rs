@@ -13,7 +13,7 @@ use leasehold_core::{Fence, Left, Provided, Record};
 use leasehold_proxy::{Direction, Proxy};
 
 use super::queue::take_turns;
-use crate::actor::{Actor, PATIENT, claim, client, is_lost, key, lease, soon};
+use crate::actor::{Actor, LASTING_TTL, claim, client, is_lost, key, renewable_ttl, soon};
 use crate::needs::{Need, lacks};
 use crate::{Bench, history};
 
@@ -28,7 +28,7 @@ enum Caller {
 
 /// Retries transient errors. Only the case timeout applies, because a driver may wait a long time
 /// on a stalled connection.
-async fn insist<T, F: Future<Output = Result<T>>>(call: impl Fn() -> F) -> T {
+async fn retry_transient<T, F: Future<Output = Result<T>>>(call: impl Fn() -> F) -> T {
     loop {
         match call().await {
             Ok(answer) => return answer,
@@ -49,17 +49,17 @@ async fn pair(client: &Client, caller: Caller, on: &str) -> Fence {
         assert!(guard.release().await.err().is_none_or(|error| error.is_transient()));
         return fence;
     }
-    let claimed = insist(|| client.claim(&mutex, None, pending())).await;
+    let claimed = retry_transient(|| client.claim(&mutex, None, pending())).await;
     let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
-    insist(|| client.release(&grant)).await;
-    insist(|| client.end(&grant)).await;
+    retry_transient(|| client.release(&grant)).await;
+    retry_transient(|| client.end(&grant)).await;
     grant.fence().expect("a hold has a fence")
 }
 
 /// A connection stalls during an acquire or release. The caller retries, acquires the key and
 /// releases it. The server then executes the stalled request.
 pub(crate) async fn a_late_request_blocks_no_key_and_frees_none(bench: &dyn Bench) {
-    let bob = &Actor::patient(bench).await;
+    let bob = &Actor::long_lived(bench).await;
     let mut scenes = Vec::new();
     for (caller, requests) in [(Caller::Guard, 2), (Caller::Detached, 4)] {
         for passing in 0..requests {
@@ -78,7 +78,7 @@ async fn run_late(bench: &dyn Bench, bob: &Actor, caller: Caller, passing: u64, 
     let on = format!("{caller:?}-{passing}-{next}").to_lowercase();
     // A detached claim's session is closed, so the key must be free immediately. In a live session,
     // a late claim may hold the key for a TTL.
-    let ttl = if caller == Caller::Detached { PATIENT } else { lease(&*store, 8) };
+    let ttl = if caller == Caller::Detached { LASTING_TTL } else { renewable_ttl(&*store, 8) };
     let alice = client(store, ttl);
     // This hold keeps the session alive, along with any leaked claim.
     let _other = alice.mutex(format!("{on}-other")).expect("a mutex").lock().await.expect("locks");
@@ -110,7 +110,7 @@ async fn run_late(bench: &dyn Bench, bob: &Actor, caller: Caller, passing: u64, 
 pub(crate) async fn a_very_late_request_blocks_no_key(bench: &dyn Bench) {
     let Some(link) = bench.link() else { return lacks(Need::Link) };
     let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
-    let (bob, ttl) = (Actor::patient(bench).await, lease(&*store, 4));
+    let (bob, ttl) = (Actor::long_lived(bench).await, renewable_ttl(&*store, 4));
     let alice = client(store, ttl);
     let _other = alice.mutex("other").expect("a mutex").lock().await.expect("locks");
     pair(&alice, Caller::Guard, "first").await;
@@ -155,14 +155,14 @@ async fn with_a_lost_answer<T>(
 }
 
 pub(crate) async fn a_lost_answer_leaves_one_hold_and_then_none(bench: &dyn Bench) {
-    let bob = &Actor::patient(bench).await;
+    let bob = &Actor::long_lived(bench).await;
     join_all((0..4).map(|passing| lose_an_answer(bench, bob, passing))).await;
 }
 
 async fn lose_an_answer(bench: &dyn Bench, bob: &Actor, passing: u64) {
     let Some(link) = bench.link() else { return lacks(Need::Link) };
     let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
-    let (alice, on) = (client(store, PATIENT), format!("k{passing}"));
+    let (alice, on) = (client(store, LASTING_TTL), format!("k{passing}"));
     pair(&alice, Caller::Guard, &format!("{on}-first")).await;
     let work = async {
         let guard = alice.mutex(&*on).expect("a mutex").lock().await.expect("locks");
@@ -181,15 +181,15 @@ async fn lose_an_answer(bench: &dyn Bench, bob: &Actor, passing: u64) {
 /// A retry finds the record already changed by the first attempt. A job that treats this as a
 /// rejection would wrongly conclude that another host ran it.
 pub(crate) async fn a_write_whose_answer_is_lost_is_not_called_refused(bench: &dyn Bench) {
-    let record = &Record::new(b"ours", PATIENT).expect("a record");
+    let record = &Record::new(b"ours", LASTING_TTL).expect("a record");
     let scenes = (0..3).map(|passing| async move {
         let Some(link) = bench.link() else { return lacks(Need::Link) };
         let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
-        let (alice, on) = (Actor::open(store, PATIENT).await, key(&format!("k{passing}")));
-        insist(|| alice.store.read(&on)).await;
+        let (alice, on) = (Actor::open(store, LASTING_TTL).await, key(&format!("k{passing}")));
+        retry_transient(|| alice.store.read(&on)).await;
         let writing = alice.store.write(&on, Provided::Unchanged(None), record);
         let written = with_a_lost_answer(proxies, passing, writing).await;
-        let is_there = insist(|| alice.store.read(&on)).await.written.is_some();
+        let is_there = retry_transient(|| alice.store.read(&on)).await.written.is_some();
         match written {
             Ok(written) => assert!(written && is_there, "{on}: {written}, and nobody else writes"),
             Err(error) => {
@@ -202,14 +202,14 @@ pub(crate) async fn a_write_whose_answer_is_lost_is_not_called_refused(bench: &d
 }
 
 pub(crate) async fn a_far_client_takes_turns_and_counts_from_its_request(bench: &dyn Bench) {
-    const ONE_WAY: Duration = Duration::from_millis(60);
+    const ONE_WAY_DELAY: Duration = Duration::from_millis(60);
     let Some(link) = bench.link() else { return lacks(Need::Link) };
     let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
     for proxy in proxies {
-        proxy.delay(Direction::Requests, ONE_WAY);
-        proxy.delay(Direction::Replies, ONE_WAY);
+        proxy.delay(Direction::Requests, ONE_WAY_DELAY);
+        proxy.delay(Direction::Replies, ONE_WAY_DELAY);
     }
-    let [far, near] = [client(store, PATIENT), client(bench.handle(), PATIENT)];
+    let [far, near] = [client(store, LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let turns = [&far, &near].map(|client| take_turns(client.mutex("k").expect("a mutex"), 4));
     let holds = join_all(turns).await.concat();
     history::check(holds).unwrap_or_else(|violation| panic!("{violation}"));
@@ -218,7 +218,7 @@ pub(crate) async fn a_far_client_takes_turns_and_counts_from_its_request(bench: 
     let claimed = soon("a grant", far.claim(&mutex, None, pending())).await.expect("answers");
     let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
     let deadline = far.renew(&grant).await.expect("answers").expect("it is held");
-    let latest = clock::now() - ONE_WAY * 2 + grant.acts_for();
+    let latest = clock::now() - ONE_WAY_DELAY * 2 + grant.acts_for();
     assert!(deadline <= latest, "{:?} too late", deadline.since(latest));
     assert_eq!(far.release(&grant).await.expect("answers"), Released::Held);
 }

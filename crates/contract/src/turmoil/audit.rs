@@ -16,25 +16,25 @@ use leasehold_core::waiter::LEASE;
 
 use super::caller::Caller;
 use super::frontend::{Claim, Outcome, Purpose};
-use super::mix::{Feature, LONG_KEYS, LONG_TTL, Quota, RATE};
-use super::notes::Notes;
+use super::mix::{Feature, LONG_KEY_PREFIX, LONG_TTL, PERMITS_PER_SECOND, Quota};
 use super::observation::Event;
-use super::probe::PROBE_KEYS;
+use super::probe::PROBE_KEY_PREFIX;
+use super::recorder::Recorder;
 use super::resource::KEYS;
 use super::workload::Workload;
 use crate::actor::key;
 
 /// A substring of the owner name of every engine, gateway and CLI process.
-pub(super) const OWNER: &str = "torture ";
-const POLL: Duration = Duration::from_millis(250);
+pub(super) const OWNER_MARKER: &str = "torture ";
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The audit fails if the store is down for this many liveness timeouts.
-const OUTAGE: u32 = 4;
-const HOSTS: usize = 12;
+const OUTAGE_TIMEOUT_FACTOR: u32 = 4;
+const WAITING_HOSTS: usize = 12;
 
 pub(super) struct Audit<'a> {
     pub(super) store: &'a dyn Store,
-    pub(super) notes: &'a Notes,
-    pub(super) patience: Duration,
+    pub(super) recorder: &'a Recorder,
+    pub(super) liveness_timeout: Duration,
 }
 
 impl Audit<'_> {
@@ -45,7 +45,7 @@ impl Audit<'_> {
         let has_limits = workload.features.contains(&Feature::RateLimits);
         let limits = workload.rate_limits();
         // The requests compete with each other for the first permits.
-        let queue = Duration::from_secs(callers.len() as u64) / RATE;
+        let queue = Duration::from_secs(callers.len() as u64) / PERMITS_PER_SECOND;
         let mut requests = Vec::new();
         for (key, quota) in limits.iter().filter(|_| has_limits) {
             let limit = (key.as_str(), *quota);
@@ -54,20 +54,24 @@ impl Audit<'_> {
             );
         }
         let (is_free, permitted) = tokio::join!(self.until_free(idle_since), join_all(requests));
-        self.notes.count("audits");
-        let mut is_fine = is_free && permitted.into_iter().all(|is_permitted| is_permitted);
+        self.recorder.count("audits");
+        let mut passed = is_free && permitted.into_iter().all(|is_permitted| is_permitted);
         for caller in callers.iter().filter(|it| it.frontend.waits_for_jobs()) {
-            if let Some(job) = workload.audited_job(caller).filter(|_| is_fine) {
-                is_fine = self.until_taken_over(caller, &job).await;
+            if let Some(job) = workload.audited_job(caller).filter(|_| passed) {
+                passed = self.until_taken_over(caller, &job).await;
             }
         }
-        is_fine
+        passed
     }
 
     /// Interrupts a job's first runner while other hosts wait for it.
     async fn until_taken_over(&self, caller: &Caller, job: &str) -> bool {
-        let claim = caller.claim_for(Purpose::Job, job.to_owned(), self.patience * OUTAGE);
-        let mut first = caller.claim(&Claim { wait: self.patience, ..claim.clone() }).await;
+        let claim = caller.claim_for(
+            Purpose::Job,
+            job.to_owned(),
+            self.liveness_timeout * OUTAGE_TIMEOUT_FACTOR,
+        );
+        let mut first = caller.claim(&Claim { wait: self.liveness_timeout, ..claim.clone() }).await;
         if first.is_empty() {
             return true;
         }
@@ -84,12 +88,12 @@ impl Audit<'_> {
                 let line = self.store.inspect(&key(job)).await.unwrap_or_default();
                 holders.extend(line.holders.iter().filter_map(|holder| holder.claim));
                 // sleep: the store does not announce a grant.
-                tokio::time::sleep(POLL / 4).await;
+                tokio::time::sleep(POLL_INTERVAL / 4).await;
             }
         };
         let began = clock::now();
         let ran = tokio::select! {
-            ran = join_all((0..HOSTS).map(host)) => ran.contains(&true),
+            ran = join_all((0..WAITING_HOSTS).map(host)) => ran.contains(&true),
             never = interrupt => never,
         };
         for hold in first {
@@ -97,14 +101,16 @@ impl Audit<'_> {
         }
         // A host may take the key once to wait for it, and once to find that the job is done.
         let why = match holders.len() {
-            count if count > HOSTS * 3 => format!("{HOSTS} hosts took its key {count} times"),
-            _ if !ran => format!("none of {HOSTS} waiting hosts ran it"),
+            count if count > WAITING_HOSTS * 3 => {
+                format!("{WAITING_HOSTS} hosts took its key {count} times")
+            }
+            _ if !ran => format!("none of {WAITING_HOSTS} waiting hosts ran it"),
             _ => {
-                self.notes.count("job_takeovers");
+                self.recorder.count("job_takeovers");
                 return true;
             }
         };
-        self.notes.observe(job, began, Event::Stranded { why });
+        self.recorder.observe(job, began, Event::Stranded { why });
         false
     }
 
@@ -113,17 +119,19 @@ impl Audit<'_> {
             let sent = clock::now();
             match self.leftover().await {
                 Ok(None) => return true,
-                Ok(Some((key, owner))) if sent.since(idle_since) > self.patience => {
-                    self.notes.observe(key.as_str(), sent, Event::Locked { owner, idle_since });
+                Ok(Some((key, owner))) if sent.since(idle_since) > self.liveness_timeout => {
+                    self.recorder.observe(key.as_str(), sent, Event::Locked { owner, idle_since });
                     return false;
                 }
-                Err(error) if sent.since(idle_since) > self.patience * OUTAGE => {
+                Err(error)
+                    if sent.since(idle_since) > self.liveness_timeout * OUTAGE_TIMEOUT_FACTOR =>
+                {
                     let failure = format!("could not check for stuck locks: {error}");
-                    self.notes.history().failures.push(failure);
+                    self.recorder.history().failures.push(failure);
                     return false;
                 }
                 // sleep: leases expire without a notification.
-                _ => tokio::time::sleep(POLL).await,
+                _ => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
@@ -131,14 +139,17 @@ impl Audit<'_> {
     /// Finds a key that the paused workload still holds or waits for, and its owner.
     async fn leftover(&self) -> leasehold::Result<Option<(Key, String)>> {
         for key in self.store.keys("").await? {
-            if [LONG_KEYS, PROBE_KEYS].iter().any(|prefix| key.as_str().starts_with(prefix)) {
+            if [LONG_KEY_PREFIX, PROBE_KEY_PREFIX]
+                .iter()
+                .any(|prefix| key.as_str().starts_with(prefix))
+            {
                 continue;
             }
             // Library workers are not paused, so they may hold these keys.
             let is_shared = KEYS.contains(&key.as_str());
             let line = self.store.inspect(&key).await?;
             let mut owners = line.holders.iter().chain(&line.waiters).map(|it| it.owner.as_str());
-            if let Some(owner) = owners.find(|owner| !is_shared || owner.contains(OWNER)) {
+            if let Some(owner) = owners.find(|owner| !is_shared || owner.contains(OWNER_MARKER)) {
                 return Ok(Some((key, owner.to_owned())));
             }
         }
@@ -155,47 +166,54 @@ impl Audit<'_> {
             let sent = clock::now();
             let (why, allowed) = match caller.take(limit, 1, Duration::ZERO).await {
                 Ok(true) => return true,
-                Ok(false) => ("was denied".to_owned(), self.patience),
+                Ok(false) => ("was denied".to_owned(), self.liveness_timeout),
                 // Already recorded as a warning. The login may lack a permission, for example.
                 Err(problem) if !problem.is_expected() => return true,
-                Err(problem) => (format!("failed with {}", problem.kind), self.patience * OUTAGE),
+                Err(problem) => (
+                    format!("failed with {}", problem.kind),
+                    self.liveness_timeout * OUTAGE_TIMEOUT_FACTOR,
+                ),
             };
             if sent.since(idle_since) > allowed {
                 let why = format!("the request of process {} {why}", caller.process);
-                self.notes.observe(limit.0, sent, Event::Starved { why, idle_since });
+                self.recorder.observe(limit.0, sent, Event::Starved { why, idle_since });
                 return false;
             }
             // sleep: permits are earned over time.
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
 
 /// Records the leases that the store reports for the key with the long TTL. Never returns.
-pub(super) async fn watch_leases(store: Arc<dyn Store>, workload: Arc<Workload>, notes: Notes) {
+pub(super) async fn watch_leases(
+    store: Arc<dyn Store>,
+    workload: Arc<Workload>,
+    recorder: Recorder,
+) {
     loop {
         let (name, sent) = (workload.long_key(), clock::now());
         if let Ok(line) = store.inspect(&key(&name)).await {
             for (fence, left) in line.holders.iter().filter_map(|it| it.fence.zip(it.left)) {
-                notes.observe(&name, sent, Event::Leased { fence, left });
+                recorder.observe(&name, sent, Event::Leased { fence, left });
             }
             // Ignore old waiters, because a dead waiter's full lease eventually gets this short
             // too.
             let mut recent =
                 line.waiters.iter().filter(|it| it.age.is_none_or(|age| age < LONG_TTL / 2));
             if recent.any(|waiter| waiter.left.is_some_and(|left| left <= LEASE)) {
-                notes.count("shortened_leases");
+                recorder.count("shortened_leases");
             }
         }
         // sleep: the store does not announce a shortened lease.
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Removes the long leases of killed processes, which would otherwise outlast the run. The caller
 /// checks afterwards that the store is empty.
 pub(super) async fn revoke_long_leases(store: &dyn Store) -> leasehold::Result<()> {
-    for key in store.keys(LONG_KEYS).await? {
+    for key in store.keys(LONG_KEY_PREFIX).await? {
         let line = store.inspect(&key).await?;
         for claim in line.waiters.iter().chain(&line.holders).filter_map(|party| party.claim) {
             store.revoke(&key, &claim).await?;

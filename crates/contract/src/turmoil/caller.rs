@@ -14,20 +14,20 @@ use tokio::sync::watch;
 use super::frontend::{Call, Claim, Claimed, Frontend, Lease, Outcome, Problem, Purpose};
 use super::log::{Step, StepKind};
 use super::mix::Quota;
-use super::notes::Notes;
 use super::observation::Event;
-use super::resource::{Addition, KEYS, Numbers};
+use super::recorder::Recorder;
+use super::resource::{Counters, Increment, KEYS};
 
 /// How long to wait for a response, in addition to a TTL and the request's own wait.
-const TIMEOUT: Duration = Duration::from_secs(3);
-const CHECK: Duration = Duration::from_millis(25);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
+const CHECK_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The parent's side of one process.
 pub(super) struct Caller {
     pub(super) process: usize,
     pub(super) frontend: Arc<dyn Frontend>,
-    pub(super) notes: Notes,
-    pub(super) numbers: Arc<Numbers>,
+    pub(super) recorder: Recorder,
+    pub(super) counters: Arc<Counters>,
     pub(super) ttl: Duration,
     pub(super) is_previous: bool,
     pub(super) random: Mutex<Random>,
@@ -46,29 +46,29 @@ pub(super) struct Hold {
 }
 
 impl Caller {
-    pub(super) fn below(&self, bound: u32) -> u32 {
+    pub(super) fn random_below(&self, bound: u32) -> u32 {
         let bits = self.random.lock().unwrap_or_else(PoisonError::into_inner).bits();
         u32::try_from(bits % u64::from(bound)).expect("it is below the bound")
     }
 
-    pub(super) fn some(&self, most: Duration) -> Duration {
-        most * self.below(1001) / 1000
+    pub(super) fn random_duration(&self, max: Duration) -> Duration {
+        max * self.random_below(1001) / 1000
     }
 
     fn step(&self, turn: u64, at: Moment, what: StepKind) {
-        self.notes.step(self.process, None, Step { turn, at, what });
+        self.recorder.step(self.process, None, Step { turn, at, what });
     }
 
     /// Applies the timeout, and records errors that no injected fault explains.
-    async fn ask<T>(
+    async fn with_timeout<T>(
         &self,
         wait: Duration,
         request: impl Future<Output = Result<T, Problem>>,
     ) -> Result<T, Problem> {
-        let response = tokio::time::timeout(wait + self.ttl + TIMEOUT, request).await;
+        let response = tokio::time::timeout(wait + self.ttl + RESPONSE_TIMEOUT, request).await;
         response.map_err(Problem::no_response)?.inspect_err(|problem| {
             if !problem.is_expected() {
-                let mut history = self.notes.history();
+                let mut history = self.recorder.history();
                 history.errors.entry(problem.kind.clone()).or_insert(problem.detail.clone());
             }
         })
@@ -88,14 +88,14 @@ impl Caller {
             turn
         };
         let turns: Vec<u64> = claim.keys.iter().map(want).collect();
-        match self.ask(claim.wait, self.frontend.claim(claim)).await {
+        match self.with_timeout(claim.wait, self.frontend.claim(claim)).await {
             Ok(Claimed::Granted(leases)) => {
                 let granted = turns.into_iter().zip(leases);
-                return granted.map(|(turn, lease)| self.begin(turn, share, lease)).collect();
+                return granted.map(|(turn, lease)| self.begin_hold(turn, share, lease)).collect();
             }
             Ok(Claimed::Done(result)) => {
-                self.notes.count("replays");
-                self.notes.observe(&claim.keys[0], sent, Event::Replayed { result });
+                self.recorder.count("replays");
+                self.recorder.observe(&claim.keys[0], sent, Event::Replayed { result });
             }
             Ok(Claimed::Denied) | Err(_) => {}
         }
@@ -105,12 +105,12 @@ impl Caller {
         Vec::new()
     }
 
-    fn begin(&self, turn: u64, share: Share, lease: Lease) -> Hold {
+    fn begin_hold(&self, turn: u64, share: Share, lease: Lease) -> Hold {
         let (at, Lease { fence, deadline, .. }) = (clock::now(), &lease);
         let (fence, deadline, is_lost) = (*fence, *deadline, at >= *deadline);
         let what =
             if is_lost { StepKind::Late { fence } } else { StepKind::Held { fence, deadline } };
-        self.notes.step(self.process, Some(&lease.key), Step { turn, at, what });
+        self.recorder.step(self.process, Some(&lease.key), Step { turn, at, what });
         Hold { lease, turn, share, since: at, renew_at: at + deadline.since(at) / 3, is_lost }
     }
 
@@ -121,7 +121,7 @@ impl Caller {
         }
         let (now, deadline) = (clock::now(), hold.lease.deadline);
         if hold.renew_at <= now {
-            let renewing = self.ask(Duration::ZERO, self.frontend.renew(&hold.lease));
+            let renewing = self.with_timeout(Duration::ZERO, self.frontend.renew(&hold.lease));
             match tokio::time::timeout(deadline.since(now), renewing).await {
                 Ok(Ok(Some(renewed))) if clock::now() < deadline => {
                     hold.lease.deadline = deadline.max(renewed);
@@ -143,14 +143,14 @@ impl Caller {
         let end = clock::now() + time;
         let mut is_valid = holds.iter().all(|hold| !hold.is_lost);
         while is_valid && clock::now() < end {
-            let seen: Vec<_> = holds.iter().map(|hold| self.read(hold)).collect();
+            let seen: Vec<_> = holds.iter().map(|hold| self.read_counter(hold)).collect();
             // sleep: simulates work under the lock.
-            tokio::time::sleep(CHECK.min(time)).await;
+            tokio::time::sleep(CHECK_INTERVAL.min(time)).await;
             for (hold, seen) in holds.iter_mut().zip(seen) {
                 if let Some(seen) = seen {
                     let Lease { key, fence, deadline, .. } = hold.lease.clone();
                     let (number, at, held) = (seen + 1, clock::now(), hold.since);
-                    self.numbers.add(&Addition { key, number, at, fence, held, deadline });
+                    self.counters.append(&Increment { key, number, at, fence, held, deadline });
                 }
                 is_valid &= self.check(hold).await;
             }
@@ -159,20 +159,21 @@ impl Caller {
     }
 
     /// Returns `None` if the hold protects no counter.
-    fn read(&self, hold: &Hold) -> Option<u64> {
+    fn read_counter(&self, hold: &Hold) -> Option<u64> {
         let (key, Share { units, limit }) = (hold.lease.key.as_str(), hold.share);
-        (units == limit && KEYS.contains(&key)).then(|| self.numbers.get(key))
+        (units == limit && KEYS.contains(&key)).then(|| self.counters.get(key))
     }
 
     pub(super) async fn release(&self, hold: Hold) {
-        let is_valid = self.leave(&hold);
-        let found = self.ask(Duration::ZERO, self.frontend.release(&hold.lease)).await.ok();
+        let is_valid = self.record_leaving(&hold);
+        let found =
+            self.with_timeout(Duration::ZERO, self.frontend.release(&hold.lease)).await.ok();
         if is_valid {
             self.step(hold.turn, clock::now(), StepKind::Left { found });
         }
     }
 
-    fn leave(&self, hold: &Hold) -> bool {
+    fn record_leaving(&self, hold: &Hold) -> bool {
         if !hold.is_lost {
             self.step(hold.turn, clock::now(), StepKind::Leaving);
         }
@@ -181,19 +182,20 @@ impl Caller {
 
     /// Submits the outcome even if the hold is lost, leaving the store to accept or reject it.
     pub(super) async fn complete(&self, hold: Hold, outcome: Outcome) {
-        self.leave(&hold);
+        self.record_leaving(&hold);
         let (key, fence, sent) = (&hold.lease.key, hold.lease.fence, clock::now());
         let (succeeded, result) = match &outcome {
             Outcome::Result(result) => (true, Some(result.clone())),
             Outcome::Job { succeeded } => (*succeeded, None),
         };
         if succeeded {
-            self.notes.observe(key, sent, Event::Completing { result: result.clone() });
+            self.recorder.observe(key, sent, Event::Completing { result: result.clone() });
         }
-        let recorded = self.ask(Duration::ZERO, self.frontend.complete(&hold.lease, &outcome));
+        let recorded =
+            self.with_timeout(Duration::ZERO, self.frontend.complete(&hold.lease, &outcome));
         if recorded.await.is_ok() && succeeded {
-            self.notes.count(if result.is_some() { "stored_results" } else { "completed_jobs" });
-            self.notes.observe(key, sent, Event::Completed { fence, result });
+            self.recorder.count(if result.is_some() { "stored_results" } else { "completed_jobs" });
+            self.recorder.observe(key, sent, Event::Completed { fence, result });
         }
     }
 
@@ -206,15 +208,15 @@ impl Caller {
     ) -> Result<bool, Problem> {
         let fields = json!({ "rate": quota.rate(), "burst": quota.burst, "permits": permits });
         let sent = clock::now();
-        let allowed = self.ask(wait, self.frontend.take(key, fields, wait)).await?;
+        let allowed = self.with_timeout(wait, self.frontend.take(key, fields, wait)).await?;
         if allowed {
-            self.notes.count("permit_grants");
-            self.notes.observe(key, sent, Event::Permitted { permits, quota });
+            self.recorder.count("permit_grants");
+            self.recorder.observe(key, sent, Event::Permitted { permits, quota });
         }
         Ok(allowed)
     }
 
     pub(super) async fn call(&self, call: Call, key: &str, fields: Value) -> Option<Value> {
-        self.ask(Duration::ZERO, self.frontend.call(call, key, fields)).await.ok()
+        self.with_timeout(Duration::ZERO, self.frontend.call(call, key, fields)).await.ok()
     }
 }

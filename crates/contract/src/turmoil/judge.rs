@@ -10,7 +10,7 @@ use leasehold_core::line::Share;
 
 use super::log::{Span, Step, StepKind};
 use super::observation::Observation;
-use super::resource::Addition;
+use super::resource::Increment;
 use crate::history::{self, Held, TOO_MANY_HOLDERS, TWO_HOLDERS, Violation};
 
 /// Everything recorded during a run. Every process has a unique number, including replacements for
@@ -20,18 +20,18 @@ pub(crate) struct RunHistory {
     /// The steps, in order within each process.
     pub(crate) steps: Vec<(usize, Step)>,
     /// The writes made under locks, in their true order.
-    pub(crate) additions: Vec<Addition>,
+    pub(crate) increments: Vec<Increment>,
     /// The owner name under which each process takes its locks.
     pub(crate) owners: HashMap<usize, String>,
     /// For each killed process, a time when it was known to be dead.
     pub(crate) killed: HashMap<usize, Moment>,
     /// When each process was paused or had a network fault.
-    pub(crate) troubled: Vec<(usize, Span)>,
+    pub(crate) fault_spans: Vec<(usize, Span)>,
     /// Periods in which no fault began or ended.
-    pub(crate) calms: Vec<Span>,
+    pub(crate) calm_periods: Vec<Span>,
     /// When data loss or a forward clock jump may have expired holds early, on a store that does
     /// not guarantee otherwise. Fencing tokens must still increase.
-    pub(crate) forgot: Vec<Span>,
+    pub(crate) early_expiries: Vec<Span>,
     pub(crate) broken: Vec<BrokenHold>,
     /// Failures that need no analysis, such as a process that exited abnormally.
     pub(crate) failures: Vec<String>,
@@ -69,15 +69,16 @@ impl fmt::Display for RunHistory {
         let faults = self.faults.iter().map(|(at, what)| (*at, format!("nemesis: {what}")));
         let steps =
             self.steps.iter().map(|(process, step)| (step.at, format!("{process}: {step}")));
-        let additions = self.additions.iter().map(|Addition { key, number, at, fence, .. }| {
-            (*at, format!("file: {key} is {number} under the fence {fence}"))
-        });
+        let increments =
+            self.increments.iter().map(|Increment { key, number, at, fence, .. }| {
+                (*at, format!("file: {key} is {number} under the fence {fence}"))
+            });
         let observations = self.observations.iter().map(|Observation { key, span, event }| {
             (span.to, format!("parent: {key} since {}: {event:?}", span.from.as_nanos()))
         });
         let logs = self.logs.iter().map(|(at, process, line)| (*at, format!("{process}: {line}")));
         let mut lines: Vec<(Moment, String)> =
-            faults.chain(steps).chain(additions).chain(observations).chain(logs).collect();
+            faults.chain(steps).chain(increments).chain(observations).chain(logs).collect();
         lines.sort_by_key(|(at, _)| *at);
         lines.iter().try_for_each(|(at, line)| writeln!(f, "{} {line}", at.as_nanos()))
     }
@@ -88,7 +89,7 @@ pub(crate) struct Rules {
     pub(crate) ttl: Duration,
     /// How long a key with a waiter may stay idle during a calm period: a TTL, plus the store's
     /// lapse delay, plus slack for a busy machine.
-    pub(crate) patience: Duration,
+    pub(crate) liveness_timeout: Duration,
     /// How long before its deadline a hold is abandoned. If a release's response is lost and the
     /// client retries this late, the retry may report the hold as lost.
     pub(crate) grace: Duration,
@@ -115,12 +116,12 @@ pub struct Verdict {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct Breach {
+pub(crate) struct RuleViolation {
     pub(crate) why: String,
     pub(crate) incident: Option<Incident>,
 }
 
-impl Breach {
+impl RuleViolation {
     pub(crate) fn is_overlap(&self) -> bool {
         [TWO_HOLDERS, TOO_MANY_HOLDERS].iter().any(|overlap| self.why.starts_with(overlap))
     }
@@ -143,7 +144,7 @@ impl Incident {
     }
 }
 
-impl From<Violation> for Breach {
+impl From<Violation> for RuleViolation {
     fn from(violation: Violation) -> Self {
         let (Violation::Overlap(a, b) | Violation::Fence(a, b)) = &violation;
         // The overlap of the two holds, or otherwise the gap between them.
@@ -161,9 +162,9 @@ struct TurnHistory {
     number: u64,
     key: String,
     share: Share,
-    wanted: Moment,
+    requested: Moment,
     /// When the wait ended, with or without a grant.
-    answered: Option<Moment>,
+    wait_ended: Option<Moment>,
     fence: Option<Fence>,
     claim: Option<ClaimId>,
     /// The span during which the lock was certainly held.
@@ -172,17 +173,17 @@ struct TurnHistory {
     deadline: Moment,
     lost: Option<Moment>,
     /// Whether the lock was, or may have been, released.
-    leaves: bool,
+    released: bool,
     /// When the release found that the store had dropped the hold well before its deadline.
-    missed: Option<Moment>,
+    found_lost: Option<Moment>,
     /// When other holders became legitimate, because the store lost the hold or an operator revoked
     /// it.
-    ended: Option<Moment>,
+    ended_early: Option<Moment>,
 }
 
 /// Returns the most serious violation, if any. Overlapping holds come first, because a store that
 /// causes them usually breaks other rules too.
-pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breach> {
+pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, RuleViolation> {
     let turns = turns(history, rules)?;
     let holds: Vec<Held> = turns.iter().filter_map(|turn| turn.hold(history, rules)).collect();
     let (count, checked) = (holds.len(), history::check(holds));
@@ -190,21 +191,23 @@ pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breac
         return Err(overlap.into());
     }
     if let Some(failure) = history.failures.first() {
-        return Err(Breach { why: failure.clone(), incident: None });
+        return Err(RuleViolation { why: failure.clone(), incident: None });
     }
     for turn in &turns {
-        if let Some(at) = turn.missed.filter(|at| turn.ended.is_none_or(|ended| *at < ended))
+        if let Some(at) = turn
+            .found_lost
+            .filter(|at| turn.ended_early.is_none_or(|ended_early| *at < ended_early))
             && !may_have_had_a_broken_grant(turn, &turns, history)
         {
             let found = Span { from: at, to: at };
-            return Err(turn.breach("the store ended a hold before its deadline", found));
+            return Err(turn.violation("the store ended a hold before its deadline", found));
         }
-        if turn.answered.is_none() && !history.killed.contains_key(&turn.process) {
-            return Err(turn.breach("a live waiter was never granted", turn.wait()));
+        if turn.wait_ended.is_none() && !history.killed.contains_key(&turn.process) {
+            return Err(turn.violation("a live waiter was never granted", turn.wait()));
         }
     }
     if let Some((_, again)) = successions(&turns).find(|(turn, next)| turn.fence == next.fence) {
-        return Err(again.breach("a fencing token was issued twice", again.wait()));
+        return Err(again.violation("a fencing token was issued twice", again.wait()));
     }
     checked?;
     history.broken.iter().try_for_each(|broken| check_break(broken, &turns, history, rules))?;
@@ -226,7 +229,7 @@ fn successions(turns: &[TurnHistory]) -> impl Iterator<Item = (&TurnHistory, &Tu
 
 /// Describes the nearest miss in a valid history: the grant that followed a deadline most closely,
 /// or otherwise the longest time that a key was idle.
-pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Incident)> {
+pub(crate) fn nearest_miss(history: &RunHistory, rules: Rules) -> Option<(String, Incident)> {
     let mut turns = turns(history, rules).ok()?;
     turns.retain(|turn| turn.held.is_some());
     turns.sort_by_key(|turn| turn.held.map(|held| held.from));
@@ -243,7 +246,7 @@ pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Inc
             }
         }
         // A shared lock may be granted while its previous holder is still active.
-        if turn.lapses(history) && turn.share.units == turn.share.limit {
+        if turn.ended_without_release(history) && turn.share.units == turn.share.limit {
             lapsed.insert(&turn.key, turn);
         }
     }
@@ -259,7 +262,7 @@ pub(crate) fn closest(history: &RunHistory, rules: Rules) -> Option<(String, Inc
 }
 
 /// Groups steps into turns, validating each step, and sorts them by key and fencing token.
-fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach> {
+fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, RuleViolation> {
     let mut turns: BTreeMap<(usize, u64), TurnHistory> = BTreeMap::new();
     for (process, step) in &history.steps {
         let Step { turn: number, at, what } = step;
@@ -270,19 +273,19 @@ fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach>
         }
         let turn = turns.get_mut(&id).ok_or_else(|| {
             let why = format!("a turn without a want: process {process}, turn {number}");
-            Breach { why, incident: None }
+            RuleViolation { why, incident: None }
         })?;
-        turn.takes(*at, what, rules).map_err(|why| {
-            let mut breach = turn.breach(why, Span { from: *at, to: *at });
+        turn.apply_step(*at, what, rules).map_err(|why| {
+            let mut violation = turn.violation(why, Span { from: *at, to: *at });
             if let StepKind::Failed { why } = what {
-                breach.why = format!("{}: {why}", breach.why);
+                violation.why = format!("{}: {why}", violation.why);
             }
-            breach
+            violation
         })?;
     }
     let mut turns: Vec<TurnHistory> = turns.into_values().collect();
     turns.sort_by(|one, other| (&one.key, one.fence).cmp(&(&other.key, other.fence)));
-    find_ended(&mut turns, history);
+    mark_ended_early(&mut turns, history);
     Ok(turns)
 }
 
@@ -292,14 +295,15 @@ fn check_break(
     turns: &[TurnHistory],
     history: &RunHistory,
     rules: Rules,
-) -> Result<(), Breach> {
+) -> Result<(), RuleViolation> {
     let turn = turns.iter().find(|turn| turn.key == broken.key && turn.fence == Some(broken.fence));
     let Some((turn, confirmed)) = turn.zip(broken.confirmed) else { return Ok(()) };
     let span = Span { from: broken.at, to: turn.deadline };
     // A crash or a failover may undo the break.
-    let may_undo = |fault: &Span| Span { to: fault.to + rules.patience, ..*fault }.meets(span);
+    let may_undo =
+        |fault: &Span| Span { to: fault.to + rules.liveness_timeout, ..*fault }.overlaps(span);
     if turn.deadline > confirmed + rules.ttl && !history.disturbed.iter().any(may_undo) {
-        return Err(turn.breach("a broken lock was renewed", span));
+        return Err(turn.violation("a broken lock was renewed", span));
     }
     Ok(())
 }
@@ -319,18 +323,18 @@ fn may_have_had_a_broken_grant(
         let is_own = turn.claim.map_or(!history.owners.iter().any(is_other), |own| own == *claim);
         is_own
             && *key == turn.key
-            && turn.wait().meets(Span { from: *at, to: *at })
+            && turn.wait().overlaps(Span { from: *at, to: *at })
             && !turns.iter().any(|other| other.key == *key && other.fence == Some(*fence))
     })
 }
 
 /// `turns` must be sorted by key and fencing token.
-fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
+fn mark_ended_early(turns: &mut [TurnHistory], history: &RunHistory) {
     for turn in &mut *turns {
         let Some(held) = turn.held else { continue };
-        let whole = Span { from: held.from, to: turn.missed.unwrap_or(turn.deadline) };
-        let forgot = history.forgot.iter().filter(|span| span.meets(whole));
-        turn.ended = forgot.map(|span| span.from).min();
+        let whole = Span { from: held.from, to: turn.found_lost.unwrap_or(turn.deadline) };
+        let expiries = history.early_expiries.iter().filter(|span| span.overlaps(whole));
+        turn.ended_early = expiries.map(|span| span.from).min();
     }
     for BrokenHold { key, fence, at, .. } in &history.broken {
         // The store may report a token reserved for later tasks in the process, and those tasks may
@@ -342,7 +346,7 @@ fn find_ended(turns: &mut [TurnHistory], history: &RunHistory) {
         let same = |turn: &TurnHistory| turn.key == *key && turn.process == process;
         let first = turns[..last].iter().rposition(|turn| !same(turn)).map_or(0, |other| other + 1);
         for turn in turns[first..].iter_mut().take_while(|turn| same(turn)) {
-            turn.ended = turn.ended.into_iter().chain([*at]).min();
+            turn.ended_early = turn.ended_early.into_iter().chain([*at]).min();
         }
     }
 }
@@ -352,57 +356,62 @@ impl TurnHistory {
         (process, number): (usize, u64),
         key: String,
         share: Share,
-        wanted: Moment,
+        requested: Moment,
     ) -> Self {
         Self {
             process,
             number,
             key,
             share,
-            wanted,
-            answered: None,
+            requested,
+            wait_ended: None,
             fence: None,
             claim: None,
             held: None,
             deadline: Moment::from_nanos(0),
             lost: None,
-            leaves: false,
-            missed: None,
-            ended: None,
+            released: false,
+            found_lost: None,
+            ended_early: None,
         }
     }
 
-    fn breach(&self, why: &str, span: Span) -> Breach {
+    fn violation(&self, why: &str, span: Span) -> RuleViolation {
         let incident = Some(Incident { key: self.key.clone(), span });
         let Self { process, number, key, .. } = self;
         let fence = self.fence.map(|fence| format!(", token {fence}")).unwrap_or_default();
         let why = format!("{why}: process {process}, turn {number}, key {key}{fence}");
-        Breach { why, incident }
+        RuleViolation { why, incident }
     }
 
     fn wait(&self) -> Span {
-        Span { from: self.wanted, to: self.answered.unwrap_or(self.wanted) }
+        Span { from: self.requested, to: self.wait_ended.unwrap_or(self.requested) }
     }
 
-    fn lapses(&self, history: &RunHistory) -> bool {
-        self.lost.is_some() || (!self.leaves && history.killed.contains_key(&self.process))
+    fn ended_without_release(&self, history: &RunHistory) -> bool {
+        self.lost.is_some() || (!self.released && history.killed.contains_key(&self.process))
     }
 
-    fn takes(&mut self, at: Moment, what: &StepKind, rules: Rules) -> Result<(), &'static str> {
+    fn apply_step(
+        &mut self,
+        at: Moment,
+        what: &StepKind,
+        rules: Rules,
+    ) -> Result<(), &'static str> {
         match what {
             StepKind::Held { fence, deadline } => {
-                (self.fence, self.answered) = (Some(*fence), Some(at));
+                (self.fence, self.wait_ended) = (Some(*fence), Some(at));
                 self.held = Some(Span { from: at, to: at });
-                return self.good(at, *deadline);
+                return self.apply_check(at, *deadline);
             }
-            StepKind::Good { deadline } => return self.good(at, *deadline),
-            StepKind::Late { fence } => (self.fence, self.answered) = (Some(*fence), Some(at)),
-            StepKind::GaveUp => self.answered = Some(at),
+            StepKind::Good { deadline } => return self.apply_check(at, *deadline),
+            StepKind::Late { fence } => (self.fence, self.wait_ended) = (Some(*fence), Some(at)),
+            StepKind::GaveUp => self.wait_ended = Some(at),
             StepKind::Lost => self.lost = Some(at),
-            StepKind::Leaving => self.leaves = true,
+            StepKind::Leaving => self.released = true,
             StepKind::Claim(id) => self.claim = Some(*id),
             StepKind::Left { found: Some(Released::Lost) } if at + rules.grace < self.deadline => {
-                self.missed = Some(at);
+                self.found_lost = Some(at);
             }
             StepKind::Want { .. } | StepKind::Left { .. } => {}
             StepKind::Failed { .. } => return Err("the library returned an error"),
@@ -410,7 +419,7 @@ impl TurnHistory {
         Ok(())
     }
 
-    fn good(&mut self, at: Moment, deadline: Moment) -> Result<(), &'static str> {
+    fn apply_check(&mut self, at: Moment, deadline: Moment) -> Result<(), &'static str> {
         if at >= deadline {
             return Err("a check succeeded after the deadline");
         }
@@ -434,13 +443,13 @@ impl TurnHistory {
         let killed = history.killed.contains_key(&self.process);
         if let Some(lost) = self.lost {
             to = to.max(self.deadline.min(lost));
-        } else if killed && !self.leaves && !rules.frees_at_once {
+        } else if killed && !self.released && !rules.frees_at_once {
             to = self.deadline;
         }
-        if let Some(ended) = self.ended {
+        if let Some(ended_early) = self.ended_early {
             // A process may learn of its grant after the hold is over. Its token must still be
             // lower than those of later holders.
-            (from, to) = (from.min(ended), to.min(ended));
+            (from, to) = (from.min(ended_early), to.min(ended_early));
         }
         let key = Key::new(&self.key).ok()?;
         Some(Held { key, share: self.share, fence: self.fence?, from, to })
@@ -456,23 +465,23 @@ impl TurnHistory {
 
     /// When the key was certainly in use: the whole hold, or the instant of a late grant.
     fn busy(&self) -> Option<Span> {
-        let granted = self.fence.and(self.answered)?;
+        let granted = self.fence.and(self.wait_ended)?;
         Some(self.held.unwrap_or(Span { from: granted, to: granted }))
     }
 
     /// The part of the wait within `calm`, provided that the process was healthy.
-    fn unhindered_wait(&self, history: &RunHistory, calm: Span) -> Option<Span> {
+    fn healthy_wait(&self, history: &RunHistory, calm: Span) -> Option<Span> {
         // Only engines and gateways use these keys, which may be frozen or have a long TTL. The
         // audits check their liveness.
         if self.key.contains('/') {
             return None;
         }
-        let answered = self.answered.unwrap_or(calm.to);
-        let wait = Span { from: self.wanted.max(calm.from), to: answered.min(calm.to) };
-        let troubled =
-            |(process, span): &(usize, Span)| *process == self.process && span.meets(wait);
+        let wait_ended = self.wait_ended.unwrap_or(calm.to);
+        let wait = Span { from: self.requested.max(calm.from), to: wait_ended.min(calm.to) };
+        let is_faulty =
+            |(process, span): &(usize, Span)| *process == self.process && span.overlaps(wait);
         let died = history.killed.get(&self.process).is_some_and(|at| *at < wait.to);
-        let hindered = wait.from >= wait.to || died || history.troubled.iter().any(troubled);
+        let hindered = wait.from >= wait.to || died || history.fault_spans.iter().any(is_faulty);
         (!hindered).then_some(wait)
     }
 }
@@ -482,9 +491,9 @@ fn longest_idle(
     history: &RunHistory,
     turns: &[TurnHistory],
     rules: Rules,
-) -> Result<Option<Incident>, Breach> {
+) -> Result<Option<Incident>, RuleViolation> {
     let mut longest: Option<Incident> = None;
-    for calm in &history.calms {
+    for calm in &history.calm_periods {
         let mut busy: HashMap<&str, Vec<Span>> = HashMap::new();
         for turn in turns {
             if let Some(span) =
@@ -495,19 +504,19 @@ fn longest_idle(
         }
         let mut gaps: HashMap<&str, Vec<Span>> = HashMap::new();
         for turn in turns {
-            let Some(wait) = turn.unhindered_wait(history, *calm) else { continue };
+            let Some(wait) = turn.healthy_wait(history, *calm) else { continue };
             let gaps = gaps.entry(&turn.key).or_insert_with(|| {
-                between(busy.remove(turn.key.as_str()).unwrap_or_default(), *calm)
+                gaps_between(busy.remove(turn.key.as_str()).unwrap_or_default(), *calm)
             });
             for gap in gaps {
                 let span = Span { from: gap.from.max(wait.from), to: gap.to.min(wait.to) };
-                let (idle, patience) = (span.to.since(span.from), rules.patience);
-                if idle > patience {
+                let (idle, liveness_timeout) = (span.to.since(span.from), rules.liveness_timeout);
+                if idle > liveness_timeout {
                     let why = format!(
                         "a process waited for a lock that was idle for {idle:.1?}, which is longer \
-                         than {patience:.1?}"
+                         than {liveness_timeout:.1?}"
                     );
-                    return Err(turn.breach(&why, span));
+                    return Err(turn.violation(&why, span));
                 }
                 let incident = Incident { key: turn.key.clone(), span };
                 if longest.as_ref().map_or(Duration::ZERO, Incident::time) < idle {
@@ -520,7 +529,7 @@ fn longest_idle(
 }
 
 /// The parts of `calm` not covered by `spans`.
-fn between(mut spans: Vec<Span>, calm: Span) -> Vec<Span> {
+fn gaps_between(mut spans: Vec<Span>, calm: Span) -> Vec<Span> {
     spans.push(Span { from: calm.to, to: calm.to });
     spans.sort_by_key(|span| span.from);
     let (mut gaps, mut since) = (Vec::new(), calm.from);

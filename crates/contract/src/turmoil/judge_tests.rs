@@ -4,7 +4,7 @@ use super::*;
 
 const RULES: Rules = Rules {
     ttl: Duration::from_nanos(40),
-    patience: Duration::from_nanos(100),
+    liveness_timeout: Duration::from_nanos(100),
     grace: Duration::from_nanos(5),
     frees_at_once: false,
 };
@@ -67,12 +67,12 @@ fn two_that_hold_at_once_are_refused() {
 #[test]
 fn two_may_hold_after_the_store_forgot_but_fences_grow() {
     let mut forgot = history(&but(6, "2 0 19 held 2 70"));
-    forgot.forgot.push(span(15, 17));
+    forgot.early_expiries.push(span(15, 17));
     judge(&forgot, RULES).unwrap();
-    forgot.forgot[0] = span(21, 25);
+    forgot.early_expiries[0] = span(21, 25);
     refused(&forgot, "two holders");
     let mut falls = history(&but(2, "1 0 10 held 3 50"));
-    falls.forgot.push(span(15, 17));
+    falls.early_expiries.push(span(15, 17));
     refused(&falls, "did not increase");
 }
 
@@ -279,12 +279,12 @@ fn a_key_that_stands_idle_in_a_calm_is_refused() {
     let mut idle = history(&lines);
     idle.killed.insert(1, at(25));
     judge(&idle, RULES).unwrap();
-    idle.calms = vec![span(26, 300)];
+    idle.calm_periods = vec![span(26, 300)];
     refused(&idle, "idle for 114.0ns");
     // Waiting is no violation while the waiter has a fault.
-    idle.troubled = vec![(2, span(100, 130))];
+    idle.fault_spans = vec![(2, span(100, 130))];
     judge(&idle, RULES).unwrap();
-    idle.troubled = vec![(3, span(100, 130)), (2, span(1, 25))];
+    idle.fault_spans = vec![(3, span(100, 130)), (2, span(1, 25))];
     refused(&idle, "idle for 114.0ns");
     // Waiting for another key is irrelevant too, and a held key is not idle.
     idle.steps.push((4, "0 30 want 1 1 k".parse().unwrap()));
@@ -299,30 +299,30 @@ fn a_key_that_stands_idle_in_a_calm_is_refused() {
 fn a_key_that_is_never_granted_again_in_a_calm_is_refused() {
     let mut stuck = history(&["1 0 5 want 1 1 k"]);
     stuck.killed.insert(1, at(500));
-    stuck.calms = vec![span(10, 100)];
+    stuck.calm_periods = vec![span(10, 100)];
     assert_eq!(judge(&stuck, RULES).unwrap().idle, Duration::from_nanos(90));
-    stuck.calms = vec![span(10, 111)];
+    stuck.calm_periods = vec![span(10, 111)];
     refused(&stuck, "idle for 101.0ns");
 }
 
 #[test]
 fn an_overlap_names_its_place() {
-    let breach = judge(&history(&but(6, "2 0 15 held 2 70")), RULES).unwrap_err();
-    assert_eq!(breach.incident, Some(Incident { key: "k".to_owned(), span: span(15, 20) }));
+    let violation = judge(&history(&but(6, "2 0 15 held 2 70")), RULES).unwrap_err();
+    assert_eq!(violation.incident, Some(Incident { key: "k".to_owned(), span: span(15, 20) }));
 }
 
 #[test]
 fn the_closest_moment_is_a_hand_over_after_a_loss_or_a_gap() {
     let mut quiet = history(&GOOD);
-    assert_eq!(closest(&quiet, RULES), None);
-    quiet.calms = vec![span(1, 50)];
-    let (what, incident) = closest(&quiet, RULES).unwrap();
+    assert_eq!(nearest_miss(&quiet, RULES), None);
+    quiet.calm_periods = vec![span(1, 50)];
+    let (what, incident) = nearest_miss(&quiet, RULES).unwrap();
     assert_eq!((what.contains("was free"), incident.span), (true, span(20, 30)));
     let mut lines = GOOD.to_vec();
     lines.drain(4..6);
     lines[3] = "1 0 25 lost";
     lines[4] = "2 0 57 held 2 90";
     lines.truncate(5);
-    let (what, incident) = closest(&history(&lines), RULES).unwrap();
+    let (what, incident) = nearest_miss(&history(&lines), RULES).unwrap();
     assert_eq!((what.contains("after the deadline"), incident.span), (true, span(50, 57)));
 }

@@ -120,7 +120,7 @@ pub(crate) struct Span {
 }
 
 impl Span {
-    pub(crate) fn meets(self, other: Self) -> bool {
+    pub(crate) fn overlaps(self, other: Self) -> bool {
         self.from < other.to && other.from < self.to
     }
 }

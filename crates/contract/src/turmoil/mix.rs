@@ -9,11 +9,11 @@ use leasehold_core::backoff::Random;
 /// Long enough for waiters to shorten their leases. It is above a minute, so PostgreSQL stores
 /// these locks durably and does not lengthen its quarantine because of a test.
 pub(super) const LONG_TTL: Duration = Duration::from_secs(90);
-pub(super) const LONG_KEYS: &str = "long/";
-pub(super) const LONGEST_WAIT: u32 = 3;
+pub(super) const LONG_KEY_PREFIX: &str = "long/";
+pub(super) const MAX_WAIT_TTLS: u32 = 3;
 
 /// The rate of the limits that have waiters.
-pub(super) const RATE: u32 = 10;
+pub(super) const PERMITS_PER_SECOND: u32 = 10;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Quota {
@@ -24,11 +24,13 @@ pub(crate) struct Quota {
 
 impl Quota {
     /// Refills in two seconds, so waiters get their permits.
-    pub(super) const SMALL: Self =
-        Self { interval: Duration::from_millis(1000 / RATE as u64), burst: 2 * RATE };
+    pub(super) const SMALL: Self = Self {
+        interval: Duration::from_millis(1000 / PERMITS_PER_SECOND as u64),
+        burst: 2 * PERMITS_PER_SECOND,
+    };
     /// Refills in ten minutes. A waiter for the full burst is never served, and must not block
     /// others after it is gone.
-    pub(super) const LARGE: Self = Self { burst: 600 * RATE, ..Self::SMALL };
+    pub(super) const LARGE: Self = Self { burst: 600 * PERMITS_PER_SECOND, ..Self::SMALL };
     /// Too slow to earn a permit within the limiter's allowed lag, so the bound is exact.
     pub(super) const SLOW: Self = Self { interval: Duration::from_mins(1), burst: 10 };
 

@@ -9,11 +9,11 @@ mod judge;
 mod log;
 mod mix;
 mod nemesis;
-mod notes;
 mod observation;
 mod order;
 mod probe;
 mod programs;
+mod recorder;
 mod resource;
 mod rules;
 mod scene;
@@ -35,11 +35,11 @@ pub use self::nemesis::{Fault, Faults};
 pub use self::programs::{Coverage, Programs};
 pub use self::resource::Writes;
 pub use self::scene::{Bar, Row, Scene};
-pub(crate) use self::worker::toil;
+pub(crate) use self::worker::lock_randomly;
 
 use self::fleet::Fleet;
-use self::judge::{Breach, Rules, RunHistory, closest, judge};
-use self::mix::{Feature, LONGEST_WAIT, has_batches};
+use self::judge::{RuleViolation, Rules, RunHistory, judge, nearest_miss};
+use self::mix::{Feature, MAX_WAIT_TTLS, has_batches};
 use self::nemesis::Nemesis;
 use self::probe::Probe;
 use self::rules::Tolerance;
@@ -49,12 +49,12 @@ use self::workload::Workload;
 /// long.
 const SLACK: Duration = Duration::from_secs(5);
 /// The suite needs more slack, because other tests load the machine.
-const SLACK_OF_THE_SUITE: Duration = Duration::from_secs(12);
+const SUITE_SLACK: Duration = Duration::from_secs(12);
 
 /// A run adds rounds until it has covered a batch and a shortened lease.
-const EXTRA_ROUNDS: u32 = 3;
+const MAX_EXTRA_ROUNDS: u32 = 3;
 
-const PROBE_BATCH: usize = 8;
+const PROBE_BATCH_SIZE: usize = 8;
 
 /// The configuration of a checker run.
 #[derive(Debug, Clone)]
@@ -131,7 +131,7 @@ pub async fn torture_programs(
     assert!(linger < plan.ttl, "the linger must be shorter than the TTL");
     let guarantees = store.guarantees();
     // A dead waiter may block others for as long as it has waited.
-    let rules = rules_for(&guarantees, plan, linger + plan.ttl * LONGEST_WAIT + SLACK_OF_THE_SUITE);
+    let rules = rules_for(&guarantees, plan, linger + plan.ttl * MAX_WAIT_TTLS + SUITE_SLACK);
     let features = Feature::supported(&guarantees, !linger.is_zero());
     let workload = Arc::new(Workload::new(features, plan.seed, &guarantees));
     let coverage =
@@ -140,16 +140,17 @@ pub async fn torture_programs(
     let fleet = Fleet::start(bench, plan, linger, Some((programs, &workload))).await;
     let mut watcher = JoinSet::new();
     if workload.features.contains(&Feature::LongTtls) {
-        let (workload, notes) = (Arc::clone(&workload), fleet.notes().clone());
-        watcher.spawn(audit::watch_leases(Arc::clone(&store), workload, notes));
+        let (workload, recorder) = (Arc::clone(&workload), fleet.recorder().clone());
+        watcher.spawn(audit::watch_leases(Arc::clone(&store), workload, recorder));
     }
-    for copies in std::iter::once(1).chain(has_batches(&programs.store).then_some(PROBE_BATCH)) {
-        let (store, notes) = (Arc::clone(&store), fleet.notes().clone());
+    for copies in std::iter::once(1).chain(has_batches(&programs.store).then_some(PROBE_BATCH_SIZE))
+    {
+        let (store, recorder) = (Arc::clone(&store), fleet.recorder().clone());
         let name = format!("{}/{copies}", workload.run);
-        let probe = Probe { store, notes, ttl: plan.ttl, name, copies };
+        let probe = Probe { store, recorder, ttl: plan.ttl, name, copies };
         watcher.spawn(probe.run(plan.seed ^ copies as u64));
     }
-    let mut nemesis = Nemesis::new(bench, fleet, plan, rules.patience);
+    let mut nemesis = Nemesis::new(bench, fleet, plan, rules.liveness_timeout);
     nemesis.choose_hazards();
     let (mut round, mut extra) = (0, 0);
     loop {
@@ -161,9 +162,9 @@ pub async fn torture_programs(
             break;
         }
         if round >= plan.rounds && clock::now() >= end && !needs_disturbance {
-            let history = nemesis.fleet().notes().history();
+            let history = nemesis.fleet().recorder().history();
             let is_covered = coverage(&history).warnings.is_empty();
-            if is_covered || !history.errors.is_empty() || extra == EXTRA_ROUNDS {
+            if is_covered || !history.errors.is_empty() || extra == MAX_EXTRA_ROUNDS {
                 break;
             }
             extra += 1;
@@ -176,15 +177,17 @@ pub async fn torture_programs(
     drop(paused);
     // If this fails, the report names the keys that are left.
     let _ = audit::revoke_long_leases(&*store).await;
-    let (patience, clock_uncertainty) = (rules.patience, guarantees.clock_uncertainty);
-    let check =
-        |may_forget| rules::check(&history, Tolerance { patience, clock_uncertainty, may_forget });
+    let (liveness_timeout, clock_uncertainty) =
+        (rules.liveness_timeout, guarantees.clock_uncertainty);
+    let check = |may_forget| {
+        rules::check(&history, Tolerance { liveness_timeout, clock_uncertainty, may_forget })
+    };
     let judged = match (judge(&history, rules), check(true)) {
         (Err(first), Err(second)) if second.is_overlap() && !first.is_overlap() => Err(second),
         (judged, checked) => judged.and_then(|verdict| checked.map(|()| verdict)),
     };
     let mut coverage = coverage(&history);
-    if let (Ok(_), Err(Breach { why, .. })) = (&judged, check(false)) {
+    if let (Ok(_), Err(RuleViolation { why, .. })) = (&judged, check(false)) {
         coverage.warnings.push(format!("the store lost data when it was disturbed: {why}"));
     }
     (report(bench, &history, rules, faults, judged, ordered).await, coverage)
@@ -192,16 +195,16 @@ pub async fn torture_programs(
 
 /// `slack` is how long a key may stay idle after its lease expires.
 fn rules_for(guarantees: &Guarantees, plan: &Plan, slack: Duration) -> Rules {
-    let patience = plan.ttl + guarantees.lapse_delay + slack;
+    let liveness_timeout = plan.ttl + guarantees.lapse_delay + slack;
     let frees_at_once = guarantees.has(Property::FreesAtOnce);
-    Rules { ttl: plan.ttl, patience, grace: worker::grace(plan.ttl), frees_at_once }
+    Rules { ttl: plan.ttl, liveness_timeout, grace: worker::grace(plan.ttl), frees_at_once }
 }
 
 async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Duration) -> Report {
     let rules = rules_for(&bench.handle().guarantees(), plan, linger + slack);
     let end = clock::now() + plan.time;
     let fleet = Fleet::start(bench, plan, linger, None).await;
-    let mut nemesis = Nemesis::new(bench, fleet, plan, rules.patience);
+    let mut nemesis = Nemesis::new(bench, fleet, plan, rules.liveness_timeout);
     let mut round = 0;
     while round < plan.rounds || clock::now() < end {
         nemesis.burst(round).await;
@@ -218,20 +221,20 @@ async fn report(
     history: &RunHistory,
     rules: Rules,
     faults: Faults,
-    judged: Result<Verdict, Breach>,
+    judged: Result<Verdict, RuleViolation>,
     ordered: Result<(), String>,
 ) -> Report {
-    let writes = Writes::count(&history.additions);
+    let writes = Writes::count(&history.increments);
     let worst = match &judged {
-        Ok(_) => {
-            closest(history, rules).map(|(what, incident)| Scene::new(history, what, &incident))
-        }
-        Err(breach) => {
-            breach.incident.as_ref().map(|incident| Scene::of_breach(history, breach, incident))
-        }
+        Ok(_) => nearest_miss(history, rules)
+            .map(|(what, incident)| Scene::new(history, what, &incident)),
+        Err(violation) => violation
+            .incident
+            .as_ref()
+            .map(|incident| Scene::of_violation(history, violation, incident)),
     };
-    let emptied = fleet::until_empty(&*bench.handle(), rules.patience).await;
-    let verdict = judged.map_err(|breach| breach.why).and_then(|verdict| {
+    let emptied = fleet::wait_until_empty(&*bench.handle(), rules.liveness_timeout).await;
+    let verdict = judged.map_err(|violation| violation.why).and_then(|verdict| {
         emptied?;
         writes.check()?;
         // Checked last, so that it cannot mask a safety violation.
@@ -243,10 +246,10 @@ async fn report(
 
 /// The number of fault bursts when the checker runs as a suite case.
 pub(crate) fn rounds() -> u32 {
-    number("LEASEHOLD_TURMOIL_ROUNDS").map_or(2, |rounds| rounds.try_into().expect("a number"))
+    env_number("LEASEHOLD_TURMOIL_ROUNDS").map_or(2, |rounds| rounds.try_into().expect("a number"))
 }
 
-fn number(variable: &str) -> Option<u64> {
+fn env_number(variable: &str) -> Option<u64> {
     let value = std::env::var(variable).ok()?;
     Some(value.parse().unwrap_or_else(|error| panic!("{variable}={value}: {error}")))
 }
@@ -274,15 +277,15 @@ pub(crate) async fn run(bench: &dyn Bench) {
     // `./test` fixes the seed. The offset gives each store different faults.
     let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();
     let offset: u64 = package.bytes().map(u64::from).sum();
-    let fixed = || Some(number("PROPTEST_RNG_SEED")?.wrapping_add(offset));
-    let seed = number("LEASEHOLD_TURMOIL_SEED").or_else(fixed).unwrap_or_else(any_seed);
+    let fixed = || Some(env_number("PROPTEST_RNG_SEED")?.wrapping_add(offset));
+    let seed = env_number("LEASEHOLD_TURMOIL_SEED").or_else(fixed).unwrap_or_else(any_seed);
     // The test runner shows this if the case fails.
     println!("LEASEHOLD_TURMOIL_SEED={seed}");
     let ttl = usual_ttl(&bench.handle().guarantees());
     let (processes, rounds, time) = (6, rounds(), Duration::ZERO);
     let plan = Plan { seed, ttl, processes, rounds, time, faults: Fault::ALL.to_vec() };
     let Report { faults, verdict, writes, history, .. } =
-        run_fleet(bench, &plan, Duration::ZERO, SLACK_OF_THE_SUITE).await;
+        run_fleet(bench, &plan, Duration::ZERO, SUITE_SLACK).await;
     println!("{faults:?}\n{writes:?}");
     match verdict {
         Ok(verdict) => println!("{verdict:?}"),

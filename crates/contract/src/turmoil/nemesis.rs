@@ -19,16 +19,16 @@ use super::workload::Workload;
 use crate::actor::{key, sleep_until};
 use crate::{Bench, Server, Weather};
 
-const SPARED: usize = 2;
+const MIN_HEALTHY_NODES: usize = 2;
 
 /// The interval between quarantine checks while the store grants nothing.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The maximum delay before the first quarantine check, so that short quarantines are reported too.
-const FIRST_LOOK: Duration = Duration::from_secs(3);
+const FIRST_POLL_DELAY: Duration = Duration::from_secs(3);
 
 /// After this long in quarantine, the store is treated as stuck so that the run terminates.
-const LONGEST_QUARANTINE: Duration = Duration::from_mins(20);
+const MAX_QUARANTINE: Duration = Duration::from_mins(20);
 
 /// A kind of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -105,7 +105,7 @@ pub(super) struct Nemesis<'a> {
     bench: &'a dyn Bench,
     fleet: Fleet<'a>,
     random: Random,
-    patience: Duration,
+    liveness_timeout: Duration,
     kinds: Vec<Fault>,
     /// Whether a paused process can block all others, as when it is paused inside a transaction on
     /// an embedded store.
@@ -124,25 +124,36 @@ impl<'a> Nemesis<'a> {
         bench: &'a dyn Bench,
         fleet: Fleet<'a>,
         plan: &Plan,
-        patience: Duration,
+        liveness_timeout: Duration,
     ) -> Self {
         let embedded = !bench.handle().guarantees().has(Property::Machines);
         let (mut random, faults) = (Random::new(plan.seed), Faults::default());
         let sets_clock = random.bits() % 2 == 0;
         let kinds = plan.faults.clone();
         let (hazards, late) = (Vec::new(), Vec::new());
-        Self { bench, fleet, random, patience, kinds, embedded, sets_clock, faults, hazards, late }
+        Self {
+            bench,
+            fleet,
+            random,
+            liveness_timeout,
+            kinds,
+            embedded,
+            sets_clock,
+            faults,
+            hazards,
+            late,
+        }
     }
 
     /// Randomly chooses this run's hazards and fault frequencies.
     pub(super) fn choose_hazards(&mut self) {
         for hazard in [Hazard::CrashLoop, Hazard::Stall, Hazard::LateRequests] {
-            if self.below(4) > 0 {
+            if self.random_below(4) > 0 {
                 self.hazards.push(hazard);
             }
         }
         for kind in self.kinds.clone() {
-            let more = self.below(3);
+            let more = self.random_below(3);
             self.kinds.extend(std::iter::repeat_n(kind, more));
         }
     }
@@ -151,17 +162,17 @@ impl<'a> Nemesis<'a> {
         &self.fleet
     }
 
-    fn below(&mut self, bound: usize) -> usize {
+    fn random_below(&mut self, bound: usize) -> usize {
         let bound = u64::try_from(bound).expect("small");
         usize::try_from(self.random.bits() % bound).expect("small")
     }
 
-    fn some(&mut self, most: Duration) -> Duration {
-        most.mul_f64(self.random.fraction())
+    fn random_duration(&mut self, max: Duration) -> Duration {
+        max.mul_f64(self.random.fraction())
     }
 
-    async fn pause(&mut self, most: Duration) {
-        let pause = self.some(most);
+    async fn random_sleep(&mut self, max: Duration) {
+        let pause = self.random_duration(max);
         // sleep: randomizes the timing of faults.
         tokio::time::sleep(pause).await;
     }
@@ -169,20 +180,22 @@ impl<'a> Nemesis<'a> {
     /// Injects several faults in quick succession.
     pub(super) async fn burst(&mut self, round: u32) {
         self.faults.rounds = round + 1;
-        for _ in 0..4 + self.below(5) {
+        for _ in 0..4 + self.random_below(5) {
             let healthy = self.fleet.healthy();
-            let troubled = self.fleet.troubled();
-            if healthy.len() <= SPARED || (!troubled.is_empty() && self.below(4) == 0) {
-                let at = troubled[self.below(troubled.len())];
+            let faulty = self.fleet.faulty();
+            if healthy.len() <= MIN_HEALTHY_NODES
+                || (!faulty.is_empty() && self.random_below(4) == 0)
+            {
+                let at = faulty[self.random_below(faulty.len())];
                 self.fleet.heal(at);
             } else {
                 let at = self.victim();
-                self.trouble(at).await;
+                self.inject_fault(at).await;
             }
-            self.pause(self.fleet.ttl() / 4).await;
+            self.random_sleep(self.fleet.ttl() / 4).await;
         }
-        for at in self.fleet.troubled() {
-            if self.below(2) == 0 || !self.fleet.post(at).is_silent() {
+        for at in self.fleet.faulty() {
+            if self.random_below(2) == 0 || !self.fleet.node(at).is_unresponsive() {
                 self.fleet.heal(at);
             }
         }
@@ -191,15 +204,16 @@ impl<'a> Nemesis<'a> {
     /// Prefers holders, because waiters are hit often enough by chance. Nodes with a slow network
     /// are eligible too, because their view of the lease is stale.
     fn victim(&mut self) -> usize {
-        let reaching = self.fleet.reaching();
+        let connected = self.fleet.connected();
         let holders: Vec<usize> =
-            reaching.iter().copied().filter(|at| self.fleet.holds(*at)).collect();
-        let among = if holders.is_empty() || self.below(4) == 0 { reaching } else { holders };
-        among[self.below(among.len())]
+            connected.iter().copied().filter(|at| self.fleet.holds_lock(*at)).collect();
+        let among =
+            if holders.is_empty() || self.random_below(4) == 0 { connected } else { holders };
+        among[self.random_below(among.len())]
     }
 
-    async fn trouble(&mut self, at: usize) {
-        let wires = self.fleet.post(at).link.as_ref().map_or(0, |link| link.wires());
+    async fn inject_fault(&mut self, at: usize) {
+        let wires = self.fleet.node(at).link.as_ref().map_or(0, |link| link.wires());
         let possible = |kind: &&Fault| **kind != Fault::Network || wires > 0;
         let kinds = self.kinds.iter().filter(possible);
         let choices: Vec<Fault> =
@@ -207,7 +221,7 @@ impl<'a> Nemesis<'a> {
         if choices.is_empty() {
             return;
         }
-        let fault = choices[self.below(choices.len())];
+        let fault = choices[self.random_below(choices.len())];
         let at = if fault == Fault::Kill { self.permit_waiter().unwrap_or(at) } else { at };
         match self.hazard(fault, at) {
             Some(Hazard::CrashLoop) => return self.crash_loop(at).await,
@@ -220,8 +234,8 @@ impl<'a> Nemesis<'a> {
             Fault::Kill => self.kill(at).await,
             Fault::Stop => self.stop(at).await,
             Fault::Break => self.break_hold().await,
-            Fault::Network if self.below(5) == 0 => self.cut(at, wires),
-            Fault::Network => self.weather(at, wires),
+            Fault::Network if self.random_below(5) == 0 => self.reset_connections(at, wires),
+            Fault::Network => self.degrade_network(at, wires),
         }
     }
 
@@ -230,14 +244,14 @@ impl<'a> Nemesis<'a> {
     fn permit_waiter(&mut self) -> Option<usize> {
         let since = |at| Some(((*self.fleet.caller(at)?.waits_since.borrow())?, at));
         let (_, at) = (0..self.fleet.size()).filter_map(since).min()?;
-        (self.below(2) == 0).then_some(at)
+        (self.random_below(2) == 0).then_some(at)
     }
 
     /// Sometimes chooses a harsher form of the fault.
     fn hazard(&mut self, fault: Fault, at: usize) -> Option<Hazard> {
         self.fleet.caller(at)?;
-        let is_stalled = self.late.iter().any(|(post, _)| *post == at);
-        let hazard = match (fault, self.below(6)) {
+        let is_stalled = self.late.iter().any(|(node, _)| *node == at);
+        let hazard = match (fault, self.random_below(6)) {
             (Fault::Kill, 0 | 1) => Hazard::CrashLoop,
             (Fault::Network, 0) if !is_stalled => Hazard::Stall,
             (Fault::Network, 1..=3) if !is_stalled => Hazard::LateRequests,
@@ -247,50 +261,50 @@ impl<'a> Nemesis<'a> {
     }
 
     async fn crash_loop(&mut self, at: usize) {
-        self.fleet.notes().count("crash_loops");
-        for _ in 0..2 + self.below(3) {
+        self.fleet.recorder().count("crash_loops");
+        for _ in 0..2 + self.random_below(3) {
             self.kill(at).await;
-            self.pause(self.fleet.ttl()).await;
+            self.random_sleep(self.fleet.ttl()).await;
         }
     }
 
     fn each_proxy(&mut self, at: usize, act: impl FnMut(&Proxy)) {
-        let link = self.fleet.post(at).link.as_ref().expect("a network");
+        let link = self.fleet.node(at).link.as_ref().expect("a network");
         link.proxied_handle().into_iter().flat_map(|(_, proxies)| proxies).for_each(act);
     }
 
     fn begin_stall(&mut self, at: usize) {
-        self.fleet.tell(Some(at), "stalls one connection of");
+        self.fleet.log_fault(Some(at), "stalls one connection of");
         let requests = self.random.bits() % 8;
         self.each_proxy(at, |proxy| proxy.stall_after(requests));
     }
 
     /// Delivers the requests of the stalled connection, and counts this as `what`.
     fn end_stall(&mut self, at: usize, what: &'static str) {
-        self.fleet.tell(Some(at), "delivers the stalled requests of");
+        self.fleet.log_fault(Some(at), "delivers the stalled requests of");
         let mut has_stalled = false;
         self.each_proxy(at, |proxy| has_stalled |= proxy.resume());
         if has_stalled {
-            self.fleet.notes().count(what);
+            self.fleet.recorder().count(what);
         }
     }
 
     async fn stall(&mut self, at: usize) {
         self.begin_stall(at);
-        self.pause(self.fleet.ttl()).await;
+        self.random_sleep(self.fleet.ttl()).await;
         self.end_stall(at, "stalled_connections");
     }
 
     fn delay_requests(&mut self, at: usize) {
         self.begin_stall(at);
-        let delay = self.fleet.ttl() * 3 + self.some(self.fleet.ttl() * 2);
+        let delay = self.fleet.ttl() * 3 + self.random_duration(self.fleet.ttl() * 2);
         self.late.push((at, clock::now() + delay));
     }
 
     /// Heals every process, delivers the late requests, and checks the liveness rules. Returns
     /// whether they hold.
     pub(super) async fn audit(&mut self, workload: &Workload) -> bool {
-        for at in self.fleet.troubled() {
+        for at in self.fleet.faulty() {
             self.fleet.heal(at);
         }
         let mut late = std::mem::take(&mut self.late);
@@ -305,27 +319,29 @@ impl<'a> Nemesis<'a> {
                 self.kill(at).await;
             }
         }
-        self.fleet.tell(None, "pauses the workload of");
+        self.fleet.log_fault(None, "pauses the workload of");
         let callers: Vec<_> =
             (0..self.fleet.size()).filter_map(|at| self.fleet.caller(at).cloned()).collect();
-        let (store, notes) = (self.bench.handle(), self.fleet.notes());
-        Audit { store: &*store, notes, patience: self.patience }.run(workload, &callers).await
+        let (store, recorder) = (self.bench.handle(), self.fleet.recorder());
+        Audit { store: &*store, recorder, liveness_timeout: self.liveness_timeout }
+            .run(workload, &callers)
+            .await
     }
 
     /// Affects one node or all nodes, as if the server had closed the connections.
-    fn cut(&mut self, at: usize, wires: usize) {
+    fn reset_connections(&mut self, at: usize, wires: usize) {
         self.faults.cuts += 1;
-        let all = self.below(3) == 0;
-        self.fleet.tell((!all).then_some(at), "cuts off");
-        let posts = if all { 0..self.fleet.size() } else { at..at + 1 };
-        for post in posts {
-            let link = self.fleet.post(post).link.as_ref().expect("a network");
+        let all = self.random_below(3) == 0;
+        self.fleet.log_fault((!all).then_some(at), "cuts off");
+        let nodes = if all { 0..self.fleet.size() } else { at..at + 1 };
+        for node in nodes {
+            let link = self.fleet.node(node).link.as_ref().expect("a network");
             (0..wires).for_each(|wire| link.cut(wire));
         }
     }
 
     async fn break_hold(&mut self) {
-        let (store, first) = (self.bench.handle(), self.below(KEYS.len()));
+        let (store, first) = (self.bench.handle(), self.random_below(KEYS.len()));
         let breaking = self.revoke(&*store, first);
         if let Ok(Ok(true)) = tokio::time::timeout(self.fleet.ttl() / 2, breaking).await {
             self.faults.breaks += 1;
@@ -343,7 +359,7 @@ impl<'a> Nemesis<'a> {
             let Some(Party { claim: Some(claim), fence: Some(fence), owner, .. }) = alone else {
                 continue;
             };
-            self.fleet.breaks(BrokenHold {
+            self.fleet.record_break(BrokenHold {
                 key: (*name).to_owned(),
                 fence: *fence,
                 claim: *claim,
@@ -352,7 +368,7 @@ impl<'a> Nemesis<'a> {
                 confirmed: None,
             });
             if store.revoke(&key, claim).await? {
-                self.fleet.has_broken();
+                self.fleet.confirm_break();
                 return Ok(true);
             }
         }
@@ -377,27 +393,27 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    fn weather(&mut self, at: usize, wires: usize) {
+    fn degrade_network(&mut self, at: usize, wires: usize) {
         self.faults.weathers += 1;
-        let weather = match self.below(6) {
+        let weather = match self.random_below(6) {
             0 | 1 => Weather::Held,
             2 => Weather::Swallowed,
             3 => Weather::Mute,
-            _ => Weather::Slow(self.some(self.fleet.ttl() / 3)),
+            _ => Weather::Slow(self.random_duration(self.fleet.ttl() / 3)),
         };
-        let mut struck: Vec<usize> = (0..wires).filter(|_| self.below(2) == 0).collect();
-        if struck.is_empty() {
-            struck = (0..wires).collect();
+        let mut affected: Vec<usize> = (0..wires).filter(|_| self.random_below(2) == 0).collect();
+        if affected.is_empty() {
+            affected = (0..wires).collect();
         }
-        self.fleet.set(at, &struck, weather);
-        if weather == Weather::Held && self.below(3) == 0 {
+        self.fleet.set_network(at, &affected, weather);
+        if weather == Weather::Held && self.random_below(3) == 0 {
             // In-flight messages are lost, and the new connection gets no responses.
-            let link = self.fleet.post(at).link.as_ref().expect("a network");
-            for wire in struck {
+            let link = self.fleet.node(at).link.as_ref().expect("a network");
+            for wire in affected {
                 link.cut(wire);
             }
         }
-        self.fleet.post(at).silent = matches!(weather, Weather::Held | Weather::Swallowed);
+        self.fleet.node(at).partitioned = matches!(weather, Weather::Held | Weather::Swallowed);
     }
 
     /// Disturbs the service once if that has happened fewer than `count` times. Returns whether it
@@ -414,13 +430,13 @@ impl<'a> Nemesis<'a> {
     async fn disturb_service(&mut self) {
         if let Some(disturbing) = self.bench.disturb() {
             self.faults.disturbances += 1;
-            self.fleet.tell(None, "disturbs the service for");
+            self.fleet.log_fault(None, "disturbs the service for");
             let from = clock::now();
             disturbing.await;
-            return self.fleet.notes().history().disturbed.push(Span { from, to: clock::now() });
+            return self.fleet.recorder().history().disturbed.push(Span { from, to: clock::now() });
         }
         let Some(server) = self.bench.server() else { return };
-        match self.below(4) {
+        match self.random_below(4) {
             0 => self.fill(server).await,
             1 if self.sets_clock => self.set_clock(server).await,
             1 => self.restart(server).await,
@@ -434,70 +450,70 @@ impl<'a> Nemesis<'a> {
             return self.freeze(server).await;
         }
         self.faults.full += 1;
-        self.fleet.tell(None, "fills the server for");
-        self.pause(self.fleet.ttl()).await;
+        self.fleet.log_fault(None, "fills the server for");
+        self.random_sleep(self.fleet.ttl()).await;
         server.fill(false);
-        self.fleet.tell(None, "empties the server for");
+        self.fleet.log_fault(None, "empties the server for");
     }
 
     async fn set_clock(&mut self, server: &dyn Server) {
-        let hours = if self.below(2) == 0 { 3600 } else { -3600 };
+        let offset_secs = if self.random_below(2) == 0 { 3600 } else { -3600 };
         let from = clock::now();
-        if !server.set_clock(hours) {
+        if !server.set_clock(offset_secs) {
             return self.freeze(server).await;
         }
         self.faults.clock_steps += 1;
-        self.fleet.tell(None, &format!("sets the clock by {hours} s for"));
-        self.pause(self.fleet.ttl()).await;
+        self.fleet.log_fault(None, &format!("sets the clock by {offset_secs} s for"));
+        self.random_sleep(self.fleet.ttl()).await;
         server.set_clock(0);
-        self.fleet.tell(None, "sets the clock right for");
-        self.fleet.notes().history().disturbed.push(Span { from, to: clock::now() });
+        self.fleet.log_fault(None, "sets the clock right for");
+        self.fleet.recorder().history().disturbed.push(Span { from, to: clock::now() });
         // A forward step expires leases immediately. In-flight requests may still return an older
         // response.
-        self.fleet.forgot(Span { from, to: clock::now() + self.fleet.ttl() / 4 });
+        self.fleet.record_early_expiry(Span { from, to: clock::now() + self.fleet.ttl() / 4 });
     }
 
     /// Kills and restarts the server with its persisted data. Fencing tokens must keep increasing.
     async fn restart(&mut self, server: &dyn Server) {
         let guarantees = self.bench.handle().guarantees();
-        let is_one = self.bench.link().is_some();
-        if !is_one || !guarantees.has(Property::FencesSurviveCrash) {
+        let has_link = self.bench.link().is_some();
+        if !has_link || !guarantees.has(Property::FencesSurviveCrash) {
             return self.freeze(server).await;
         }
         self.faults.restarts += 1;
         let from = clock::now();
-        self.fleet.tell(None, "kills the server for");
+        self.fleet.log_fault(None, "kills the server for");
         server.kill();
         server.start();
-        self.fleet.tell(None, "starts the server for");
-        self.fleet.notes().history().disturbed.push(Span { from, to: clock::now() });
+        self.fleet.log_fault(None, "starts the server for");
+        self.fleet.recorder().history().disturbed.push(Span { from, to: clock::now() });
         if !guarantees.has(Property::SurvivesCrash) {
-            self.fleet.forgot(Span { from, to: clock::now() });
+            self.fleet.record_early_expiry(Span { from, to: clock::now() });
         }
     }
 
     async fn freeze(&mut self, server: &dyn Server) {
         self.faults.freezes += 1;
-        self.fleet.tell(None, "freezes");
+        self.fleet.log_fault(None, "freezes");
         server.freeze();
-        self.pause(self.fleet.ttl() * 5 / 4).await;
+        self.random_sleep(self.fleet.ttl() * 5 / 4).await;
         server.thaw();
-        self.fleet.tell(None, "thaws");
+        self.fleet.log_fault(None, "thaws");
     }
 
     /// Injects no new faults until every key has been granted again, which should take at most a
     /// TTL if a holder is faulty. Half of the time, keeps the existing faults beyond that TTL.
     pub(super) async fn calm(&mut self) {
-        let from = self.progress().await;
-        if self.below(2) == 0 {
+        let from = self.wait_for_progress().await;
+        if self.random_below(2) == 0 {
             let lapse = self.bench.handle().guarantees().lapse_delay;
             sleep_until(from + self.fleet.ttl() + lapse).await;
-            for at in self.fleet.troubled() {
-                let post = self.fleet.post(at);
-                if std::mem::replace(&mut post.is_past_the_ttl, true) {
+            for at in self.fleet.faulty() {
+                let node = self.fleet.node(at);
+                if std::mem::replace(&mut node.is_past_the_ttl, true) {
                     continue;
                 }
-                let count = if post.stopped {
+                let count = if node.stopped {
                     &mut self.faults.stops_past_the_ttl
                 } else {
                     &mut self.faults.weathers_past_the_ttl
@@ -505,25 +521,25 @@ impl<'a> Nemesis<'a> {
                 *count += 1;
             }
         }
-        self.fleet.was_calm(Span { from, to: clock::now() });
+        self.fleet.record_calm(Span { from, to: clock::now() });
     }
 
     /// Waits for every key to be granted again. If this times out, the judge reports it. Returns
     /// the time from which grants were due, which is after any quarantine that the store reports.
-    async fn progress(&self) -> Moment {
+    async fn wait_for_progress(&self) -> Moment {
         let began = clock::now();
         // If a quarantine ends before the first check, the remaining half of the timeout is enough.
-        let (mut from, mut wait) = (began, FIRST_LOOK.min(self.patience / 2));
-        while !self.fleet.until_holds(began, wait).await
-            && clock::now() < from + self.patience + LOOK
+        let (mut from, mut wait) = (began, FIRST_POLL_DELAY.min(self.liveness_timeout / 2));
+        while !self.fleet.wait_for_grants(began, wait).await
+            && clock::now() < from + self.liveness_timeout + POLL_INTERVAL
         {
-            if clock::now() < began + LONGEST_QUARANTINE && self.is_in_quarantine().await {
+            if clock::now() < began + MAX_QUARANTINE && self.is_in_quarantine().await {
                 from = clock::now();
             }
-            wait = LOOK;
+            wait = POLL_INTERVAL;
         }
         if from > began {
-            self.fleet.tell(None, "has waited for the end of a quarantine for");
+            self.fleet.log_fault(None, "has waited for the end of a quarantine for");
             self.bench.was_in_quarantine(from.since(began));
         }
         from
@@ -531,7 +547,8 @@ impl<'a> Nemesis<'a> {
 
     async fn is_in_quarantine(&self) -> bool {
         let store = self.bench.handle();
-        let found = tokio::time::timeout(self.patience / 2, store.examine(self.fleet.ttl())).await;
+        let found =
+            tokio::time::timeout(self.liveness_timeout / 2, store.examine(self.fleet.ttl())).await;
         matches!(found, Ok(Ok(found)) if found.about("quarantine").next().is_some())
     }
 
@@ -542,9 +559,9 @@ impl<'a> Nemesis<'a> {
     pub(super) async fn end(self) -> (Faults, Fleet<'a>, Result<(), String>) {
         // The server may have crashed since the last grants, and a waiting process needs its grant
         // to exit.
-        self.progress().await;
+        self.wait_for_progress().await;
         let store = self.bench.handle();
-        let serving = tokio::time::timeout(self.patience, order::is_kept(&store, KEYS[0]));
+        let serving = tokio::time::timeout(self.liveness_timeout, order::is_fifo(&store, KEYS[0]));
         let ordered = match serving.await {
             Ok(Ok(false)) => Err("a client was overtaken in the queue of a key".to_owned()),
             _ => Ok(()),

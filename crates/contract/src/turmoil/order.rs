@@ -22,19 +22,19 @@ const TTL: Duration = Duration::from_secs(30);
 
 /// Whether clients acquire the key in the order they queued. Also `true` if the check is
 /// inconclusive, because the store has no queue or had transient errors.
-pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
+pub(super) async fn is_fifo(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
     if !store.guarantees().has(Property::Line) {
         return Ok(true);
     }
-    let (trouble, mut clients) = (CancellationToken::new(), JoinSet::new());
+    let (inconclusive, mut clients) = (CancellationToken::new(), JoinSet::new());
     for number in 0..CLIENTS {
-        let in_line = CancellationToken::new();
-        let (told, granted, troubled) = (in_line.clone(), in_line.clone(), trouble.clone());
+        let in_queue = CancellationToken::new();
+        let (queued, granted, failed) = (in_queue.clone(), in_queue.clone(), inconclusive.clone());
         let lock = client(Arc::clone(store), TTL).mutex(key)?.on_wait(move |wait| match wait {
             // The client is not queued yet, so the next one must not start.
             Wait::Behind(ahead) if ahead.rank.is_none() => {}
-            Wait::Behind(_) => told.cancel(),
-            _ => troubled.cancel(),
+            Wait::Behind(_) => queued.cancel(),
+            _ => failed.cancel(),
         });
         clients.spawn(async move {
             let guard = lock.lock().await;
@@ -44,12 +44,12 @@ pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
             guard.release().await?;
             Ok::<_, Error>((number, fence))
         });
-        in_line.cancelled().await;
+        in_queue.cancelled().await;
     }
     let served = clients.join_all().await;
     let mut served = served.into_iter().collect::<Result<Vec<_>>>()?;
     served.sort_unstable();
-    Ok(trouble.is_cancelled() || served.is_sorted_by_key(|(_, fence)| *fence))
+    Ok(inconclusive.is_cancelled() || served.is_sorted_by_key(|(_, fence)| *fence))
 }
 
 #[cfg(test)]
@@ -58,15 +58,15 @@ mod tests {
     use leasehold_register::{MemoryRegister, Register as _, RegisterStore};
 
     use super::*;
-    use crate::actor::{Actor, PATIENT, claim, soon, until};
+    use crate::actor::{Actor, LASTING_TTL, claim, soon, until};
     use crate::chaos::{Call, Chaos, Fault};
 
     /// With `is_sent_back`, an operator sends the first client to the back of the queue.
     async fn is_kept_if(is_sent_back: bool) -> bool {
-        let actor = Actor::open(Arc::new(Memory::new()), PATIENT).await;
+        let actor = Actor::open(Arc::new(Memory::new()), LASTING_TTL).await;
         let (store, hold) = (Arc::clone(&actor.store), claim("k"));
         actor.holds(&hold).await;
-        let kept = tokio::spawn(async move { is_kept(&store, "k").await });
+        let kept = tokio::spawn(async move { is_fifo(&store, "k").await });
         let waiters = || async { actor.line("k").await.1 };
         until("all are in line", || async { waiters().await.len() == CLIENTS }).await;
         if is_sent_back {
@@ -91,7 +91,7 @@ mod tests {
     #[tokio::test]
     async fn a_client_outside_the_queue_is_not_called_overtaken() {
         let register = MemoryRegister::new();
-        let actor = Actor::open(Arc::new(RegisterStore::new(register.clone())), PATIENT).await;
+        let actor = Actor::open(Arc::new(RegisterStore::new(register.clone())), LASTING_TTL).await;
         actor.holds(&claim("k")).await;
         for _ in 1..register.profile().longest_line {
             actor.waits(&claim("k")).await;
@@ -100,7 +100,7 @@ mod tests {
         let chaos = Chaos::new(Arc::clone(&actor.store));
         chaos.once(Call::Changed, Fault::HoldReply);
         let store: Arc<dyn Store> = Arc::new(chaos.clone());
-        let kept = tokio::spawn(async move { is_kept(&store, "k").await });
+        let kept = tokio::spawn(async move { is_fifo(&store, "k").await });
         // sleep: time for the second client to overtake; a sound check never lets it start.
         let chance_to_overtake = || tokio::time::sleep(Duration::from_millis(200));
         chance_to_overtake().await;

@@ -14,13 +14,13 @@ use tokio::process::Child;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::audit::OWNER;
+use super::audit::OWNER_MARKER;
 use super::caller::Caller;
 use super::frontend::{Launch, Role, Started};
 use super::judge::RunHistory;
 use super::mix::{Feature, has_batches};
-use super::notes::Notes;
-use super::resource::Numbers;
+use super::recorder::Recorder;
+use super::resource::Counters;
 use super::workload::Workload;
 
 /// The `leasehold` binaries that [`torture_programs`](super::torture_programs) starts.
@@ -77,8 +77,8 @@ pub struct Coverage {
 pub(super) struct Launcher {
     pub(super) programs: Programs,
     pub(super) workload: Arc<Workload>,
-    pub(super) numbers: Arc<Numbers>,
-    pub(super) notes: Notes,
+    pub(super) counters: Arc<Counters>,
+    pub(super) recorder: Recorder,
     pub(super) ttl: Duration,
 }
 
@@ -105,10 +105,10 @@ impl Launcher {
         }
         command.envs(env.iter().cloned());
         let age = if previous.is_some() { "previous " } else { "" };
-        let owner = format!("{OWNER}{age}{} {process}", role.name);
-        self.notes.history().owners.insert(process, owner.clone());
-        let notes = self.notes.clone();
-        let log = Box::new(move |line| notes.history().logs.push((clock::now(), process, line)));
+        let owner = format!("{OWNER_MARKER}{age}{} {process}", role.name);
+        self.recorder.history().owners.insert(process, owner.clone());
+        let recorder = self.recorder.clone();
+        let log = Box::new(move |line| recorder.history().logs.push((clock::now(), process, line)));
         log(format!("started as {owner}"));
         let store = url.unwrap_or(store).to_owned();
         let Started { child, reader, frontend } =
@@ -116,8 +116,8 @@ impl Launcher {
         let caller = Arc::new(Caller {
             process,
             frontend,
-            notes: self.notes.clone(),
-            numbers: Arc::clone(&self.numbers),
+            recorder: self.recorder.clone(),
+            counters: Arc::clone(&self.counters),
             ttl: self.ttl,
             is_previous: previous.is_some(),
             random: Mutex::new(Random::new(seed)),

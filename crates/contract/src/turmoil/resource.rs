@@ -25,7 +25,7 @@ pub(super) const KEYS: [&str; 3] = ["only", "pool", "book"];
 
 /// Each line is one write call, which a kill can only interrupt at a page boundary. With this
 /// length, no line crosses one.
-const LINE: usize = 128;
+const LINE_BYTES: usize = 128;
 
 /// Statistics for the writes that processes made while holding a key exclusively.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -44,13 +44,13 @@ pub struct Writes {
 impl Writes {
     /// Replays the writes against a resource that rejects tokens below the highest seen for each
     /// key, and counts the outcomes.
-    pub(super) fn count(additions: &[Addition]) -> Self {
+    pub(super) fn count(increments: &[Increment]) -> Self {
         let (mut writes, ledger) = (Self::default(), MemoryLedger::new(KEYS.len()));
         // Per key: the final counter, and the latest start of any hold that wrote.
-        let (mut numbers, mut latest) = (HashMap::new(), HashMap::new());
-        for Addition { key, number, fence, held, deadline, .. } in additions {
+        let (mut counters, mut latest) = (HashMap::new(), HashMap::new());
+        for Increment { key, number, fence, held, deadline, .. } in increments {
             writes.all += 1;
-            numbers.insert(key, *number);
+            counters.insert(key, *number);
             // The in-memory ledger is always ready.
             let advanced = ledger.advance(key, *fence).now_or_never();
             if !matches!(advanced, Some(Ok(()))) {
@@ -66,7 +66,7 @@ impl Writes {
             *began = (*began).max(*held);
         }
         // The final counters include exactly the increments that were not lost.
-        writes.lost = writes.all - numbers.into_values().sum::<u64>();
+        writes.lost = writes.all - counters.into_values().sum::<u64>();
         writes
     }
 
@@ -80,7 +80,7 @@ impl Writes {
 
 /// One write, stored as one line in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Addition {
+pub(crate) struct Increment {
     pub(crate) key: String,
     /// The counter value that the process read, plus 1.
     pub(crate) number: u64,
@@ -93,8 +93,8 @@ pub(crate) struct Addition {
     pub(crate) deadline: Moment,
 }
 
-impl Addition {
-    /// Always [`LINE`] long, because a `u64` has at most 20 digits.
+impl Increment {
+    /// Always [`LINE_BYTES`] long, because a `u64` has at most 20 digits.
     fn line(&self) -> String {
         let Self { key, number, fence, .. } = self;
         let [at, held, deadline] = [self.at, self.held, self.deadline].map(Moment::as_nanos);
@@ -113,10 +113,10 @@ impl Addition {
 
 /// The parent's handle to the counter file. Dropping it deletes the file.
 #[derive(Debug)]
-pub(super) struct NumberFile(PathBuf);
+pub(super) struct CounterFile(PathBuf);
 
-impl NumberFile {
-    pub(super) fn make() -> io::Result<Self> {
+impl CounterFile {
+    pub(super) fn create() -> io::Result<Self> {
         let name = format!("leasehold-turmoil-{:032x}", u128::from_le_bytes(random_bytes()));
         let path = std::env::temp_dir().join(name);
         let file = File::create_new(&path)?;
@@ -131,14 +131,14 @@ impl NumberFile {
     }
 
     /// All writes so far, in their true order.
-    pub(super) fn additions(&self) -> Vec<Addition> {
+    pub(super) fn increments(&self) -> Vec<Increment> {
         let bytes = fs::read(&self.0).expect("the file is there");
-        let lines = bytes.chunks(LINE).map(Addition::read);
-        lines.map(|addition| addition.expect("a line of a worker")).collect()
+        let lines = bytes.chunks(LINE_BYTES).map(Increment::read);
+        lines.map(|increment| increment.expect("a line of a worker")).collect()
     }
 }
 
-impl Drop for NumberFile {
+impl Drop for CounterFile {
     fn drop(&mut self) {
         let _ = fs::remove_file(&self.0);
     }
@@ -146,32 +146,32 @@ impl Drop for NumberFile {
 
 /// The counters in the file, protected only by the locks under test.
 #[derive(Debug)]
-pub(super) struct Numbers(Mutex<File>);
+pub(super) struct Counters(Mutex<File>);
 
-impl Numbers {
+impl Counters {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         OpenOptions::new().read(true).append(true).open(path).map(Mutex::new).map(Self)
     }
 
     /// Reads a key's counter. Writes alternate between keys, so it is near the end of the file.
     pub(super) fn get(&self, key: &str) -> u64 {
-        let mut line = [0; LINE];
+        let mut line = [0; LINE_BYTES];
         let mut file = self.0.lock().expect("no panic");
         let mut end = file.metadata().expect("the file has a size").len();
         while end > 0 {
-            end -= LINE as u64;
+            end -= LINE_BYTES as u64;
             file.seek(SeekFrom::Start(end))
                 .and_then(|_| file.read_exact(&mut line))
                 .expect("the file can be read");
             if line.starts_with(key.as_bytes()) {
-                return Addition::read(&line).expect("a line of a worker").number;
+                return Increment::read(&line).expect("a line of a worker").number;
             }
         }
         0
     }
 
-    pub(super) fn add(&self, addition: &Addition) {
-        let line = addition.line();
+    pub(super) fn append(&self, increment: &Increment) {
+        let line = increment.line();
         self.0
             .lock()
             .expect("no panic")
@@ -186,12 +186,12 @@ mod tests {
 
     /// Counts writes to `only`, given as `[token, hold start, deadline]`. Ignores lost increments.
     fn count(writes: &[[u64; 3]]) -> Writes {
-        let additions = writes.iter().map(|[fence, held, deadline]| {
+        let increments = writes.iter().map(|[fence, held, deadline]| {
             let [held, deadline] = [held, deadline].map(|at| Moment::from_nanos(*at));
             let (key, fence) = ("only".to_owned(), Fence::new(*fence));
-            Addition { key, number: 1, at: held, fence, held, deadline }
+            Increment { key, number: 1, at: held, fence, held, deadline }
         });
-        Writes { lost: 0, ..Writes::count(&additions.collect::<Vec<_>>()) }
+        Writes { lost: 0, ..Writes::count(&increments.collect::<Vec<_>>()) }
     }
 
     #[test]
@@ -225,25 +225,25 @@ mod tests {
     /// write and reporting it.
     #[test]
     fn an_addition_is_lost_also_if_its_process_tells_nothing() {
-        let file = NumberFile::make().unwrap();
-        let [killed, other] = [file.path(); 2].map(|path| Numbers::open(path).unwrap());
+        let file = CounterFile::create().unwrap();
+        let [killed, other] = [file.path(); 2].map(|path| Counters::open(path).unwrap());
         let at = Moment::from_nanos(u64::MAX);
-        let add = |numbers: &Numbers, key: &str, number| {
+        let add = |counters: &Counters, key: &str, number| {
             let (key, fence) = (key.to_owned(), Fence::new(u64::MAX));
-            numbers.add(&Addition { key, number, at, fence, held: at, deadline: at });
+            counters.append(&Increment { key, number, at, fence, held: at, deadline: at });
         };
         add(&other, "book", other.get("book") + 1);
         let seen = killed.get("book");
-        for numbers in [&killed, &other] {
-            add(numbers, "book", seen + 1);
+        for counters in [&killed, &other] {
+            add(counters, "book", seen + 1);
         }
         drop(killed);
         add(&other, "pool", other.get("pool") + 1);
         add(&other, "book", other.get("book") + 1);
-        let additions = file.additions();
-        let found: Vec<_> = additions.iter().map(|one| (one.key.as_str(), one.number)).collect();
+        let increments = file.increments();
+        let found: Vec<_> = increments.iter().map(|one| (one.key.as_str(), one.number)).collect();
         assert_eq!(found, [("book", 1), ("book", 2), ("book", 2), ("pool", 1), ("book", 3)]);
-        assert_eq!(Writes::count(&additions), Writes { all: 5, lost: 1, ..Writes::default() });
+        assert_eq!(Writes::count(&increments), Writes { all: 5, lost: 1, ..Writes::default() });
         assert_eq!(other.get("only"), 0);
         let path = file.path().to_owned();
         drop(file);

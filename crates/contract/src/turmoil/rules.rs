@@ -8,20 +8,20 @@ use std::time::Duration;
 
 use leasehold::{Fence, Moment};
 
-use super::judge::{Breach, Incident, RunHistory};
+use super::judge::{Incident, RuleViolation, RunHistory};
 use super::log::{Span, StepKind};
 use super::observation::{Event, Observation};
 
 /// The largest `lag` that `docs/limiter.md` allows under "Accuracy".
-const LAG: Duration = Duration::from_secs(4);
+const MAX_LIMITER_LAG: Duration = Duration::from_secs(4);
 /// How far a store may understate a lease. A lease that stayed shortened is off by a minute.
 const LEASE_TOLERANCE: Duration = Duration::from_secs(10);
-const WINDOWS: usize = 200;
+const SAMPLED_WINDOWS: usize = 200;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Tolerance {
     /// How long a lock or a rate limit may stay blocked after the workload has paused.
-    pub(super) patience: Duration,
+    pub(super) liveness_timeout: Duration,
     pub(super) clock_uncertainty: Duration,
     /// Whether disturbing the service may make it forget records, as a restart of Redis without
     /// persistence does.
@@ -44,21 +44,21 @@ struct KeyHistory<'a> {
 }
 
 /// Returns the first violation, preferring one of mutual exclusion.
-pub(super) fn check(history: &RunHistory, tolerance: Tolerance) -> Result<(), Breach> {
+pub(super) fn check(history: &RunHistory, tolerance: Tolerance) -> Result<(), RuleViolation> {
     let grants = grants(history);
     let mut by_key: BTreeMap<&str, Vec<&Observation>> = BTreeMap::new();
     for observation in &history.observations {
         by_key.entry(&observation.key).or_default().push(observation);
     }
-    let breaches = by_key.iter().filter_map(|(key, observations)| {
+    let violations = by_key.iter().filter_map(|(key, observations)| {
         let grants = grants.get(key).map(Vec::as_slice).unwrap_or_default();
         let one = KeyHistory { grants, observations, disturbed: &history.disturbed, tolerance };
         let violation = observations.iter().find_map(|it| Some((one.violation(it)?, it.span)));
         let (why, span) = violation.or_else(|| one.excess_permits())?;
         let incident = Some(Incident { key: (*key).to_owned(), span });
-        Some(Breach { why: format!("{why}, key {key}"), incident })
+        Some(RuleViolation { why: format!("{why}, key {key}"), incident })
     });
-    breaches.min_by_key(|breach| !breach.is_overlap()).map_or(Ok(()), Err)
+    violations.min_by_key(|violation| !violation.is_overlap()).map_or(Ok(()), Err)
 }
 
 fn grants(history: &RunHistory) -> HashMap<&str, Vec<Grant>> {
@@ -86,9 +86,12 @@ impl KeyHistory<'_> {
     fn was_disturbed(&self, one: Span, other: Span) -> bool {
         let both = Span { from: one.from.min(other.from), to: one.to.max(other.to) };
         // A user's `--disturb` command may return before it takes effect.
-        let delay =
-            if self.tolerance.may_forget { self.tolerance.patience } else { Duration::ZERO };
-        self.disturbed.iter().any(|span| Span { to: span.to + delay, ..*span }.meets(both))
+        let delay = if self.tolerance.may_forget {
+            self.tolerance.liveness_timeout
+        } else {
+            Duration::ZERO
+        };
+        self.disturbed.iter().any(|span| Span { to: span.to + delay, ..*span }.overlaps(both))
     }
 
     fn may_have_forgotten(&self, one: Span, other: Span) -> bool {
@@ -97,7 +100,7 @@ impl KeyHistory<'_> {
 
     fn violation(&self, Observation { span, event, .. }: &Observation) -> Option<String> {
         let overdue = |since: &Moment| {
-            Some(span.from.since(*since)).filter(|idle| *idle > self.tolerance.patience)
+            Some(span.from.since(*since)).filter(|idle| *idle > self.tolerance.liveness_timeout)
         };
         match event {
             Event::Completed { fence, result } => {
@@ -148,7 +151,7 @@ impl KeyHistory<'_> {
 
     /// `docs/deploy.md` allows a crash to forget a freeze.
     fn grant_during_freeze(&self, frozen: Span) -> Option<String> {
-        let freezing = Span { from: frozen.from - self.tolerance.patience, ..frozen };
+        let freezing = Span { from: frozen.from - self.tolerance.liveness_timeout, ..frozen };
         let is_within =
             |grant: &&Grant| frozen.from <= grant.span.from && grant.span.to < frozen.to;
         let grant = self.grants.iter().find(is_within)?;
@@ -175,8 +178,10 @@ impl KeyHistory<'_> {
         });
         let mut permitted: Vec<_> = permitted.collect();
         permitted.sort_by_key(|(span, ..)| span.to);
-        let lag = LAG + self.tolerance.clock_uncertainty;
-        for (first, ..) in permitted.iter().step_by(permitted.len().div_ceil(WINDOWS).max(1)) {
+        let lag = MAX_LIMITER_LAG + self.tolerance.clock_uncertainty;
+        for (first, ..) in
+            permitted.iter().step_by(permitted.len().div_ceil(SAMPLED_WINDOWS).max(1))
+        {
             let mut total = 0;
             for (span, permits, quota) in permitted.iter().filter(|it| it.0.from >= first.from) {
                 total += u128::from(*permits);

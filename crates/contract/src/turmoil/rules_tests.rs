@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::turmoil::log::Step;
-use crate::turmoil::mix::{Quota, RATE};
+use crate::turmoil::mix::{PERMITS_PER_SECOND, Quota};
 
 const STRICT: Tolerance = Tolerance {
-    patience: Duration::from_secs(20),
+    liveness_timeout: Duration::from_secs(20),
     clock_uncertainty: Duration::ZERO,
     may_forget: false,
 };
@@ -110,10 +110,10 @@ fn a_rate_limit_must_not_exceed_its_rate() {
         let event = Event::Permitted { permits, quota: Quota::SMALL };
         history(&[], (100..130).map(|at| (at - response_time, at, event.clone())).collect())
     };
-    check(&taking(RATE, 0), STRICT).unwrap();
-    rejected(&taking(2 * RATE, 0), "a rate limit was exceeded");
+    check(&taking(PERMITS_PER_SECOND, 0), STRICT).unwrap();
+    rejected(&taking(2 * PERMITS_PER_SECOND, 0), "a rate limit was exceeded");
     // Slow responses that arrive together say little about when the permits were granted.
-    check(&taking(2 * RATE, 60), STRICT).unwrap();
+    check(&taking(2 * PERMITS_PER_SECOND, 60), STRICT).unwrap();
 }
 
 #[test]

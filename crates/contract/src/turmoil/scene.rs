@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use leasehold::{Fence, Moment};
 
-use super::judge::{Breach, Incident, RunHistory};
+use super::judge::{Incident, RuleViolation, RunHistory};
 use super::log::{Span, Step, StepKind};
 
 /// Holders take priority if there are more processes.
-const MOST_ROWS: usize = 12;
+const MAX_ROWS: usize = 12;
 
 /// A timeline of one key's waiters, holders and faults around an incident.
 #[derive(Debug, Clone)]
@@ -61,30 +61,35 @@ pub struct Bar {
 }
 
 impl Scene {
-    pub(super) fn of_breach(history: &RunHistory, breach: &Breach, incident: &Incident) -> Self {
+    pub(super) fn of_violation(
+        history: &RunHistory,
+        violation: &RuleViolation,
+        incident: &Incident,
+    ) -> Self {
         // Omit the details after the colon, which are also in the history.
-        let short = breach.why.split(':').next().unwrap_or_default();
+        let short = violation.why.split(':').next().unwrap_or_default();
         let scene = Self::new(history, format!("A rule was broken: {short}"), incident);
-        Self { is_overlap: breach.is_overlap(), ..scene }
+        Self { is_overlap: violation.is_overlap(), ..scene }
     }
 
     pub(super) fn new(history: &RunHistory, title: String, incident: &Incident) -> Self {
         let Incident { key, span } = incident;
         let margin = span.to.since(span.from).max(Duration::from_millis(20)) * 3 / 2;
-        let seen = Span { from: span.from - margin, to: span.to + margin };
+        let window = Span { from: span.from - margin, to: span.to + margin };
         let mut rows: BTreeMap<usize, Row> = BTreeMap::new();
         for ((process, _), bar) in bars(history, key) {
-            if bar.span().meets(seen) {
+            if bar.span().overlaps(window) {
                 let row = rows.entry(process).or_insert_with(|| Row { process, ..Row::default() });
                 row.bars.push(bar);
             }
         }
         let mut rows: Vec<Row> = rows.into_values().collect();
-        rows.sort_by_key(|row| !row.bars.iter().any(|bar| bar.holds_in(seen)));
-        rows.truncate(MOST_ROWS);
+        rows.sort_by_key(|row| !row.bars.iter().any(|bar| bar.holds_in(window)));
+        rows.truncate(MAX_ROWS);
         rows.sort_by_key(|row| row.process);
         let mut faults = Vec::new();
-        for (at, what) in history.faults.iter().filter(|(at, _)| seen.from <= *at && *at <= seen.to)
+        for (at, what) in
+            history.faults.iter().filter(|(at, _)| window.from <= *at && *at <= window.to)
         {
             let (what, whom) = what.rsplit_once(' ').unwrap_or((what, "all"));
             let what = what.trim_end_matches(" of").trim_end_matches(" for").to_owned();
@@ -95,7 +100,7 @@ impl Scene {
             }
         }
         let (key, about) = (key.clone(), (span.from, span.to));
-        let Span { from, to } = seen;
+        let Span { from, to } = window;
         Self { title, key, from, to, about, is_overlap: false, rows, faults }
     }
 }
@@ -152,8 +157,8 @@ impl Bar {
         Span { from: self.wanted, to }
     }
 
-    fn holds_in(&self, seen: Span) -> bool {
+    fn holds_in(&self, window: Span) -> bool {
         let hold = self.held_until.and(self.answered);
-        hold.is_some_and(|from| Span { from, ..self.span() }.meets(seen))
+        hold.is_some_and(|from| Span { from, ..self.span() }.overlaps(window))
     }
 }

@@ -11,12 +11,12 @@ use leasehold_core::line::Share;
 use tokio_util::sync::CancellationToken;
 
 use super::log::{Step, StepKind};
-use super::resource::{Addition, KEYS, Numbers};
+use super::resource::{Counters, Increment, KEYS};
 use crate::Chaos;
-use crate::actor::say;
+use crate::actor::print_line;
 
-const LANES: u8 = 2;
-const LOOK: Duration = Duration::from_millis(3);
+const CONCURRENT_LOCKS: u8 = 2;
+const CHECK_INTERVAL: Duration = Duration::from_millis(3);
 
 /// The default grace period, which the workers use.
 pub(super) fn grace(ttl: Duration) -> Duration {
@@ -28,15 +28,15 @@ pub(super) fn owner(seed: u64) -> String {
 }
 
 /// Makes holders ignore lock loss, so that a test can verify that the judge catches it.
-const CARELESS: &str = "LEASEHOLD_TURMOIL_CARELESS";
+const IGNORE_LOSS_ENV: &str = "LEASEHOLD_TURMOIL_CARELESS";
 
 /// Takes locks and increments the file's counters until standard input is closed.
-pub(crate) async fn toil(
+pub(crate) async fn lock_randomly(
     store: Arc<dyn Store>,
     ttl: Duration,
     linger: Duration,
     seed: u64,
-    numbers: &Path,
+    counters: &Path,
 ) -> Result<()> {
     // A guard does not reveal its claim id, so this wrapper records it. It injects no faults.
     let store = &Chaos::new(store);
@@ -44,22 +44,22 @@ pub(crate) async fn toil(
     let client = builder.ttl(ttl).linger(linger).build()?;
     let end = CancellationToken::new();
     let ended = end.clone();
-    let careless = std::env::var_os(CARELESS).is_some();
+    let ignores_loss = std::env::var_os(IGNORE_LOSS_ENV).is_some();
     std::thread::spawn(move || {
         let _ = std::io::read_to_string(std::io::stdin());
         ended.cancel();
     });
-    let numbers = &Numbers::open(numbers).expect("the parent has made the file");
-    let lanes = (0..LANES).map(|lane| {
+    let counters = &Counters::open(counters).expect("the parent has made the file");
+    let lanes = (0..CONCURRENT_LOCKS).map(|lane| {
         let mut random = Random::new(seed ^ (u64::from(lane) << 32));
         let (client, end) = (client.clone(), end.clone());
         async move {
-            for turn in (u64::from(lane)..).step_by(LANES.into()) {
+            for turn in (u64::from(lane)..).step_by(CONCURRENT_LOCKS.into()) {
                 if end.is_cancelled() {
                     break;
                 }
                 let (client, random) = (&client, &mut random);
-                Turn { client, store, numbers, number: turn, random, careless }.take().await?;
+                Turn { client, store, counters, number: turn, random, ignores_loss }.take().await?;
             }
             Ok::<(), Error>(())
         }
@@ -76,42 +76,44 @@ pub(crate) async fn toil(
 struct Turn<'a> {
     client: &'a Client,
     store: &'a Chaos,
-    numbers: &'a Numbers,
+    counters: &'a Counters,
     number: u64,
     random: &'a mut Random,
-    careless: bool,
+    ignores_loss: bool,
 }
 
 impl Turn<'_> {
-    fn below(&mut self, bound: u64) -> u64 {
+    fn random_below(&mut self, bound: u64) -> u64 {
         self.random.bits() % bound
     }
 
-    fn some(&mut self, most: Duration) -> Duration {
-        most.mul_f64(self.random.fraction())
+    fn random_duration(&mut self, max: Duration) -> Duration {
+        max.mul_f64(self.random.fraction())
     }
 
-    fn note(&self, what: StepKind) {
-        self.note_at(clock::now(), what);
+    fn report(&self, what: StepKind) {
+        self.report_at(clock::now(), what);
     }
 
-    fn note_at(&self, at: leasehold::Moment, what: StepKind) {
-        say(&Step { turn: self.number, at, what }.to_string());
+    fn report_at(&self, at: leasehold::Moment, what: StepKind) {
+        print_line(&Step { turn: self.number, at, what }.to_string());
     }
 
     fn lock(&mut self) -> Result<(Lock, &'static str, Share)> {
-        let counts = self.client.store().guarantees().has(Property::Counting);
+        let has_shared_locks = self.client.store().guarantees().has(Property::Counting);
         let [only, pool, book] = KEYS;
-        Ok(match self.below(3) {
-            1 if counts => {
-                let units = 1 + u32::try_from(self.below(2)).expect("small");
+        Ok(match self.random_below(3) {
+            1 if has_shared_locks => {
+                let units = 1 + u32::try_from(self.random_below(2)).expect("small");
                 let lock = self.client.semaphore(pool, 3)?.units(units)?;
                 (lock, pool, Share { units, limit: 3 })
             }
-            2 if counts && self.below(3) > 0 => {
+            2 if has_shared_locks && self.random_below(3) > 0 => {
                 (self.client.rwlock(book)?.reader().clone(), book, Share::READER)
             }
-            2 if counts => (self.client.rwlock(book)?.writer().clone(), book, Share::WRITER),
+            2 if has_shared_locks => {
+                (self.client.rwlock(book)?.writer().clone(), book, Share::WRITER)
+            }
             1 => (self.client.mutex(pool)?, pool, Share::MUTEX),
             2 => (self.client.mutex(book)?, book, Share::MUTEX),
             _ => (self.client.mutex(only)?, only, Share::MUTEX),
@@ -120,27 +122,27 @@ impl Turn<'_> {
 
     async fn take(mut self) -> Result<()> {
         let (lock, key, share) = self.lock()?;
-        self.note(StepKind::Want { share, key: key.to_owned() });
+        self.report(StepKind::Want { share, key: key.to_owned() });
         let ttl = self.client.timing().ttl();
-        let granted = match self.below(6) {
+        let granted = match self.random_below(6) {
             0 => lock.try_lock().await,
-            1 => match lock.lock_within(self.some(ttl / 2)).await {
+            1 => match lock.lock_within(self.random_duration(ttl / 2)).await {
                 Err(error) if error.kind() == ErrorKind::TimedOut => Ok(None),
                 granted => granted.map(Some),
             },
             _ => match lock.lock().await {
                 Ok(guard) => Ok(Some(guard)),
                 Err(error) => {
-                    self.note(StepKind::Failed { why: format!("{error:?}") });
+                    self.report(StepKind::Failed { why: format!("{error:?}") });
                     return Ok(());
                 }
             },
         };
         match granted {
             Ok(Some(guard)) => self.hold(guard, share).await,
-            Ok(None) => self.note(StepKind::GaveUp),
-            Err(error) if error.is_transient() => self.note(StepKind::GaveUp),
-            Err(error) => self.note(StepKind::Failed { why: format!("{error:?}") }),
+            Ok(None) => self.report(StepKind::GaveUp),
+            Err(error) if error.is_transient() => self.report(StepKind::GaveUp),
+            Err(error) => self.report(StepKind::Failed { why: format!("{error:?}") }),
         }
         Ok(())
     }
@@ -148,47 +150,47 @@ impl Turn<'_> {
     async fn hold(&mut self, guard: Guard, share: Share) {
         let (held, deadline, fence) = (clock::now(), guard.deadline(), guard.fence());
         if guard.check().is_err() {
-            self.note_at(held, StepKind::Late { fence });
+            self.report_at(held, StepKind::Late { fence });
             return;
         }
-        self.note_at(held, StepKind::Held { fence, deadline });
+        self.report_at(held, StepKind::Held { fence, deadline });
         let ttl = self.client.timing().ttl();
         let end = held
-            + match self.below(80) {
-                0 => ttl + self.some(ttl / 2),
-                1..=5 => self.some(ttl / 4),
-                _ => self.some(LOOK * 3),
+            + match self.random_below(80) {
+                0 => ttl + self.random_duration(ttl / 2),
+                1..=5 => self.random_duration(ttl / 4),
+                _ => self.random_duration(CHECK_INTERVAL * 3),
             };
         // Only exclusive holders write, because shared holders run concurrently.
-        let is_whole = share.units == share.limit;
+        let is_exclusive = share.units == share.limit;
         while clock::now() < end {
             let key = guard.key().as_str();
-            let seen = is_whole.then(|| self.numbers.get(key));
+            let seen = is_exclusive.then(|| self.counters.get(key));
             // sleep: simulates work under the lock.
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(CHECK_INTERVAL).await;
             if let Some(seen) = seen {
                 // The lock may already be lost, because checking and writing cannot be atomic.
                 let (key, number, deadline) = (key.to_owned(), seen + 1, guard.deadline());
                 let at = clock::now();
-                self.numbers.add(&Addition { key, number, at, fence, held, deadline });
+                self.counters.append(&Increment { key, number, at, fence, held, deadline });
             }
             let (at, deadline) = (clock::now(), guard.deadline());
-            if guard.check().is_err() && !self.careless {
-                self.note_at(at, StepKind::Lost);
+            if guard.check().is_err() && !self.ignores_loss {
+                self.report_at(at, StepKind::Lost);
                 return;
             }
-            self.note_at(at, StepKind::Good { deadline });
+            self.report_at(at, StepKind::Good { deadline });
         }
-        self.note(StepKind::Leaving);
-        if self.below(4) == 0 {
+        self.report(StepKind::Leaving);
+        if self.random_below(4) == 0 {
             drop(guard);
             return;
         }
         let claim = self.store.claim_of(guard.key(), fence);
         let found = guard.release().await.ok();
         if let Some(claim) = claim.filter(|_| found == Some(Released::Lost)) {
-            self.note(StepKind::Claim(claim));
+            self.report(StepKind::Claim(claim));
         }
-        self.note(StepKind::Left { found });
+        self.report(StepKind::Left { found });
     }
 }

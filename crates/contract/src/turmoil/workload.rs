@@ -16,19 +16,19 @@ use tokio::task::JoinSet;
 use super::caller::{Caller, Hold};
 use super::frontend::{Call, Claim, Outcome, Purpose, millis};
 use super::log::Span;
-use super::mix::{Feature, LONG_KEYS, LONG_TTL, LONGEST_WAIT, Quota};
+use super::mix::{Feature, LONG_KEY_PREFIX, LONG_TTL, MAX_WAIT_TTLS, Quota};
 use super::observation::Event;
 use super::resource::KEYS;
 use crate::actor::{random_bytes, sleep_until};
 
 const MUTEX: Purpose = Purpose::Lock(Share::MUTEX);
-const BATCH: u32 = 12;
-const GROUP: &str = "group";
+const BATCH_SIZE: u32 = 12;
+const PARTITION_GROUP: &str = "group";
 
 pub(super) struct Workload {
     pub(super) features: Vec<Feature>,
     seed: u64,
-    counts: bool,
+    has_shared_locks: bool,
     has_records: bool,
     began: Moment,
     /// A random part of each record's key, so that records from an earlier run cannot interfere.
@@ -48,7 +48,7 @@ impl Workload {
         Self {
             features,
             seed,
-            counts: guarantees.has(Property::Counting),
+            has_shared_locks: guarantees.has(Property::Counting),
             has_records: guarantees.has(Property::Records),
             began: clock::now(),
             run: format!("{:08x}", u32::from_le_bytes([a, b, c, d])),
@@ -74,7 +74,7 @@ impl Workload {
                     let pause =
                         if feature == Feature::Batches { caller.ttl } else { caller.ttl / 3 };
                     // sleep: this sets the pace of the workload.
-                    tokio::time::sleep(caller.some(pause)).await;
+                    tokio::time::sleep(caller.random_duration(pause)).await;
                 }
             });
         }
@@ -91,7 +91,7 @@ impl Workload {
     }
 
     pub(super) fn long_key(&self) -> String {
-        format!("{LONG_KEYS}{}", self.round.load(Ordering::Relaxed))
+        format!("{LONG_KEY_PREFIX}{}", self.round.load(Ordering::Relaxed))
     }
 
     /// A new job for the audit of this round. `None` if the store keeps no records.
@@ -113,9 +113,11 @@ impl Workload {
             Feature::SeveralKeys => lock_several(caller).await,
             Feature::IdempotencyKeys => self.work_once(caller, Purpose::IdempotencyKey).await,
             Feature::Jobs => self.work_once(caller, Purpose::Job).await,
-            Feature::RateLimits if caller.below(2) == 0 => self.race_for_permits(caller).await,
+            Feature::RateLimits if caller.random_below(2) == 0 => {
+                self.race_for_permits(caller).await
+            }
             Feature::RateLimits => self.take_permits(caller).await,
-            Feature::Freezes => self.freeze_or_pass(caller).await,
+            Feature::Freezes => self.freeze_or_lock(caller).await,
             Feature::Partitions => self.own_partitions(caller).await,
         }
     }
@@ -123,10 +125,12 @@ impl Workload {
     /// Competes with the library's workers.
     async fn lock_contended(&self, caller: &Caller) {
         let [only, pool, book] = KEYS;
-        let (key, share) = match caller.below(3) {
-            1 if self.counts => (pool, Share { units: 1 + caller.below(2), limit: 3 }),
-            2 if self.counts && caller.below(3) > 0 => (book, Share::READER),
-            2 if self.counts => (book, Share::WRITER),
+        let (key, share) = match caller.random_below(3) {
+            1 if self.has_shared_locks => {
+                (pool, Share { units: 1 + caller.random_below(2), limit: 3 })
+            }
+            2 if self.has_shared_locks && caller.random_below(3) > 0 => (book, Share::READER),
+            2 if self.has_shared_locks => (book, Share::WRITER),
             1 => (pool, Share::MUTEX),
             2 => (book, Share::MUTEX),
             _ => (only, Share::MUTEX),
@@ -137,23 +141,23 @@ impl Workload {
 
     async fn lock_with_long_ttl(&self, caller: &Caller) {
         let claim = caller.claim_for(MUTEX, self.long_key(), caller.ttl * 2);
-        let time = caller.some(Duration::from_secs(1));
+        let time = caller.random_duration(Duration::from_secs(1));
         lock(caller, &Claim { ttl: LONG_TTL, ..claim }, time).await;
     }
 
     /// All processes compete for the same few keys, which change over time.
     async fn work_once(&self, caller: &Caller, purpose: Purpose) {
         let period = clock::now().since(self.began).as_nanos() / caller.ttl.as_nanos();
-        let number = period + u128::from(caller.below(4));
+        let number = period + u128::from(caller.random_below(4));
         let kind = if purpose == Purpose::Job { "job" } else { "id" };
         let key = format!("{kind}/{}/{number}", self.run);
-        if purpose == Purpose::Job && caller.below(2) == 0 {
+        if purpose == Purpose::Job && caller.random_below(2) == 0 {
             let _ = tokio::time::timeout(caller.ttl, caller.frontend.retry(&key)).await;
         }
         let mut holds = caller.claim(&caller.claim_for(purpose, key, wait(caller))).await;
         caller.work(&mut holds, work(caller)).await;
         let Some(hold) = holds.pop() else { return };
-        let outcome = match (purpose, caller.below(3)) {
+        let outcome = match (purpose, caller.random_below(3)) {
             (_, 0) => return caller.release(hold).await,
             (Purpose::Job, draw) => Outcome::Job { succeeded: draw == 1 },
             _ => Outcome::Result(format!("result of token {}", hold.lease.fence)),
@@ -179,14 +183,14 @@ impl Workload {
         // The outcomes are in the history. The first request empties the large bucket.
         let _ = caller.take(large, Quota::LARGE.burst * 99 / 100, Duration::ZERO).await;
         for limit in [small, large, small] {
-            let _ = caller.take(limit, 1 + caller.below(3), Duration::ZERO).await;
+            let _ = caller.take(limit, 1 + caller.random_below(3), Duration::ZERO).await;
         }
         // A dead waiter from 0.2.2 or earlier keeps its whole reservation, whichever release reads
         // it.
-        let (limit, permits) = match caller.below(4) {
+        let (limit, permits) = match caller.random_below(4) {
             _ if caller.is_previous => (small, 1),
             0 => (large, Quota::LARGE.burst),
-            1 => (small, 1 + caller.below(Quota::SMALL.burst)),
+            1 => (small, 1 + caller.random_below(Quota::SMALL.burst)),
             _ => return,
         };
         let mut is_pausing = self.is_pausing.subscribe();
@@ -194,23 +198,23 @@ impl Workload {
         tokio::select! {
             _ = caller.take(limit, permits, Duration::from_hours(1)) => {}
             // sleep: the caller cancels its wait.
-            () = tokio::time::sleep(caller.some(caller.ttl * LONGEST_WAIT)) => {}
+            () = tokio::time::sleep(caller.random_duration(caller.ttl * MAX_WAIT_TTLS)) => {}
             _ = is_pausing.wait_for(|is_pausing| *is_pausing) => {}
         }
         caller.waits_since.send_replace(None);
     }
 
     /// Usually locks the most recently frozen key, and sometimes freezes a new key.
-    async fn freeze_or_pass(&self, caller: &Caller) {
-        if caller.below(20) > 0 {
+    async fn freeze_or_lock(&self, caller: &Caller) {
+        if caller.random_below(20) > 0 {
             let key = format!("gate/{}", self.freezes.load(Ordering::Relaxed));
             lock(caller, &caller.claim_for(MUTEX, key, wait(caller)), work(caller)).await;
             return;
         }
         let key = format!("gate/{}", self.freezes.fetch_add(1, Ordering::Relaxed) + 1);
         // sleep: the other processes start to use the key.
-        tokio::time::sleep(caller.some(caller.ttl / 2)).await;
-        let (sent, length) = (clock::now(), caller.ttl * LONGEST_WAIT);
+        tokio::time::sleep(caller.random_duration(caller.ttl / 2)).await;
+        let (sent, length) = (clock::now(), caller.ttl * MAX_WAIT_TTLS);
         let fields = json!({ "for_ms": millis(length), "reason": "torture" });
         if caller.call(Call::Freeze, &key, fields).await.is_some() {
             let from = clock::now();
@@ -218,8 +222,8 @@ impl Workload {
             tokio::time::sleep(caller.ttl).await;
             // The store's clock may run faster than ours.
             let to = clock::now().min(sent + length * 4 / 5);
-            caller.notes.count("freezes");
-            caller.notes.observe_during(&key, Span { from, to }, Event::Frozen);
+            caller.recorder.count("freezes");
+            caller.recorder.observe_during(&key, Span { from, to }, Event::Frozen);
         }
         caller.call(Call::Unfreeze, &key, json!({})).await;
     }
@@ -228,7 +232,7 @@ impl Workload {
     async fn own_partitions(&self, caller: &Caller) {
         let id = format!("{:032x}", u128::from_le_bytes(random_bytes()));
         let (mut owned, mut state) = (Vec::<Hold>::new(), Value::from(""));
-        let end = clock::now() + caller.some(caller.ttl * 8);
+        let end = clock::now() + caller.random_duration(caller.ttl * 8);
         while clock::now() < end && !*self.is_pausing.borrow() {
             for mut hold in std::mem::take(&mut owned) {
                 if caller.check(&mut hold).await {
@@ -242,7 +246,9 @@ impl Workload {
             let fields = json!({
                 "count": 6, "member": id, "state": state, "owned": names, "joined": joined,
             });
-            let Some(plan) = caller.call(Call::Rebalance, GROUP, fields).await else { break };
+            let Some(plan) = caller.call(Call::Rebalance, PARTITION_GROUP, fields).await else {
+                break;
+            };
             state = plan["state"].clone();
             rebalance(caller, &plan, &mut owned).await;
             // sleep: the holds are checked more often than the plan asks for.
@@ -254,7 +260,7 @@ impl Workload {
 
 /// The name of the partition, or `None` for the hold on the group's own key.
 fn partition(hold: &Hold) -> Option<&str> {
-    hold.lease.key.strip_prefix(GROUP)?.strip_prefix('/')
+    hold.lease.key.strip_prefix(PARTITION_GROUP)?.strip_prefix('/')
 }
 
 async fn rebalance(caller: &Caller, plan: &Value, owned: &mut Vec<Hold>) {
@@ -266,8 +272,11 @@ async fn rebalance(caller: &Caller, plan: &Value, owned: &mut Vec<Hold>) {
         |hold: &mut Hold| partition(hold).map_or(join.is_some(), |name| release.contains(&name));
     let over: Vec<Hold> = owned.extract_if(.., is_over).collect();
     if let Some(note) = join {
-        let claim =
-            caller.claim_for(Purpose::Lock(Share::READER), GROUP.to_owned(), Duration::ZERO);
+        let claim = caller.claim_for(
+            Purpose::Lock(Share::READER),
+            PARTITION_GROUP.to_owned(),
+            Duration::ZERO,
+        );
         owned.extend(caller.claim(&Claim { note: Some(note.to_owned()), ..claim }).await);
     }
     join_all(over.into_iter().map(|hold| caller.release(hold))).await;
@@ -276,9 +285,9 @@ async fn rebalance(caller: &Caller, plan: &Value, owned: &mut Vec<Hold>) {
         if wanted == 0 {
             break;
         }
-        let claim = caller.claim_for(MUTEX, format!("{GROUP}/{name}"), Duration::ZERO);
+        let claim = caller.claim_for(MUTEX, format!("{PARTITION_GROUP}/{name}"), Duration::ZERO);
         if let Some(hold) = caller.claim(&claim).await.pop() {
-            caller.notes.count("partitions");
+            caller.recorder.count("partitions");
             owned.push(hold);
             wanted -= 1;
         }
@@ -286,13 +295,17 @@ async fn rebalance(caller: &Caller, plan: &Value, owned: &mut Vec<Hold>) {
 }
 
 fn wait(caller: &Caller) -> Duration {
-    if caller.below(3) == 0 { Duration::ZERO } else { caller.some(caller.ttl * 2) }
+    if caller.random_below(3) == 0 {
+        Duration::ZERO
+    } else {
+        caller.random_duration(caller.ttl * 2)
+    }
 }
 
 /// Most work is short, and some needs renewals.
 fn work(caller: &Caller) -> Duration {
-    let is_long = caller.below(25) == 0;
-    caller.some(if is_long { caller.ttl * 3 / 2 } else { Duration::from_millis(60) })
+    let is_long = caller.random_below(25) == 0;
+    caller.random_duration(if is_long { caller.ttl * 3 / 2 } else { Duration::from_millis(60) })
 }
 
 /// Acquires, works and releases. Returns the fencing token, if the lock was granted.
@@ -305,9 +318,9 @@ async fn lock(caller: &Caller, claim: &Claim, time: Duration) -> Option<u64> {
 }
 
 async fn lock_batch(caller: &Caller) {
-    let (first, wait) = (caller.below(8 * BATCH), wait(caller));
-    let time = caller.some(Duration::from_millis(60));
-    let claims: Vec<Claim> = (first..first + BATCH)
+    let (first, wait) = (caller.random_below(8 * BATCH_SIZE), wait(caller));
+    let time = caller.random_duration(Duration::from_millis(60));
+    let claims: Vec<Claim> = (first..first + BATCH_SIZE)
         .map(|number| caller.claim_for(MUTEX, format!("batch/{number}"), wait))
         .collect();
     let fences = join_all(claims.iter().map(|claim| lock(caller, claim, time))).await;
@@ -315,7 +328,7 @@ async fn lock_batch(caller: &Caller) {
     fences.sort_unstable();
     // Grants in a batch share a token, which makes batching visible outside the process.
     if fences.windows(3).any(|three| three[0] == three[2]) {
-        caller.notes.count("batches");
+        caller.recorder.count("batches");
     }
 }
 
@@ -328,11 +341,11 @@ async fn lock_several(caller: &Caller) {
 
 /// Locks a few of five keys in a random order.
 async fn lock_some_keys(caller: &Caller) {
-    let count = if caller.frontend.locks_several_keys() { 2 + caller.below(2) } else { 1 };
-    let (first, stride) = (caller.below(5), 1 + caller.below(4));
+    let count = if caller.frontend.locks_several_keys() { 2 + caller.random_below(2) } else { 1 };
+    let (first, stride) = (caller.random_below(5), 1 + caller.random_below(4));
     let keys = (0..count).map(|nth| format!("several/{}", (first + nth * stride) % 5)).collect();
     let claim = Claim { purpose: MUTEX, keys, ttl: caller.ttl, wait: wait(caller), note: None };
     if lock(caller, &claim, work(caller)).await.is_some() && count > 1 {
-        caller.notes.count("multi_key_locks");
+        caller.recorder.count("multi_key_locks");
     }
 }

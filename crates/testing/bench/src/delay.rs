@@ -17,8 +17,8 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 
 /// The labels of the networks in the tables.
-pub(crate) const NEAR: &str = "loopback";
-pub(crate) const FAR: &str = "1 ms";
+pub(crate) const LOOPBACK: &str = "loopback";
+pub(crate) const DELAYED_NETWORK: &str = "1 ms";
 const ROUND_TRIP: Duration = Duration::from_millis(1);
 
 /// Large, because all callers connect at once.

@@ -9,17 +9,17 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use crate::partner::Partner;
 
 /// The environment variable that makes this binary run as the waiter.
-const WAITER: &str = "LEASEHOLD_BENCH_WAITER";
+const WAITER_ENV: &str = "LEASEHOLD_BENCH_WAITER";
 const KEY: &str = "hand-off";
 
 pub(crate) fn is_waiter() -> bool {
-    std::env::var_os(WAITER).is_some()
+    std::env::var_os(WAITER_ENV).is_some()
 }
 
 /// Measures `count` hand-offs in milliseconds. This process holds the lock until the waiter reports
 /// that it is waiting. The waiter then reports its grant time on the machine-wide clock.
 pub(crate) async fn times(url: &str, count: usize) -> Vec<f64> {
-    let (client, mut waiter) = (Client::open(url).unwrap(), Partner::start(WAITER, url));
+    let (client, mut waiter) = (Client::open(url).unwrap(), Partner::start(WAITER_ENV, url));
     let (mutex, mut took) = (client.mutex(KEY).unwrap(), Vec::new());
     for _ in 0..count {
         let guard = mutex.lock().await.unwrap();
@@ -40,7 +40,7 @@ pub(crate) async fn times(url: &str, count: usize) -> Vec<f64> {
 /// The waiter's main function. It reads commands asynchronously, because its runtime also renews
 /// the session.
 pub(crate) async fn wait_and_tell() {
-    let client = Client::open(&std::env::var(WAITER).unwrap()).unwrap();
+    let client = Client::open(&std::env::var(WAITER_ENV).unwrap()).unwrap();
     let mut guard = None;
     let mut orders = BufReader::new(tokio::io::stdin()).lines();
     while let Some(order) = orders.next_line().await.unwrap() {

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::delay::{FAR, NEAR};
+use crate::delay::{DELAYED_NETWORK, LOOPBACK};
 use crate::processes::ADVISORY;
 use crate::table::{Table, markdown};
 use crate::tables::{durable, load, rivals};
@@ -57,12 +57,12 @@ impl Line<'_> {
 
 fn lines_of_load<'a>(figures: &'a str, table: &Table) -> Vec<Line<'a>> {
     let all = rows(figures, table);
-    let near = all.iter().filter(|cells| cells["network"] == NEAR);
+    let near = all.iter().filter(|cells| cells["network"] == LOOPBACK);
     near.map(|cells| {
         let is_same = |other: &Cells| {
             ["from", "compared with", "callers"].iter().all(|it| other[it] == cells[it])
         };
-        let far = all.iter().find(|other| other["network"] == FAR && is_same(other));
+        let far = all.iter().find(|other| other["network"] == DELAYED_NETWORK && is_same(other));
         let work = cells.get("load").unwrap_or(&"Redis, locks");
         let load = match cells["callers"] {
             "1" => format!("{work}, one caller"),
@@ -132,7 +132,7 @@ pub(crate) fn headline(figures: &str) -> String {
         ]
     };
     let mut near = rows(figures, &load::TABLE);
-    near.retain(|cells| cells["network"] == NEAR);
+    near.retain(|cells| cells["network"] == LOOPBACK);
     let clients = near.iter().map(|cells| cells["from"]);
     let newest_node = clients.filter(|from| from.starts_with("Node")).max();
     near.sort_by(|a, b| value(b[RATIO]).total_cmp(&value(a[RATIO])));

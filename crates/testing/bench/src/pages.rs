@@ -8,7 +8,7 @@ use crate::overview::{self, section};
 use crate::table::Sheet;
 use crate::tables;
 
-const HEAD: &str = "\
+const INTRODUCTION: &str = "\
 [Performance](README.md) explains the figures, and has the command that writes this page. A *pair*
 is a lock and its release. Each figure is the median of several rounds, and `≈` marks a ratio whose
 interquartile range is larger than its distance from 1.
@@ -24,7 +24,7 @@ pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
     let (version, cores) = (env!("CARGO_PKG_VERSION"), thread::available_parallelism().unwrap());
     let model = processor().map(|name| format!(" ({name})")).unwrap_or_default();
     let origin = format!("These figures are for leasehold {version}, on {cores} cores{model}.");
-    let mut parts = vec![format!("# Figures\n\n{origin}\n{HEAD}")];
+    let mut parts = vec![format!("# Figures\n\n{origin}\n{INTRODUCTION}")];
     for table in tables::ALL {
         parts.extend(match sheets.iter().find(|sheet| sheet.table.name == table.name) {
             Some(sheet) => {
@@ -52,9 +52,9 @@ fn processor() -> Option<String> {
 
 /// Replaces the text between a page's `figures` markers.
 fn replace(page: &Path, text: &str) {
-    const MARKS: [&str; 2] = ["<!-- figures -->\n", "<!-- /figures -->\n"];
+    const MARKERS: [&str; 2] = ["<!-- figures -->\n", "<!-- /figures -->\n"];
     let old = fs::read_to_string(page).unwrap();
-    let [begin, end] = MARKS.map(|mark| old.find(mark).expect("the page has both marks"));
-    let new = format!("{}{}{text}\n{}", &old[..begin], MARKS[0], &old[end..]);
+    let [begin, end] = MARKERS.map(|mark| old.find(mark).expect("the page has both marks"));
+    let new = format!("{}{}{text}\n{}", &old[..begin], MARKERS[0], &old[end..]);
     fs::write(page, new).unwrap();
 }

@@ -24,11 +24,11 @@ pub(crate) const ADVISORY: &str = "`pg_advisory_lock`";
 
 /// The environment variable that makes this binary a contender. It contains the lock, the store URL
 /// and the path to `leasehold`, one per line.
-const WORK: &str = "LEASEHOLD_BENCH_LOCK";
+const CONTENDER_ENV: &str = "LEASEHOLD_BENCH_LOCK";
 
 /// Whether this process is a contender.
 pub(crate) fn is_member() -> bool {
-    env::var_os(WORK).is_some()
+    env::var_os(CONTENDER_ENV).is_some()
 }
 
 pub(crate) struct Processes(Vec<Partner>);
@@ -37,7 +37,8 @@ impl Processes {
     /// Returns once every process has held the lock. Only [`PROGRAM`] needs a `program`.
     pub(crate) async fn start(count: usize, lock: &str, url: &str, program: Option<&Path>) -> Self {
         let work = format!("{lock}\n{url}\n{}", program.unwrap_or(Path::new("")).display());
-        let mut processes = Self((0..count).map(|_| Partner::start(WORK, &work)).collect());
+        let mut processes =
+            Self((0..count).map(|_| Partner::start(CONTENDER_ENV, &work)).collect());
         processes.turn(count, Duration::from_millis(1)).await;
         processes
     }
@@ -70,7 +71,7 @@ pub(crate) fn fairness(shares: &[f64]) -> f64 {
 
 /// A contender's main function.
 pub(crate) async fn take_part() {
-    let work = env::var(WORK).unwrap();
+    let work = env::var(CONTENDER_ENV).unwrap();
     let mut lines = work.lines();
     let [lock, url, program] = [(); 3].map(|()| lines.next().unwrap_or_default());
     // The server addresses or the file path.

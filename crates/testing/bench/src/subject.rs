@@ -56,9 +56,10 @@ pub(crate) const NAMES: [&str; ALL.len()] = {
     names
 };
 /// The stores suited to a contended key across processes. The others rewrite one value per key.
-pub(crate) const SHARED: &[&str] = &["sqlite", "redis", "redlock", "postgres", "etcd", "zookeeper"];
-/// The [`SHARED`] stores that have a server.
-pub(crate) const SERVERS: &[&str] = &["redis", "redlock", "postgres", "etcd", "zookeeper"];
+pub(crate) const CONTENTION_STORES: &[&str] =
+    &["sqlite", "redis", "redlock", "postgres", "etcd", "zookeeper"];
+/// The [`CONTENTION_STORES`] stores that have a server.
+pub(crate) const SERVER_STORES: &[&str] = &["redis", "redlock", "postgres", "etcd", "zookeeper"];
 
 fn sqlite() -> Subject {
     let folder = tempfile::tempdir().unwrap();

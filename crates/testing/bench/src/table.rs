@@ -10,7 +10,7 @@ use crate::effort::Effort;
 use crate::subject::Subject;
 
 /// The timeout for measuring one store or one language.
-const LIMIT: Duration = Duration::from_mins(5);
+const MEASUREMENT_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Defines a table's columns and how to measure its rows.
 pub(crate) struct Table {
@@ -44,7 +44,9 @@ impl Sheet {
     /// out, adds a row that says so.
     pub(crate) async fn add(&mut self, first: &str, measuring: impl Future<Output = Vec<Row>>) {
         // Box the future, because it is large.
-        match timeout(LIMIT, AssertUnwindSafe(Box::pin(measuring)).catch_unwind()).await {
+        match timeout(MEASUREMENT_TIMEOUT, AssertUnwindSafe(Box::pin(measuring)).catch_unwind())
+            .await
+        {
             Ok(Ok(rows)) => rows.into_iter().for_each(|rest| self.push(first, rest)),
             Ok(Err(_)) => self.add_gap(first, "failed"),
             Err(_) => self.add_gap(first, "not within 5 minutes"),

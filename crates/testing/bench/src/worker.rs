@@ -22,7 +22,7 @@ use crate::peers::RawRedis;
 use crate::table::{Row, ratio, show};
 use crate::turn::Turn;
 
-const WORKERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workers");
+const WORKERS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workers");
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Language {
@@ -102,9 +102,12 @@ impl Worker {
 
 /// Tells the Java and Go clients which engine binary to start.
 fn with_program(worker: &Path) -> Command {
-    const PROGRAM: &str = "LEASEHOLD_PROGRAM";
+    const PROGRAM_ENV: &str = "LEASEHOLD_PROGRAM";
     let mut command = Command::new(worker);
-    command.env(PROGRAM, env::var_os(PROGRAM).unwrap_or_else(|| built("leasehold-pipe").into()));
+    command.env(
+        PROGRAM_ENV,
+        env::var_os(PROGRAM_ENV).unwrap_or_else(|| built("leasehold-pipe").into()),
+    );
     command
 }
 
@@ -118,12 +121,12 @@ async fn go(folder: &Path) -> PathBuf {
 
 async fn node(program: &Path, folder: &Path) -> Command {
     let files = ["package.json", "package-lock.json", ".npmrc"];
-    run(Command::new("cp").args(files).arg(folder).current_dir(WORKERS)).await;
+    run(Command::new("cp").args(files).arg(folder).current_dir(WORKERS_DIR)).await;
     run(Command::new("npm").args(["ci", "--silent"]).current_dir(folder)).await;
     fs::copy(engine("node"), folder.join("leasehold-client-native.node")).unwrap();
     let modules = folder.join("node_modules");
     let mut command = Command::new(program);
-    command.arg(format!("{WORKERS}/node.mjs"));
+    command.arg(format!("{WORKERS_DIR}/node.mjs"));
     command.env("NODE_PATH", env::join_paths([folder, &modules]).unwrap());
     command
 }
@@ -137,9 +140,9 @@ pub(crate) async fn python(worker: &str, arguments: &[&str], folder: &Path) -> C
         run(Command::new("python3").args(["-m", "venv"]).arg(&peers)).await;
     }
     let install = ["install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt"];
-    run(Command::new(peers.join("bin/pip")).args(install).current_dir(WORKERS)).await;
+    run(Command::new(peers.join("bin/pip")).args(install).current_dir(WORKERS_DIR)).await;
     let mut command = Command::new(peers.join("bin/python"));
-    command.arg(format!("{WORKERS}/{worker}")).args(arguments).env("PYTHONPATH", folder);
+    command.arg(format!("{WORKERS_DIR}/{worker}")).args(arguments).env("PYTHONPATH", folder);
     command
 }
 

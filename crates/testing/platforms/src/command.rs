@@ -11,8 +11,8 @@ use leasehold_system::process::parent_id;
 use leasehold_system::signal::{ENDING, Listener};
 
 /// Keeps a leaked process from outliving the tests for long.
-const LIFE: Duration = Duration::from_mins(3);
-const MOMENT: Duration = Duration::from_millis(20);
+const MAX_LIFETIME: Duration = Duration::from_mins(3);
+const SHORT_DELAY: Duration = Duration::from_millis(20);
 
 fn main() -> io::Result<()> {
     let words: Vec<_> = std::env::args().skip(1).collect();
@@ -28,7 +28,7 @@ fn main() -> io::Result<()> {
             let inside = File::create_new("inside")?;
             let fence = std::env::var("LEASEHOLD_FENCE").expect("a fencing token");
             writeln!(File::options().create(true).append(true).open("fences")?, "{fence}")?;
-            sleep(MOMENT);
+            sleep(SHORT_DELAY);
             drop(inside);
             fs::remove_file("inside")?;
         }
@@ -41,7 +41,7 @@ fn main() -> io::Result<()> {
         ["leave", name] => {
             again(&["live", name]).spawn()?;
             while !fs::exists(format!("{name}.ready"))? {
-                sleep(MOMENT);
+                sleep(SHORT_DELAY);
             }
         }
         ["live", name] => live(name, false)?,
@@ -51,7 +51,7 @@ fn main() -> io::Result<()> {
         ["interrupted"] => {
             std::thread::spawn(|| {
                 while !fs::exists("it.ready").unwrap_or(true) {
-                    sleep(MOMENT);
+                    sleep(SHORT_DELAY);
                 }
                 leasehold_system::control::press_ctrl_c().expect("it has a console");
             });
@@ -85,6 +85,6 @@ async fn live(name: &str, is_polite: bool) -> io::Result<()> {
     let asked = std::future::poll_fn(|context| listener.poll(context));
     tokio::select! {
         _ = asked, if is_polite => fs::write(format!("{name}.asked"), ""),
-        () = tokio::time::sleep(LIFE) => Ok(()),
+        () = tokio::time::sleep(MAX_LIFETIME) => Ok(()),
     }
 }

@@ -9,11 +9,11 @@ use leasehold_testbed::proxy::Mode;
 use crate::node::{Node, claim, soon};
 
 /// How long the callers retry. A slow machine can only make fewer attempts in this time.
-const OUTAGE: Duration = Duration::from_secs(3);
+const OUTAGE_DURATION: Duration = Duration::from_secs(3);
 
 /// The maximum connections per server during the outage: nine attempts plus protocol probes. A
 /// store may also have a second connection to the server.
-const MOST: u64 = 30;
+const MAX_CONNECTIONS: u64 = 30;
 
 /// Asserts that a handle rarely reconnects while `proxies` close every connection, however often
 /// its callers retry, and that it can renew its hold afterwards. `url` must only reach the servers
@@ -38,7 +38,8 @@ pub async fn backs_off_and_keeps_its_hold(url: &str, proxies: &[Proxy]) {
     };
     let made = || connections().zip(&before).map(|(now, before)| now - before).collect::<Vec<_>>();
     let outage = async || {
-        let _ = tokio::time::timeout(OUTAGE, futures::future::join(caller(), caller())).await;
+        let _ =
+            tokio::time::timeout(OUTAGE_DURATION, futures::future::join(caller(), caller())).await;
     };
     // The machine may stall for the whole time.
     soon(async {
@@ -48,7 +49,10 @@ pub async fn backs_off_and_keeps_its_hold(url: &str, proxies: &[Proxy]) {
     })
     .await;
     let made = made();
-    assert!(made.iter().all(|made| *made <= MOST), "{made:?} connections in {OUTAGE:?}");
+    assert!(
+        made.iter().all(|made| *made <= MAX_CONNECTIONS),
+        "{made:?} connections in {OUTAGE_DURATION:?}"
+    );
 
     for proxy in proxies {
         proxy.set(Mode::Forward);

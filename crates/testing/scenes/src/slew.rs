@@ -10,12 +10,12 @@ use crate::stalls::{at_last, patient, soon};
 const TTL: Duration = Duration::from_secs(25);
 
 /// chrony may slew a clock by 8.3 %.
-const PERCENT: u8 = 8;
+const SLEW_PERCENT: u8 = 8;
 
 /// Asserts that the default drift margin covers a fast clock: no client gets the lock before an
 /// unresponsive holder's deadline. `speed_up` receives the percentage.
 pub async fn the_margin_covers_a_fast_clock(url: &str, speed_up: impl FnOnce(u8)) {
-    speed_up(PERCENT);
+    speed_up(SLEW_PERCENT);
     let holder = Client::builder().url(&patient(url)).ttl(TTL).detached(true);
     let holder = holder.build().unwrap();
     let guard = soon(holder.mutex("k").unwrap().lock()).await.unwrap();

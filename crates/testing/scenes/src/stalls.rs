@@ -6,7 +6,7 @@ use std::time::Duration;
 use leasehold::{ErrorKind, Result, clock};
 
 /// No store has a shorter timeout.
-const SLOW: Duration = Duration::from_millis(150);
+const MIN_STORE_TIMEOUT: Duration = Duration::from_millis(150);
 
 /// Awaits `step`, and panics if it takes more than a minute.
 pub async fn soon<F: IntoFuture>(step: F) -> F::Output {
@@ -36,7 +36,10 @@ pub fn patient(url: &str) -> String {
 pub async fn answer<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) -> Result<T> {
     let sent = clock::now();
     match soon(request()).await {
-        Err(error) if error.kind() == ErrorKind::Unavailable && clock::now() >= sent + SLOW => {
+        Err(error)
+            if error.kind() == ErrorKind::Unavailable
+                && clock::now() >= sent + MIN_STORE_TIMEOUT =>
+        {
             soon(outcome_at_last(request)).await
         }
         outcome => outcome,

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 use crate::port::hosts;
-use crate::redis::{Redis, RedisOptions, UNSUSPECTING};
+use crate::redis::{FAILURE_TIMEOUT_MS, Redis, RedisOptions};
 use crate::sentinel::replicating;
 use crate::server::until;
 
@@ -176,7 +176,7 @@ impl RedisCluster {
     pub fn until_served_by(&self, key: &str, node: usize) {
         self.notice_failures();
         until(self, "the failover", || self.is_served_by(key, node));
-        self.set_node_timeout(UNSUSPECTING);
+        self.set_node_timeout(FAILURE_TIMEOUT_MS);
     }
 
     fn is_served_by(&self, key: &str, node: usize) -> bool {

@@ -19,7 +19,7 @@ use crate::postgres::PASSWORD;
 use crate::process::{Output, Process};
 use crate::server::{Server, Spec};
 
-const SERVERS: &str = "kubernetes-server=1.34";
+const CONDA_PACKAGE: &str = "kubernetes-server=1.34";
 
 /// A running API server, which is killed on drop or when the test process exits.
 #[derive(Debug)]
@@ -74,7 +74,7 @@ impl Kubernetes {
         let number = port.number();
         let server = Server::start(Spec {
             name: "kube-apiserver",
-            program: conda(SERVERS, "kube-apiserver"),
+            program: conda(CONDA_PACKAGE, "kube-apiserver"),
             args: args.map(OsString::from).into(),
             env: environment(),
             log: home.path().join("log"),
@@ -190,7 +190,7 @@ impl Kubernetes {
         let args: Vec<_> =
             args.iter().map(Into::into).chain(timing.iter().map(Into::into)).collect();
         let name = format!("scheduler-{}", self.next.fetch_add(1, Ordering::Relaxed));
-        let (program, log) = (conda(SERVERS, "kube-scheduler"), self.home.path().join(name));
+        let (program, log) = (conda(CONDA_PACKAGE, "kube-scheduler"), self.home.path().join(name));
         Scheduler {
             process: Process::start(&program, &args, &environment(), &log, Output::Log),
             log,

@@ -18,7 +18,7 @@ use crate::postgres::{DATABASE, PASSWORD};
 use crate::server::{Server, Spec};
 
 /// Settings that keep both servers small. They also apply when initializing the data directory.
-const SMALL: [&str; 6] = [
+const SMALL_SERVER_ARGS: [&str; 6] = [
     "--no-defaults",
     // Only root needs this. Other users just get a warning.
     "--user=root",
@@ -82,7 +82,8 @@ impl MysqlOptions {
         succeed(Command::new("cp").arg("-r").arg(self.template(&program, redo)).arg(path("data")));
         let port = Port::take();
         let number = port.number();
-        let mut args: Vec<String> = SMALL.into_iter().chain([redo]).map(Into::into).collect();
+        let mut args: Vec<String> =
+            SMALL_SERVER_ARGS.into_iter().chain([redo]).map(Into::into).collect();
         args.extend([
             format!("--datadir={}", path("data")),
             format!("--tmpdir={}", path("")),
@@ -118,14 +119,18 @@ impl MysqlOptions {
     /// Returns a cached initial data directory, because creating one takes seconds.
     fn template(&self, program: &Path, redo: &str) -> PathBuf {
         let built = program.metadata().and_then(|file| file.modified()).ok();
-        kept("mysql-data", (program, built, SMALL, redo), |data| {
+        kept("mysql-data", (program, built, SMALL_SERVER_ARGS, redo), |data| {
             let mut make = if self.is_mariadb {
                 Command::new(require("mariadb-install-db", "mariadb-server-core"))
             } else {
                 Command::new(program)
             };
             // With `--user`, MariaDB's script would change the files' owner.
-            make.args(SMALL.into_iter().filter(|arg| !self.is_mariadb || *arg != "--user=root"));
+            make.args(
+                SMALL_SERVER_ARGS
+                    .into_iter()
+                    .filter(|arg| !self.is_mariadb || *arg != "--user=root"),
+            );
             make.arg(redo).arg(format!("--datadir={}", data.display()));
             make.arg(format!("--tmpdir={}", data.with_file_name("").display()));
             if self.is_mariadb {

@@ -13,7 +13,7 @@ use crate::process::{Output, Process};
 use crate::zookeeper;
 
 /// The directory in which `./test` installs the other libraries.
-const DIRECTORY: &str = "LEASEHOLD_PEERS_DIR";
+const PEERS_DIR_ENV: &str = "LEASEHOLD_PEERS_DIR";
 
 /// A third-party lock library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub(crate) fn root() -> &'static Path {
 }
 
 pub(crate) fn installed() -> PathBuf {
-    env::var_os(DIRECTORY).map_or_else(|| root().join("target/peers"), PathBuf::from)
+    env::var_os(PEERS_DIR_ENV).map_or_else(|| root().join("target/peers"), PathBuf::from)
 }
 
 /// Builds the command for a `tests/peers` script that uses the peers' Python packages. The process

@@ -27,7 +27,7 @@ use crate::missing::require;
 ///
 /// The pipe is the guardian's descriptor 2, because a `Command` can only pass 0, 1 and 2. The
 /// process prints its PID as the first line of output, before it execs `$@`.
-const GUARDIAN: &str = r#"
+const GUARDIAN_SCRIPT: &str = r#"
 exec 3<&2 4<&0 2>>"$1"
 setsid setpriv --pdeathsig KILL sh -c '
     echo "$$"
@@ -81,7 +81,7 @@ impl Process {
         }
         let (lifeline_end, lifeline) = pipe_with(PipeFlags::CLOEXEC).expect("cannot make a pipe");
         let mut guardian = Command::new("/bin/sh")
-            .args(["-c", GUARDIAN, "guardian"])
+            .args(["-c", GUARDIAN_SCRIPT, "guardian"])
             .arg(log)
             .arg(if output == Output::Log { "log" } else { "lines" })
             .arg(program)

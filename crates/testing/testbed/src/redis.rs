@@ -24,7 +24,7 @@ const NODE_DELAY: i64 = 3;
 
 /// The failure detection timeout for Cluster and Sentinel, in milliseconds. It is long enough that
 /// a machine stall does not cause a failover.
-pub(crate) const UNSUSPECTING: &str = "300000";
+pub(crate) const FAILURE_TIMEOUT_MS: &str = "300000";
 
 /// Options for a server: `Redis::options().password("s3cret").tls().start()`.
 #[derive(Debug, Clone, Default)]
@@ -193,7 +193,7 @@ impl RedisOptions {
         ];
         if let Some(port) = &ports.cluster {
             lines.push("cluster-enabled yes".to_owned());
-            lines.push(format!("cluster-node-timeout {UNSUSPECTING}"));
+            lines.push(format!("cluster-node-timeout {FAILURE_TIMEOUT_MS}"));
             // Without this setting, the server takes the port plus 10000, which may not exist.
             lines.push(format!("cluster-port {}", port.number()));
         }

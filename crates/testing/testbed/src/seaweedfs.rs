@@ -16,8 +16,8 @@ use crate::postgres::PASSWORD;
 use crate::server::{Server, Spec};
 
 /// The offset from each component's HTTP port to its `gRPC` port.
-const GRPC: u16 = 10_000;
-const PARTS: [&str; 4] = ["master", "volume", "filer", "s3"];
+const GRPC_PORT_OFFSET: u16 = 10_000;
+const COMPONENTS: [&str; 4] = ["master", "volume", "filer", "s3"];
 
 /// A server with the bucket [`SeaweedFs::BUCKET`]. The access key `admin` has all rights, and `app`
 /// has those of [`SeaweedFs::set_policy`]. The secret of both is [`PASSWORD`].
@@ -42,7 +42,8 @@ impl SeaweedFs {
     pub fn start() -> Self {
         let home = TempDir::with_prefix("leasehold-weed-").expect("cannot make a directory");
         let certificates = Certificates::make(&home.path().join("certificates"));
-        let (ports, tls_port) = (PARTS.map(|_| Port::take_two(GRPC)), Port::take());
+        let (ports, tls_port) =
+            (COMPONENTS.map(|_| Port::take_two(GRPC_PORT_OFFSET)), Port::take());
         let identity = |name: &str, actions: &str| {
             let keys = format!(r#"[{{"accessKey": "{name}", "secretKey": "{PASSWORD}"}}]"#);
             format!(r#"{{"name": "{name}", "credentials": {keys}, "actions": [{actions}]}}"#)
@@ -65,7 +66,9 @@ impl SeaweedFs {
             format!("-s3.key.file={}", certificates.server_key().display()),
         ]);
         let numbers = ports.each_ref().map(|[port, _]| port.number());
-        args.extend(PARTS.iter().zip(numbers).map(|(part, port)| format!("-{part}.port={port}")));
+        args.extend(
+            COMPONENTS.iter().zip(numbers).map(|(part, port)| format!("-{part}.port={port}")),
+        );
         let [master, .., s3] = numbers;
         let server = Server::start(Spec {
             name: "SeaweedFS",
@@ -160,7 +163,7 @@ impl SeaweedFs {
 impl Drop for SeaweedFs {
     fn drop(&mut self) {
         // The server puts these sockets there, whatever TMPDIR says.
-        for (part, [_, grpc]) in PARTS.iter().zip(&self.ports) {
+        for (part, [_, grpc]) in COMPONENTS.iter().zip(&self.ports) {
             let _ = fs::remove_file(format!("/tmp/seaweedfs-{part}-grpc-{}.sock", grpc.number()));
         }
     }

@@ -5,7 +5,7 @@ use tempfile::TempDir;
 
 use crate::missing::require;
 use crate::port::{Port, hosts};
-use crate::redis::{Redis, RedisOptions, UNSUSPECTING};
+use crate::redis::{FAILURE_TIMEOUT_MS, Redis, RedisOptions};
 use crate::resp;
 use crate::server::{Server, Spec, until};
 
@@ -113,7 +113,7 @@ impl RedisSentinel {
         until(self, "the failover", || {
             self.primary() == index && self.servers[index].cli(&["ROLE"]).starts_with("master")
         });
-        self.set_down_after(UNSUSPECTING);
+        self.set_down_after(FAILURE_TIMEOUT_MS);
     }
 
     fn set_down_after(&self, millis: &str) {
@@ -131,7 +131,7 @@ impl RedisSentinel {
             let mut orders = vec![
                 vec!["REMOVE", GROUP],
                 vec!["MONITOR", GROUP, "127.0.0.1", &port, "2"],
-                vec!["SET", GROUP, "down-after-milliseconds", UNSUSPECTING],
+                vec!["SET", GROUP, "down-after-milliseconds", FAILURE_TIMEOUT_MS],
             ];
             if let Some((user, password)) = self.options.admin_password() {
                 orders.push(vec!["SET", GROUP, "auth-user", user, "auth-pass", password]);
@@ -184,7 +184,7 @@ impl Sentinel {
             format!("dir {}", home.path().display()),
             "daemonize no".to_owned(),
             format!("sentinel monitor {GROUP} 127.0.0.1 {primary} 2"),
-            format!("sentinel down-after-milliseconds {GROUP} {UNSUSPECTING}"),
+            format!("sentinel down-after-milliseconds {GROUP} {FAILURE_TIMEOUT_MS}"),
             format!("sentinel failover-timeout {GROUP} 3000"),
         ];
         if let Some(password) = options.admin_password() {
@@ -205,7 +205,7 @@ impl Sentinel {
         };
         let sentinel = Self { server: Server::start(spec), port, _home: home };
         // After a stall of two seconds, a sentinel would do nothing for half a minute.
-        assert_eq!(sentinel.cli(&["SENTINEL", "DEBUG", "TILT-TRIGGER", UNSUSPECTING]), "OK");
+        assert_eq!(sentinel.cli(&["SENTINEL", "DEBUG", "TILT-TRIGGER", FAILURE_TIMEOUT_MS]), "OK");
         sentinel
     }
 

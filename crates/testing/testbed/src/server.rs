@@ -10,7 +10,7 @@ use crate::process::{Output, Process};
 
 /// The timeout for a server to start or stop, or for several to converge. It is generous, because
 /// the machine may be busy and only a failing test waits this long.
-const PATIENCE: Duration = Duration::from_mins(1);
+const SERVER_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// A kind of server: how to start it, and how to find out that it is ready.
 pub struct Spec {
@@ -74,7 +74,7 @@ impl Server {
         let process = self.take();
         process.terminate();
         let name = self.spec.name;
-        assert!(process.ended_within(PATIENCE), "{name} ignores SIGTERM: {}", process.log());
+        assert!(process.ended_within(SERVER_TIMEOUT), "{name} ignores SIGTERM: {}", process.log());
     }
 
     /// Kills the server (`SIGKILL`) and waits until it is dead.
@@ -124,7 +124,7 @@ impl Server {
 
 fn run(spec: &Spec) -> Process {
     let process = Process::start(&spec.program, &spec.args, &spec.env, &spec.log, Output::Log);
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + SERVER_TIMEOUT;
     loop {
         let Err(why) = (spec.ready)() else { return process };
         // Sleep between probes, but notice an early exit immediately.
@@ -137,9 +137,9 @@ fn run(spec: &Spec) -> Process {
 
 /// Polls until `done` returns true.
 pub(crate) fn until(servers: &impl fmt::Debug, what: &str, done: impl Fn() -> bool) {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + SERVER_TIMEOUT;
     while !done() {
-        assert!(Instant::now() < until, "{what} takes longer than {PATIENCE:?}: {servers:?}");
+        assert!(Instant::now() < until, "{what} takes longer than {SERVER_TIMEOUT:?}: {servers:?}");
         // sleep: the servers send no event, so poll them.
         std::thread::sleep(Duration::from_millis(20));
     }

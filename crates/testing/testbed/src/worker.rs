@@ -28,10 +28,10 @@ use tempfile::TempDir;
 use crate::process::{Output, Process};
 
 /// Contains a worker's task, and is only set in workers.
-const TASK: &str = "LEASEHOLD_WORKER_TASK";
+const TASK_ENV: &str = "LEASEHOLD_WORKER_TASK";
 
 /// Separates a worker's messages from the test harness's output.
-const MARK: &str = "worker> ";
+const OUTPUT_PREFIX: &str = "worker> ";
 
 /// The enclosing test function's path, as the test harness names it.
 #[macro_export]
@@ -45,7 +45,7 @@ macro_rules! test_name {
 /// The task of this process; `None` if it is not a worker.
 #[must_use]
 pub fn task() -> Option<String> {
-    env::var(TASK).ok()
+    env::var(TASK_ENV).ok()
 }
 
 /// The path of this test program.
@@ -58,7 +58,7 @@ pub fn program() -> String {
 /// Prints a line that [`Worker::line`] returns.
 pub fn say(line: &str) {
     let mut stdout = io::stdout().lock();
-    let said = writeln!(stdout, "\n{MARK}{line}").and_then(|()| stdout.flush());
+    let said = writeln!(stdout, "\n{OUTPUT_PREFIX}{line}").and_then(|()| stdout.flush());
     said.expect("nobody listens to this worker");
 }
 
@@ -100,7 +100,7 @@ impl Worker {
         // Ignored tests are included, because the caller names the test.
         let test = [name, "--exact", "--nocapture", "--include-ignored"];
         let args: Vec<OsString> = others.iter().chain(&test).map(OsString::from).collect();
-        let env = [(OsString::from(TASK), OsString::from(task))];
+        let env = [(OsString::from(TASK_ENV), OsString::from(task))];
         let home = TempDir::with_prefix("leasehold-worker-").expect("cannot make a directory");
         let log = home.path().join("log");
         let process = Process::start(Path::new(first), &args, &env, &log, Output::Lines);
@@ -119,7 +119,7 @@ impl Worker {
     pub fn next_line(&mut self) -> Option<String> {
         loop {
             let line = self.process.line()?;
-            match line.strip_prefix(MARK) {
+            match line.strip_prefix(OUTPUT_PREFIX) {
                 Some(line) => return Some(line.to_owned()),
                 None if line.starts_with("running 0 tests") => {
                     panic!("there is no test of that name: take it from test_name!()")

@@ -17,9 +17,9 @@ use crate::port::{Port, hosts};
 use crate::server::{Server, Spec};
 
 /// How long an ensemble may take to elect a leader. The machine may be busy.
-const PATIENCE: Duration = Duration::from_mins(1);
+const SERVER_TIMEOUT: Duration = Duration::from_mins(1);
 /// A starting server may accept a connection and never respond.
-const PROBE: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 const JARS: &str = "/usr/share/java";
 
 /// Options for an ensemble: `ZooKeeper::options().members(3).start()`.
@@ -185,7 +185,7 @@ impl ZooKeeperOptions {
             log: directory.join("log"),
             // `wait_until_serving` does the full check once all members are running.
             ready: Box::new(move || {
-                let said = four_letters(port, "ruok", PROBE);
+                let said = four_letters(port, "ruok", PROBE_TIMEOUT);
                 if said == "imok" { Ok(()) } else { Err(format!("to `ruok` it says {said:?}")) }
             }),
         }
@@ -312,7 +312,7 @@ impl ZooKeeper {
     /// Returns a member's response to a four-letter command, or an empty string if there is none.
     #[must_use]
     pub fn ask(&self, member: usize, word: &str) -> String {
-        four_letters(self.port(member), word, PATIENCE)
+        four_letters(self.port(member), word, SERVER_TIMEOUT)
     }
 
     /// The paths of all ephemeral nodes, as the first member knows them.
@@ -333,15 +333,15 @@ impl ZooKeeper {
     /// The member that leads. Waits until there is one.
     #[must_use]
     pub fn leader(&self) -> usize {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + SERVER_TIMEOUT;
         loop {
             let leads = |index: &usize| {
-                four_letters(self.port(*index), "srvr", PROBE).contains("Mode: leader")
+                four_letters(self.port(*index), "srvr", PROBE_TIMEOUT).contains("Mode: leader")
             };
             if let Some(leader) = (0..self.members.len()).find(leads) {
                 return leader;
             }
-            assert!(Instant::now() < until, "no leader after {PATIENCE:?}");
+            assert!(Instant::now() < until, "no leader after {SERVER_TIMEOUT:?}");
             std::thread::sleep(Duration::from_millis(20));
         }
     }
@@ -420,7 +420,7 @@ impl ZooKeeper {
 
     /// Waits until a member serves requests: it leads, follows a leader, or is alone.
     fn wait_until_serving(&self, member: usize) {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + SERVER_TIMEOUT;
         let Member { server, ports } = &self.members[member];
         loop {
             // The port for TLS opens last.
@@ -428,10 +428,16 @@ impl ZooKeeper {
                 let port = ports.tls.number();
                 self.certificates.is_none() || TcpStream::connect(("127.0.0.1", port)).is_ok()
             };
-            if four_letters(ports.client.number(), "srvr", PROBE).contains("Mode: ") && secured() {
+            if four_letters(ports.client.number(), "srvr", PROBE_TIMEOUT).contains("Mode: ")
+                && secured()
+            {
                 return;
             }
-            assert!(Instant::now() < until, "not serving after {PATIENCE:?}: {}", server.log());
+            assert!(
+                Instant::now() < until,
+                "not serving after {SERVER_TIMEOUT:?}: {}",
+                server.log()
+            );
             std::thread::sleep(Duration::from_millis(20));
         }
     }

@@ -11,14 +11,14 @@ use leasehold_core::rate::{Meter, Order, Parts, Taken};
 use leasehold_core::{Key, Provided, Record};
 use tokio_util::sync::CancellationToken;
 
-use super::limiter::{assert_within, limiter, taking};
+use super::limiter::{assert_within, limiter, permit_call};
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, client, key, soon, spawn};
+use crate::actor::{Actor, LASTING_TTL, client, key, soon, spawn};
 use crate::chaos::Call;
 use crate::needs::{Need, lacks};
 
 /// Typical and extreme rates and bursts.
-const METERS: &[(&str, u32)] = &[
+const QUOTAS: &[(&str, u32)] = &[
     ("100/s", 20),
     ("7/11us", 7),
     ("3/1001ns", 50),
@@ -30,10 +30,10 @@ const METERS: &[(&str, u32)] = &[
 
 pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Bench) {
     let (store, mut random) = (bench.handle(), Random::new(11));
-    for (number, (rate, burst)) in METERS.iter().enumerate() {
+    for (number, (rate, burst)) in QUOTAS.iter().enumerate() {
         let quota = Quota::new(rate.parse().expect("a rate"), *burst).expect("a quota");
         let (plain, _) = Order::new(quota, [1], 0);
-        if taking(&*store) == Call::Write {
+        if permit_call(&*store) == Call::Write {
             let taken = store.take(&key("k"), &plain).await.expect("answers");
             assert_eq!(taken, Taken::Apart, "`takes_permits` is not set");
             return lacks(Need::Takes);
@@ -134,7 +134,7 @@ async fn slowest_turn(store: Arc<dyn Store>, ended: CancellationToken) -> Durati
     while !ended.is_cancelled() {
         // sleep: the probe interval.
         tokio::time::sleep(Duration::from_millis(20)).await;
-        let (on, record) = (key("{k}/other"), Record::new(b"x", PATIENT).expect("a record"));
+        let (on, record) = (key("{k}/other"), Record::new(b"x", LASTING_TTL).expect("a record"));
         let writing = store.write(&on, Provided::Unchanged(None), &record);
         if let Err(error) = soon("an answer", writing).await {
             assert!(error.is_transient(), "{error}");
@@ -156,7 +156,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
     let handles: Vec<_> = (0..4).map(|_| bench.handle()).collect();
     for handle in &handles {
         // Without a session, ZooKeeper needs a connection for each request.
-        Actor::open(Arc::clone(handle), PATIENT).await;
+        Actor::open(Arc::clone(handle), LASTING_TTL).await;
     }
     let may_starve = bench.confirms_reads();
     for round in 0..30 {
@@ -169,7 +169,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         // The shared hash tag keeps all these keys on one server.
         let on = format!("{{k}}/{round}");
         let contending = (0..clients).map(|number| {
-            let client = client(Arc::clone(&handles[number % handles.len()]), PATIENT);
+            let client = client(Arc::clone(&handles[number % handles.len()]), LASTING_TTL);
             let away = if number % 2 == 0 && !may_starve { Away::Open } else { Away::Closed };
             spawn(contend(limiter(&client, &on, "100/s", 20, away), until))
         });
@@ -206,8 +206,8 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
 }
 
 pub(crate) async fn cheap_calls_do_not_starve_a_waiter_for_many_permits(bench: &dyn Bench) {
-    let [large, cheap] =
-        [(); 2].map(|()| limiter(&client(bench.handle(), PATIENT), "k", "10/s", 15, Away::Closed));
+    let [large, cheap] = [(); 2]
+        .map(|()| limiter(&client(bench.handle(), LASTING_TTL), "k", "10/s", 15, Away::Closed));
     soon("the burst", cheap.acquire(15)).await.expect("answers");
     tokio::select! {
         turn = soon("its turn", large.acquire(15)) => assert!(turn.expect("answers").allowed),

@@ -12,8 +12,8 @@ use leasehold_core::{Enter, Place};
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_left, claim, client, detached_client, key, lease, poll_pause, soon,
-    spawn, troubled, until,
+    Actor, LASTING_TTL, assert_time_left, chaos_client, claim, client, detached_client, key,
+    poll_pause, renewable_ttl, soon, spawn, until,
 };
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
@@ -26,17 +26,17 @@ fn elsewhere(grant: &Grant) -> Grant {
 /// Makes the store handle forget a claim that ended elsewhere, as a gateway does.
 async fn forget(client: &Client, grant: &Grant) {
     let _ = client.release(grant).await;
-    insist(|| client.end(grant)).await.expect("answers");
+    retry_unavailable(|| client.end(grant)).await.expect("answers");
 }
 
 async fn is_free(client: &Client) -> bool {
     let on = key("k");
-    let line = insist(|| client.store().inspect(&on)).await.expect("answers");
+    let line = retry_unavailable(|| client.store().inspect(&on)).await.expect("answers");
     line.holders.is_empty() && line.waiters.is_empty()
 }
 
 pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Bench) {
-    let [alice, bob, carol] = [(); 3].map(|()| client(bench.handle(), PATIENT));
+    let [alice, bob, carol] = [(); 3].map(|()| client(bench.handle(), LASTING_TTL));
     let lock = |client: &Client| client.mutex("k").expect("a mutex").note("why").expect("a note");
     let claimed = alice.try_claim(&lock(&alice)).await.expect("answers");
     let Claimed::Held(first, deadline) = claimed else { panic!("{claimed:?}") };
@@ -89,7 +89,7 @@ pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Benc
 /// A detached hold has no session task to retry for it when a response is lost or the store rejects
 /// a request during a leader election.
 pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     for fault in [Fault::Fail, Fault::DropRequest, Fault::DropReply] {
         let claimed = alice.try_claim(&mutex).await.expect("answers");
@@ -112,7 +112,7 @@ pub(crate) async fn a_detached_hold_outlasts_failed_requests(bench: &dyn Bench) 
 
 /// A burst of new waiters can overload a store for a while.
 pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     chaos.once(Call::Open, Fault::Fail);
     let claimed = soon("a grant", alice.claim(&mutex, None, pending())).await;
@@ -133,8 +133,8 @@ pub(crate) async fn a_detached_wait_outlasts_trouble(bench: &dyn Bench) {
 
 /// The wait must not overrun by seconds because the claim is renewed first.
 pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
-    let (chaos, bob) = troubled(bench, PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
+    let (chaos, bob) = chaos_client(bench, LASTING_TTL);
     if !alice.store().guarantees().has(Property::Line) {
         return lacks(Need::Line);
     }
@@ -166,7 +166,7 @@ pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Ben
 
 /// Neither the client's renewals nor its inspections of the key keep the claim alive.
 pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) {
-    let alice = client(bench.handle(), lease(&*bench.handle(), 6));
+    let alice = client(bench.handle(), renewable_ttl(&*bench.handle(), 6));
     let renewed = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let wanted = alice.mutex("k").expect("a mutex");
     let grant = soon("a grant", async {
@@ -181,18 +181,18 @@ pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) 
     .await;
     until("the end of the lease", || is_free(&alice)).await;
     forget(&alice, &grant).await;
-    let next = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
     assert!(next.try_lock().await.expect("answers").is_some(), "it is free");
     drop(renewed);
 }
 
 /// The worker that received the token has crashed, but the client that detached the hold is alive.
 pub(crate) async fn a_detached_hold_ends_though_its_client_goes_on(bench: &dyn Bench) {
-    let ttl = lease(&*bench.handle(), 2);
+    let ttl = renewable_ttl(&*bench.handle(), 2);
     let alice = detached_client(bench.handle(), ttl);
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     let _nobody = guard.detach();
-    let next = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+    let next = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
     let _next = soon("the end of the lease", next.lock()).await.expect("locks");
     // The client still works.
     let other = alice.mutex("other").expect("a mutex");
@@ -218,11 +218,12 @@ fn two_slots_and_one(client: &Client, k: &str) -> [Lock; 2] {
 
 /// A script acquires a lock after a long wait, and other processes renew and check it.
 pub(crate) async fn a_detached_hold_lasts_as_long_as_it_is_renewed(bench: &dyn Bench) {
-    const EACH: [Contenders; 3] = [mutexes, writer_and_reader, two_slots_and_one];
+    const LOCK_PAIRS: [Contenders; 3] = [mutexes, writer_and_reader, two_slots_and_one];
     let counts = bench.handle().guarantees().has(Property::Counting);
     for seconds in [2, 4, 8, 16] {
-        let ttl = lease(&*bench.handle(), seconds);
-        let some = EACH.into_iter().take(if counts { EACH.len() } else { 1 }).enumerate();
+        let ttl = renewable_ttl(&*bench.handle(), seconds);
+        let some =
+            LOCK_PAIRS.into_iter().take(if counts { LOCK_PAIRS.len() } else { 1 }).enumerate();
         let lasting = some.map(|(n, locks)| lasts(bench, format!("k{seconds}.{n}"), ttl, locks));
         if join_all(lasting).await.into_iter().all(|has_lasted| has_lasted) {
             return;
@@ -233,7 +234,7 @@ pub(crate) async fn a_detached_hold_lasts_as_long_as_it_is_renewed(bench: &dyn B
 
 /// Returns `false` if a stall made the result inconclusive.
 async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -> bool {
-    let [alice, bob] = [detached_client(bench.handle(), ttl), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [detached_client(bench.handle(), ttl), client(bench.handle(), LASTING_TTL)];
     let [first, _] = locks(&bob, &k);
     let held = first.lock().await.expect("free");
     let [_, wanted] = locks(&alice, &k);
@@ -273,7 +274,7 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
             return false;
         }
         let standing = checked.expect("answers").expect("its holder may still act");
-        assert_left(&**store, standing.left, Duration::ZERO..=latest.since(asked) + precision);
+        assert_time_left(&**store, standing.left, Duration::ZERO..=latest.since(asked) + precision);
         // sleep: ages the lease.
         tokio::time::sleep(grant.ttl() / 5).await;
         let sent = clock::now();
@@ -293,7 +294,7 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
 }
 
 pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let claimed = alice.try_claim(&alice.mutex("k").expect("a mutex")).await.expect("answers");
     let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
     chaos.once(Call::Renew, Fault::HoldReply);
@@ -311,7 +312,8 @@ pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn
 
 /// One process waits with a token while another releases it. The release's first response is lost.
 pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Bench) {
-    let ((to_alice, alice), (to_bob, bob)) = (troubled(bench, PATIENT), troubled(bench, PATIENT));
+    let ((to_alice, alice), (to_bob, bob)) =
+        (chaos_client(bench, LASTING_TTL), chaos_client(bench, LASTING_TTL));
     if !alice.store().guarantees().has(Property::Line) {
         return lacks(Need::Line);
     }
@@ -334,7 +336,7 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
 
 /// Retries while the store is unavailable. A short TTL can cause timeouts on a busy server, and
 /// some stores close a handle's connection when another handle uses its session.
-pub(super) async fn insist<T, F: Future<Output = Result<T>>>(
+pub(super) async fn retry_unavailable<T, F: Future<Output = Result<T>>>(
     mut ask: impl FnMut() -> F,
 ) -> Result<T> {
     let asking = async {
@@ -366,30 +368,30 @@ pub(crate) async fn a_claim_that_ended_elsewhere_does_not_join_again(bench: &dyn
     // Release in reverse order, so that the other claims keep their positions.
     for (known, fence) in claims.into_iter().rev() {
         for store in [&alice.store, &bob] {
-            let place = insist(|| store.enter(session, known, Enter::Stay)).await;
+            let place = retry_unavailable(|| store.enter(session, known, Enter::Stay)).await;
             match place.expect("it has a place") {
                 Place::Held(same) => assert_eq!(Some(same), fence),
                 Place::Waiting(waiting) => assert_eq!((fence, waiting.ahead.rank), (None, Some(0))),
                 refused @ Place::Refused(_) => panic!("it keeps its place: {refused:?}"),
             }
         }
-        insist(|| carol.leave(session, known)).await.expect("releases");
+        retry_unavailable(|| carol.leave(session, known)).await.expect("releases");
         for store in [&alice.store, &bob] {
-            let ended = insist(|| store.enter(session, known, Enter::Stay)).await;
+            let ended = retry_unavailable(|| store.enter(session, known, Enter::Stay)).await;
             let ended = ended.expect_err("it was released");
             let found = (ended.kind(), ended.effect());
             assert_eq!(found, (ErrorKind::SessionEnded, Effect::None), "{ended}");
         }
     }
-    let next = client(bench.handle(), PATIENT);
+    let next = client(bench.handle(), LASTING_TTL);
     assert!(is_free(&next).await);
     let wanted = next.mutex("k").expect("a mutex");
     assert!(wanted.try_lock().await.expect("answers").is_some(), "another client gets it at once");
 }
 
 pub(crate) async fn a_detached_claim_that_nobody_knows_is_given_up(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
-    let (chaos, bob) = troubled(bench, PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
+    let (chaos, bob) = chaos_client(bench, LASTING_TTL);
     let mutex = alice.mutex("k").expect("a mutex");
     let holder = mutex.lock().await.expect("free");
     let wanted = bob.mutex("k").expect("a mutex");

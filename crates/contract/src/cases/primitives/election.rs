@@ -7,12 +7,12 @@ use leasehold::{Client, Election, ErrorKind, Leadership, Observed, Property, Rel
 use leasehold_core::{Provided, Record};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, soon, spawn, troubled};
+use crate::actor::{Actor, LASTING_TTL, chaos_client, claim, client, key, soon, spawn};
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 
 fn named(bench: &dyn Bench, owner: &str) -> Client {
-    let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT).owner(owner);
+    let builder = Client::builder().shared_store(bench.handle()).ttl(LASTING_TTL).owner(owner);
     builder.build().expect("a client")
 }
 
@@ -53,7 +53,7 @@ pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Ben
     let alice = named(bench, "alice");
     let office = alice.election("office").expect("an office");
     let first = soon("the first", office.campaign("a")).await.expect("leads");
-    let dead = Actor::patient(bench).await;
+    let dead = Actor::long_lived(bench).await;
     dead.waits(&claim("office")).await;
     let mut seen = pin!(office.observe());
     assert!(matches!(next(&mut seen).await, Observed::Leads(_)));
@@ -81,7 +81,7 @@ pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Ben
 }
 
 pub(crate) async fn a_leader_proclaims_without_losing_office(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let office = alice.election("office").expect("an office");
     let leader = soon("the first", office.campaign("a:1")).await.expect("leads");
     let proclaimed = leader.proclaim("a:2").await;
@@ -167,7 +167,7 @@ async fn reign(office: &Election, note: &str) {
 
 pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: &dyn Bench) {
     let alice = named(bench, "alice");
-    let (chaos, bob) = troubled(bench, PATIENT);
+    let (chaos, bob) = chaos_client(bench, LASTING_TTL);
     let office = alice.election("office").expect("an office");
     let watched = bob.election("office").expect("an office");
     if !alice.store().guarantees().has(Property::Records) {
@@ -237,7 +237,7 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
 
 /// A resigning leader holds the lock until its release arrives, but must not be reported again.
 pub(crate) async fn a_leader_that_resigned_does_not_come_back(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let office = alice.election("office").expect("an office");
     let mut observer = office.observer();
     let mut look = async || soon("a look", observer.look()).await.expect("answers");
@@ -274,7 +274,7 @@ pub(crate) async fn an_observer_that_missed_changes_says_how_many(bench: &dyn Be
 }
 
 pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let office = alice.election("office").expect("an office");
     let elsewhere = alice.mutex("elsewhere").expect("a mutex");
     let guard = soon("another lock", elsewhere.lock()).await.expect("locks");
@@ -298,7 +298,7 @@ pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench:
         async move { office.campaign("b").await }
     });
     soon("the taking of office", chaos.arrived(Call::Write, writes + 1)).await;
-    let operator = Actor::patient(bench).await;
+    let operator = Actor::long_lived(bench).await;
     let (holders, _) = operator.line("office").await;
     assert!(operator.store.revoke(&key("office"), &holders[0]).await.expect("answers"));
     chaos.let_go();
@@ -311,8 +311,8 @@ pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench:
 }
 
 pub(crate) async fn an_observer_outlasts_trouble_and_tells_of_it(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
-    let (chaos, bob) = troubled(bench, PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
+    let (chaos, bob) = chaos_client(bench, LASTING_TTL);
     let mut seen = pin!(bob.election("office").expect("an office").observe());
     assert_eq!(next(&mut seen).await, Observed::Vacant);
     chaos.all(Fault::Fail);
@@ -335,7 +335,7 @@ pub(crate) async fn an_observer_outlasts_trouble_and_tells_of_it(bench: &dyn Ben
 }
 
 pub(crate) async fn an_office_whose_record_is_of_something_else_is_refused(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     for (bytes, kind) in [
         (&b"not JSON"[..], ErrorKind::Corrupt),
         (b"{}", ErrorKind::Corrupt),

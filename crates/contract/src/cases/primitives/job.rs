@@ -11,8 +11,8 @@ use leasehold_core::{Provided, Record};
 
 use crate::Bench;
 use crate::actor::{
-    PATIENT, brief, client, key, lease, poll_pause, revoke_holder, sleep_until, soon, spawn,
-    troubled, until,
+    LASTING_TTL, chaos_client, client, key, poll_pause, renewable_ttl, revoke_holder, short_ttl,
+    sleep_until, soon, spawn, until,
 };
 use crate::chaos::{Call, Fault};
 
@@ -31,7 +31,7 @@ pub(crate) async fn of_many_clients_one_does_the_job(bench: &dyn Bench) {
     let done = Arc::new(AtomicU32::new(0));
     let tasks: Vec<_> = (0..20)
         .map(|_| {
-            let (client, done) = (client(bench.handle(), PATIENT), Arc::clone(&done));
+            let (client, done) = (client(bench.handle(), LASTING_TTL), Arc::clone(&done));
             spawn(async move {
                 let job = version(&client, "v1");
                 match job.begin_or_wait().await.expect("answers") {
@@ -52,7 +52,7 @@ pub(crate) async fn of_many_clients_one_does_the_job(bench: &dyn Bench) {
         soon("a client", task).await.expect("ends well");
     }
     assert_eq!(done.load(Ordering::SeqCst), 1);
-    let client = client(bench.handle(), PATIENT);
+    let client = client(bench.handle(), LASTING_TTL);
     let next = turn(&version(&client, "v2")).await;
     let busy = version(&client, "v2").begin().await.expect("answers");
     assert!(matches!(busy, Begin::Running(_)), "{busy:?}");
@@ -67,7 +67,7 @@ pub(crate) async fn of_many_clients_one_does_the_job(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_job_whose_runner_gave_up_is_tried_again(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let first = turn(&version(&alice, "v1")).await;
     let fence = first.fence();
     drop(first);
@@ -81,7 +81,8 @@ pub(crate) async fn a_job_whose_runner_gave_up_is_tried_again(bench: &dyn Bench)
 }
 
 pub(crate) async fn a_job_is_not_written_down_by_who_lost_its_lock(bench: &dyn Bench) {
-    let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
+    let ((chaos, alice), bob) =
+        (chaos_client(bench, LASTING_TTL), client(bench.handle(), LASTING_TTL));
     // The runner is not notified of the loss.
     chaos.always(Call::Disturbed, Fault::Freeze);
     let stale = turn(&version(&alice, "v1")).await;
@@ -99,8 +100,8 @@ pub(crate) async fn a_job_is_not_written_down_by_who_lost_its_lock(bench: &dyn B
 
 /// Otherwise the next client would immediately repeat the completed work.
 pub(crate) async fn an_unrecorded_success_keeps_others_out_for_its_lease(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
-    let bob = client(bench.handle(), PATIENT);
+    let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 8));
+    let bob = client(bench.handle(), LASTING_TTL);
     let done = turn(&version(&alice, "v1")).await;
     let deadline = done.guard().deadline();
     chaos.always(Call::Write, Fault::Fail);
@@ -113,7 +114,7 @@ pub(crate) async fn an_unrecorded_success_keeps_others_out_for_its_lease(bench: 
 }
 
 pub(crate) async fn a_job_that_failed_is_tried_as_often_as_wanted(bench: &dyn Bench) {
-    let client = client(bench.handle(), PATIENT);
+    let client = client(bench.handle(), LASTING_TTL);
     let twice = version(&client, "v1").retry_failed(1);
     turn(&twice).await.end(false, Some(3)).await.expect("is written down");
     let refused = version(&client, "v1").begin().await.expect("answers");
@@ -144,7 +145,7 @@ pub(crate) async fn a_job_that_failed_is_tried_as_often_as_wanted(bench: &dyn Be
 
 pub(crate) async fn a_job_through_lost_replies_is_done_once(bench: &dyn Bench) {
     for lost in [Call::Enter, Call::Write, Call::Leave] {
-        let (chaos, alice) = troubled(bench, PATIENT);
+        let (chaos, alice) = chaos_client(bench, LASTING_TTL);
         let name = format!("{lost:?}");
         let job = version(&alice, &name);
         chaos.once(lost, Fault::DropReply);
@@ -158,8 +159,8 @@ pub(crate) async fn a_job_through_lost_replies_is_done_once(bench: &dyn Bench) {
 
 pub(crate) async fn a_late_beginning_does_not_undo_the_end_of_a_job(bench: &dyn Bench) {
     // The client retries after a fraction of its TTL, which is long enough to survive a stall.
-    let ttl = brief(&*bench.handle()).max(Duration::from_secs(12));
-    let (chaos, alice) = troubled(bench, ttl);
+    let ttl = short_ttl(&*bench.handle()).max(Duration::from_secs(12));
+    let (chaos, alice) = chaos_client(bench, ttl);
     let connected = soon("a connection", alice.mutex("other").expect("a mutex").lock()).await;
     connected.expect("locks").release().await.expect("releases");
     let job = version(&alice, "v1");
@@ -179,7 +180,7 @@ pub(crate) async fn a_late_beginning_does_not_undo_the_end_of_a_job(bench: &dyn 
 }
 
 pub(crate) async fn a_recorded_job_is_done_whatever_its_release_finds(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     chaos.always(Call::Disturbed, Fault::Freeze);
     let turn = turn(&version(&alice, "v1")).await;
     chaos.once(Call::Leave, Fault::HoldRequest);
@@ -205,7 +206,7 @@ async fn until_listed(client: &Client, names: &[&str]) {
 pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
     for frozen in [Call::Read, Call::Write] {
         // The previous iteration's client may still be writing the list.
-        let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
+        let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 10));
         let job = version(&alice, &format!("{frozen:?}"));
         chaos.once(Call::Write, Fault::HoldReply);
         let beginning = spawn(async move { turn(&job).await });
@@ -224,8 +225,8 @@ pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
 
 /// If a host's clock is ahead of the store's, its trigger belongs to the next period.
 pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench: &dyn Bench) {
-    const EARLY: Duration = Duration::from_millis(250);
-    let client = client(bench.handle(), PATIENT);
+    const TRIGGER_LEAD: Duration = Duration::from_millis(250);
+    let client = client(bench.handle(), LASTING_TTL);
     // A trigger may be early by a tenth of the period. A bucket's clock has one-second resolution.
     let is_coarse = client.store().guarantees().clock_uncertainty >= Duration::from_secs(1);
     let period = if is_coarse { 15 } else { 3 };
@@ -238,7 +239,7 @@ pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench
         now.expect("after 1970")
     };
     let next = Duration::from_secs((wall().as_secs() / period + 1) * period);
-    let shortly_before = next.saturating_sub(EARLY).saturating_sub(wall());
+    let shortly_before = next.saturating_sub(TRIGGER_LEAD).saturating_sub(wall());
     sleep_until(clock::now() + shortly_before).await;
     turn(&job).await.succeed().await.expect("is written down");
     let run = job.last().await.expect("answers").expect("it was done");
@@ -247,7 +248,7 @@ pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench
 }
 
 pub(crate) async fn a_run_under_a_wrong_clock_silences_no_job(bench: &dyn Bench) {
-    let client = client(bench.handle(), PATIENT);
+    let client = client(bench.handle(), LASTING_TTL);
     let year_4000 = 64_060_588_800_000_u64;
     let record = format!(
         "{{\"leasehold\":\"job/1\",\"period\":\"{year_4000}\",\"period_begins\":{year_4000},\
@@ -265,7 +266,7 @@ pub(crate) async fn a_run_under_a_wrong_clock_silences_no_job(bench: &dyn Bench)
 }
 
 pub(crate) async fn a_run_that_was_interrupted_is_told_from_one_that_died(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let told = async || {
         let last = version(&bob, "v1").last().await.expect("answers").expect("it was begun");
         let listed = bob.jobs("").await.expect("answers");
@@ -297,11 +298,11 @@ pub(crate) async fn a_run_that_was_interrupted_is_told_from_one_that_died(bench:
 
 /// Callers that cancel early must not use up a version's attempts without ever running it.
 pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
-    let bob = client(bench.handle(), PATIENT);
+    let bob = client(bench.handle(), LASTING_TTL);
     let mut recorded = None;
     for _ in 0..4 {
         // Each caller acts as a separate process, with no shared state.
-        let (chaos, alice) = troubled(bench, PATIENT);
+        let (chaos, alice) = chaos_client(bench, LASTING_TTL);
         chaos.once(Call::Write, Fault::HoldReply);
         let job = version(&alice, "v1");
         let beginning = spawn(async move { turn(&job).await });
@@ -319,9 +320,9 @@ pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
 pub(crate) async fn a_run_that_took_up_the_longest_hold_has_failed(bench: &dyn Bench) {
     // The loss is signalled after four seconds, but the store keeps the hold for another minute.
     let (grace, work) = (Duration::from_mins(1), Duration::from_secs(4));
-    let alice = Client::builder().shared_store(bench.handle()).ttl(PATIENT).grace(grace);
+    let alice = Client::builder().shared_store(bench.handle()).ttl(LASTING_TTL).grace(grace);
     let alice = alice.max_hold(grace + work).build().expect("a client");
-    let bob = client(bench.handle(), PATIENT);
+    let bob = client(bench.handle(), LASTING_TTL);
     for (name, fails) in [("v1", true), ("v2", false)] {
         let hanging = turn(&version(&alice, name)).await;
         soon("the loss", hanging.guard().lost()).await;
@@ -336,7 +337,8 @@ pub(crate) async fn a_run_that_took_up_the_longest_hold_has_failed(bench: &dyn B
 }
 
 pub(crate) async fn jobs_that_begin_together_are_all_listed(bench: &dyn Bench) {
-    let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
+    let ((chaos, alice), bob) =
+        (chaos_client(bench, LASTING_TTL), client(bench.handle(), LASTING_TTL));
     let named = |client: &Client, name: &str| {
         client.job(name, Schedule::version("v1").expect("a schedule")).expect("a job")
     };
@@ -361,7 +363,7 @@ pub(crate) async fn jobs_that_begin_together_are_all_listed(bench: &dyn Bench) {
 }
 
 pub(crate) async fn jobs_are_listed_with_their_last_runs(bench: &dyn Bench) {
-    let client = client(bench.handle(), PATIENT);
+    let client = client(bench.handle(), LASTING_TTL);
     assert_eq!(client.jobs("").await.expect("answers"), []);
     for name in ["b/2", "a", "b/1"] {
         let job = client.job(name, Schedule::version(name).expect("a schedule")).expect("a job");
@@ -378,7 +380,7 @@ pub(crate) async fn jobs_are_listed_with_their_last_runs(bench: &dyn Bench) {
 }
 
 pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
-    let (chaos, client) = troubled(bench, PATIENT);
+    let (chaos, client) = chaos_client(bench, LASTING_TTL);
     let listed = async || client.jobs("").await.expect("answers").len();
     assert_eq!(client.forget("job").await.expect("answers"), Forgotten::Nothing);
     let job = version(&client, "v1");

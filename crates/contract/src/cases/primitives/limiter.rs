@@ -12,7 +12,8 @@ use leasehold::{
 use leasehold_core::{Provided, Record};
 
 use crate::actor::{
-    PATIENT, SOON, assert_at, client, key, poll_pause, soon, spawn, troubled, until,
+    HANG_TIMEOUT, LASTING_TTL, assert_names_store, chaos_client, client, key, poll_pause, soon,
+    spawn, until,
 };
 use crate::cases::process::Worker;
 use crate::chaos::{Call, Fault};
@@ -20,17 +21,17 @@ use crate::needs::{Need, lacks};
 use crate::{Bench, Chaos, Reach};
 
 fn another(bench: &dyn Bench) -> Client {
-    client(bench.handle(), PATIENT)
+    client(bench.handle(), LASTING_TTL)
 }
 
 /// The call that takes permits: an atomic `take`, or the write of a read-modify-write.
-pub(super) fn taking(store: &dyn Store) -> Call {
+pub(super) fn permit_call(store: &dyn Store) -> Call {
     if store.guarantees().takes_permits { Call::Take } else { Call::Write }
 }
 
 /// Injects `fault` into all of a limiter's exchanges with the store.
 fn trouble(chaos: &Chaos, fault: Fault) {
-    let call = if taking(chaos) == Call::Take { Call::Take } else { Call::Read };
+    let call = if permit_call(chaos) == Call::Take { Call::Take } else { Call::Read };
     chaos.always(call, fault);
     // Reads fetch the limiter's state, including after a rate change.
     chaos.always(Call::Read, fault);
@@ -186,7 +187,7 @@ pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn
         ("narrow", 20, "1000/s", 1_000),
         ("alone", 1, "5000000/s", 5_000_000),
     ] {
-        let (chaos, client) = troubled(bench, PATIENT);
+        let (chaos, client) = chaos_client(bench, LASTING_TTL);
         let limiter = limiter(&client, on, rate, burst, Away::Closed);
         let begun = clock::now();
         let calls = (0..callers).map(|_| answers_of(&limiter, 100_000 / callers));
@@ -215,7 +216,7 @@ pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn
 /// Returns whether each of `tries` consecutive attempts was allowed. Stops early on a busy machine,
 /// where a single slow caller gets no batching and sends a request per attempt.
 async fn answers_of(limiter: &Limiter, tries: usize) -> Vec<bool> {
-    let (mut answers, end) = (Vec::new(), clock::now() + SOON / 2);
+    let (mut answers, end) = (Vec::new(), clock::now() + HANG_TIMEOUT / 2);
     while answers.len() < tries && clock::now() < end {
         let decision = loop {
             match limiter.try_acquire(1).await {
@@ -235,10 +236,10 @@ pub(crate) async fn an_unknown_write_of_a_limiter_counts_as_taken(bench: &dyn Be
 }
 
 async fn unknown_writes_count(bench: &dyn Bench, on: &str) -> Result<()> {
-    let (chaos, client) = troubled(bench, PATIENT);
-    let taking = taking(&chaos);
+    let (chaos, client) = chaos_client(bench, LASTING_TTL);
+    let permit_call = permit_call(&chaos);
     let limiter = limiter(&client, on, "1/h", 8, Away::Closed);
-    chaos.always(taking, Fault::DropReply);
+    chaos.always(permit_call, Fault::DropReply);
     let begun = clock::now();
     let error = limiter.try_acquire(1).await.expect_err("the replies get lost");
     if clock::now().since(begun) >= ANSWER {
@@ -246,12 +247,12 @@ async fn unknown_writes_count(bench: &dyn Bench, on: &str) -> Result<()> {
         return Err(error);
     }
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unavailable, Effect::Unknown));
-    let lost = u32::try_from(chaos.count(taking)).expect("few");
+    let lost = u32::try_from(chaos.count(permit_call)).expect("few");
     assert!((1..6).contains(&lost), "{lost}");
     chaos.heal();
     // This request arrives after its caller has given up.
     soon("the store is back", limiter.acquire(1)).await?;
-    chaos.once(taking, Fault::HoldRequest);
+    chaos.once(permit_call, Fault::HoldRequest);
     limiter.try_acquire(1).await.expect_err("no answer in time");
     chaos.let_go();
     soon("the late write lands", chaos.landed(1)).await;
@@ -266,13 +267,13 @@ pub(crate) async fn a_limiter_that_another_was_faster_than_decides_anew(bench: &
 }
 
 async fn another_is_faster(bench: &dyn Bench, on: &str) -> Result<()> {
-    let ((chaos, client), other) = (troubled(bench, PATIENT), another(bench));
-    let taking = taking(&chaos);
+    let ((chaos, client), other) = (chaos_client(bench, LASTING_TTL), another(bench));
+    let permit_call = permit_call(&chaos);
     let slow = limiter(&client, on, "1/h", 2, Away::Closed);
     let fast = limiter(&other, on, "1/h", 2, Away::Closed);
-    chaos.once(taking, Fault::HoldRequest);
+    chaos.once(permit_call, Fault::HoldRequest);
     let trying = spawn(async move { slow.try_acquire(1).await });
-    soon("a write", chaos.arrived(taking, 1)).await;
+    soon("a write", chaos.arrived(permit_call, 1)).await;
     assert_eq!(drain(&fast).await?, 2);
     chaos.let_go();
     let decision = soon("an answer", trying).await.expect("runs")?;
@@ -282,10 +283,10 @@ async fn another_is_faster(bench: &dyn Bench, on: &str) -> Result<()> {
 
 /// Pauses the process while a response is in flight.
 async fn a_pause_costs_one_permit(bench: &dyn Bench, on: &str) -> Result<()> {
-    let (chaos, client) = troubled(bench, PATIENT);
+    let (chaos, client) = chaos_client(bench, LASTING_TTL);
     let limiter = limiter(&client, on, "1/h", 5, Away::Closed);
     assert!(allowed(&limiter, 1).await?);
-    chaos.once(taking(&chaos), Fault::HoldReply);
+    chaos.once(permit_call(&chaos), Fault::HoldReply);
     let mut trying = Box::pin(limiter.try_acquire(1));
     let carried_out = async {
         while limiter.peek().await?.remaining != 3 {
@@ -327,7 +328,7 @@ pub(crate) async fn an_open_limiter_decides_alone_while_the_store_is_away(bench:
 }
 
 async fn decides_alone(bench: &dyn Bench, on: String, fault: Fault) -> Result<()> {
-    let (chaos, client) = troubled(bench, PATIENT);
+    let (chaos, client) = chaos_client(bench, LASTING_TTL);
     let open = limiter(&client, &on, "1/h", 5, Away::Open);
     trouble(&chaos, fault);
     for turn in 0..5 {
@@ -342,7 +343,7 @@ async fn decides_alone(bench: &dyn Bench, on: String, fault: Fault) -> Result<()
     chaos.heal();
     // After the outage it uses the store again, which still has all five permits.
     until("the store is back", || async { !open.peek().await.expect("it stays open").alone }).await;
-    if open.acquire_within(5, SOON / 6).await.ok().is_none_or(|all| all.alone) {
+    if open.acquire_within(5, HANG_TIMEOUT / 6).await.ok().is_none_or(|all| all.alone) {
         return too_late("the store did not give all five permits");
     }
     let seen = limiter(&another(bench), &on, "1/h", 5, Away::Closed).peek().await?;
@@ -352,16 +353,16 @@ async fn decides_alone(bench: &dyn Bench, on: String, fault: Fault) -> Result<()
 
 pub(crate) async fn a_closed_limiter_allows_nothing_while_the_store_is_away(bench: &dyn Bench) {
     for fault in [Fault::Fail, Fault::Freeze] {
-        let (chaos, client) = troubled(bench, PATIENT);
+        let (chaos, client) = chaos_client(bench, LASTING_TTL);
         let limiter = limiter(&client, "k", "1000/s", 5, Away::Closed);
         trouble(&chaos, fault);
         for attempt in 0..3 {
             let error = soon("a try", limiter.try_acquire(1)).await.expect_err("it is closed");
             assert_eq!(error.kind(), ErrorKind::Unavailable);
-            assert_at(&error, &chaos);
+            assert_names_store(&error, &chaos);
             assert_eq!(error.key(), Some(&key("k")));
             if fault == Fault::Freeze && attempt == 0 {
-                let asked = if taking(&chaos) == Call::Take { Call::Take } else { Call::Read };
+                let asked = if permit_call(&chaos) == Call::Take { Call::Take } else { Call::Read };
                 assert_eq!(chaos.count(asked), 1, "who waited once does not wait thrice");
             }
         }
@@ -438,7 +439,7 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
         assert!(passed >= Duration::from_millis(900), "what was taken counts");
     };
     // The permit arrives at the old rate. If a late response loses it, the next takes an hour.
-    match slow.acquire_within(1, SOON / 4).await {
+    match slow.acquire_within(1, HANG_TIMEOUT / 4).await {
         Err(error) if error.kind() == ErrorKind::TimedOut => return too_late("the permit is lost"),
         decision => assert!(decision?.allowed),
     }

@@ -12,15 +12,15 @@ use tokio::task::JoinSet;
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, careful_client, claim, client, key, lease, share, sleep_until, soon, spawn,
-    troubled, until,
+    Actor, LASTING_TTL, chaos_client, claim, client, key, long_grace_client, renewable_ttl, share,
+    sleep_until, soon, spawn, until,
 };
 use crate::cases::trouble::latest_deadline;
 use crate::chaos::{Call, Chaos, Fault};
 use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
 
-const THREE: [&str; 3] = ["{k}/c", "{k}/a", "{k}/b"];
+const KEYS: [&str; 3] = ["{k}/c", "{k}/a", "{k}/b"];
 
 /// The call that enters several keys.
 fn enter_call(store: &dyn Store) -> Call {
@@ -34,23 +34,23 @@ async fn release(guards: Vec<Guard>) {
 }
 
 async fn assert_nothing_is_left(actor: &Actor) {
-    for key in THREE {
+    for key in KEYS {
         assert_eq!(actor.line(key).await, (vec![], vec![]), "{key}");
     }
 }
 
 async fn until_nothing_is_left(actor: &Actor) {
-    for key in THREE {
+    for key in KEYS {
         actor.leave(&actor.until_free(key).await.0).await;
     }
 }
 
 pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &dyn Bench) {
-    let actors = [(); 3].map(|()| Actor::patient(bench));
+    let actors = [(); 3].map(|()| Actor::long_lived(bench));
     let [alice, bob, carol] = futures::future::join_all(actors).await.try_into().expect("three");
     let mut last = vec![Fence::new(0); 3];
     for _ in 0..2 {
-        let claims = THREE.map(claim);
+        let claims = KEYS.map(claim);
         let Some(held) = alice.enters_all(&claims).await.expect("answers") else {
             assert_nothing_is_left(&alice).await;
             return lacks(Need::Together);
@@ -66,7 +66,7 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
         last.clone_from(fences);
         assert_eq!(alice.enters_all(&claims).await.expect("answers"), Some(held), "asked again");
         // Another client's claims on the same keys are rejected without affecting the holder.
-        let refused = bob.enters_all(&THREE.map(claim)).await.expect("answers");
+        let refused = bob.enters_all(&KEYS.map(claim)).await.expect("answers");
         assert!(matches!(refused, Some(Together::Refused { at: 0, .. })), "{refused:?}");
         for claim in &claims {
             assert_eq!(alice.leave(claim).await, Left::Released);
@@ -75,10 +75,10 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
     }
 
     // The last key is held, and another claim waits for it.
-    let (hold, waiting) = (claim(THREE[2]), claim(THREE[2]));
+    let (hold, waiting) = (claim(KEYS[2]), claim(KEYS[2]));
     bob.holds(&hold).await;
     carol.waits(&waiting).await;
-    let claims = THREE.map(claim);
+    let claims = KEYS.map(claim);
     for _ in 0..2 {
         match alice.enters_all(&claims).await.expect("answers") {
             Some(Together::Refused { at: 2, ahead }) => {
@@ -87,10 +87,10 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
             }
             other => panic!("one is not free, and yet: {other:?}"),
         }
-        for free in &THREE[..2] {
+        for free in &KEYS[..2] {
             assert_eq!(bob.line(free).await, (vec![], vec![]), "{free}");
         }
-        assert_eq!(bob.line(THREE[2]).await, (vec![hold.id], vec![waiting.id]));
+        assert_eq!(bob.line(KEYS[2]).await, (vec![hold.id], vec![waiting.id]));
     }
     for claim in &claims {
         assert_eq!(alice.leave(claim).await, Left::Gone, "there is nothing to leave");
@@ -102,13 +102,13 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
 /// A retry may find some of its claims granted and one gone. If it is rejected, it must roll back
 /// only its new claims.
 pub(crate) async fn a_refusal_ends_no_claim_that_was_granted_before(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
-    let claims = THREE.map(claim);
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
+    let claims = KEYS.map(claim);
     let Some(held) = alice.enters_all(&claims).await.expect("answers") else {
         return lacks(Need::Together);
     };
     assert!(matches!(held, Together::Held(_)), "{held:?}");
-    let taken = claim(THREE[1]);
+    let taken = claim(KEYS[1]);
     assert!(bob.store.revoke(&claims[1].key, &claims[1].id).await.expect("answers"));
     let new = bob.holds(&taken).await;
     let refused = alice.enters_all(&claims).await.expect("answers");
@@ -129,9 +129,9 @@ pub(crate) async fn a_refusal_ends_no_claim_that_was_granted_before(bench: &dyn 
 }
 
 pub(crate) async fn a_session_that_ended_enters_no_lines_in_one_step(bench: &dyn Bench) {
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
     alice.close().await;
-    match alice.enters_all(&THREE.map(claim)).await {
+    match alice.enters_all(&KEYS.map(claim)).await {
         Ok(entered) => {
             assert_eq!(entered, None, "where it is not one step");
             lacks(Need::Together);
@@ -143,19 +143,19 @@ pub(crate) async fn a_session_that_ended_enters_no_lines_in_one_step(bench: &dyn
 
 pub(crate) async fn shares_are_entered_in_one_step_beside_others(bench: &dyn Bench) {
     const MAX: u32 = u32::MAX;
-    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
-    let reader = || share(THREE[0], 1, MAX);
-    let (reads, waits) = (reader(), share(THREE[1], 2, 3));
+    let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
+    let reader = || share(KEYS[0], 1, MAX);
+    let (reads, waits) = (reader(), share(KEYS[1], 2, 3));
     bob.holds(&reads).await;
-    bob.holds(&share(THREE[1], 2, 3)).await;
+    bob.holds(&share(KEYS[1], 2, 3)).await;
     // A second reader, a third semaphore unit, and a free key.
-    let fits = [reader(), share(THREE[1], 1, 3), claim(THREE[2])];
+    let fits = [reader(), share(KEYS[1], 1, 3), claim(KEYS[2])];
     match alice.enters_all(&fits).await.expect("answers") {
         None => return lacks(Need::Together),
         Some(Together::Held(fences)) => assert_eq!(fences.len(), 3),
         Some(other) => panic!("all fit, and yet: {other:?}"),
     }
-    assert_eq!(bob.line(THREE[0]).await.0, [reads.id, fits[0].id]);
+    assert_eq!(bob.line(KEYS[0]).await.0, [reads.id, fits[0].id]);
     let again = alice.enters_all(&fits).await.expect("answers");
     assert!(matches!(again, Some(Together::Held(_))), "{again:?}");
     for claim in &fits {
@@ -164,32 +164,32 @@ pub(crate) async fn shares_are_entered_in_one_step_beside_others(bench: &dyn Ben
 
     // The claim would fit, but an earlier claim is waiting for more units.
     bob.waits(&waits).await;
-    let refused = alice.enters_all(&[reader(), share(THREE[1], 1, 3)]).await.expect("answers");
+    let refused = alice.enters_all(&[reader(), share(KEYS[1], 1, 3)]).await.expect("answers");
     assert!(matches!(refused, Some(Together::Refused { at: 1, .. })), "{refused:?}");
-    assert_eq!(bob.line(THREE[0]).await.0, [reads.id]);
+    assert_eq!(bob.line(KEYS[0]).await.0, [reads.id]);
     // A limit mismatch error names the right key, whatever the order of the claims.
     for claims in [
-        [reader(), share(THREE[1], 1, 5), claim(THREE[2])],
-        [claim(THREE[2]), reader(), share(THREE[1], 1, 5)],
+        [reader(), share(KEYS[1], 1, 5), claim(KEYS[2])],
+        [claim(KEYS[2]), reader(), share(KEYS[1], 1, 5)],
     ] {
         let error = alice.enters_all(&claims).await.expect_err("another limit");
         assert_eq!(
             (error.kind(), error.key()),
-            (ErrorKind::Disagrees, Some(&key(THREE[1]))),
+            (ErrorKind::Disagrees, Some(&key(KEYS[1]))),
             "{error}"
         );
-        assert_eq!(bob.line(THREE[0]).await.0, [reads.id]);
-        assert_eq!(bob.line(THREE[1]).await.1, [waits.id]);
-        assert_eq!(bob.line(THREE[2]).await, (vec![], vec![]));
+        assert_eq!(bob.line(KEYS[0]).await.0, [reads.id]);
+        assert_eq!(bob.line(KEYS[1]).await.1, [waits.id]);
+        assert_eq!(bob.line(KEYS[2]).await, (vec![], vec![]));
     }
 }
 
 pub(crate) async fn many_locks_through_a_lost_reply_are_the_same_claims(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let call = enter_call(&chaos);
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     chaos.once(call, Fault::DropReply);
-    let guards = soon("all", alice.try_lock_all(mutexes(&alice, &THREE))).await;
+    let guards = soon("all", alice.try_lock_all(mutexes(&alice, &KEYS))).await;
     let guards = guards.expect("answers").expect("they were free");
     assert_eq!(chaos.count(Call::Leave), 0, "the same claims, asked again");
     for guard in &guards {
@@ -200,16 +200,16 @@ pub(crate) async fn many_locks_through_a_lost_reply_are_the_same_claims(bench: &
     release(guards).await;
 
     // A rejection whose response was lost leaves nothing behind.
-    let hold = claim(THREE[2]);
+    let hold = claim(KEYS[2]);
     bob.holds(&hold).await;
     chaos.once(call, Fault::DropReply);
-    assert!(alice.try_lock_all(mutexes(&alice, &THREE)).await.expect("answers").is_none());
+    assert!(alice.try_lock_all(mutexes(&alice, &KEYS)).await.expect("answers").is_none());
     bob.leave(&hold).await;
     assert_nothing_is_left(&bob).await;
 
     // If every response is lost, the caller gets an error and all claims are released.
     chaos.always(call, Fault::DropReply);
-    let error = soon("gives up", alice.try_lock_all(mutexes(&alice, &THREE))).await;
+    let error = soon("gives up", alice.try_lock_all(mutexes(&alice, &KEYS))).await;
     let error = error.expect_err("no answer");
     assert_eq!(
         (error.kind(), error.effect()),
@@ -220,19 +220,19 @@ pub(crate) async fn many_locks_through_a_lost_reply_are_the_same_claims(bench: &
 }
 
 pub(crate) async fn many_locks_that_land_after_their_caller_gave_up_are_left(bench: &dyn Bench) {
-    let ttl = lease(&*bench.handle(), 8);
-    let (chaos, alice) = troubled(bench, ttl);
+    let ttl = renewable_ttl(&*bench.handle(), 8);
+    let (chaos, alice) = chaos_client(bench, ttl);
     let call = enter_call(&chaos);
-    let bob = Actor::patient(bench).await;
+    let bob = Actor::long_lived(bench).await;
     // Another hold keeps the session alive, along with any leaked claim.
     let other = alice.mutex("other").expect("a mutex").lock().await.expect("free");
     let before = chaos.count(call);
     chaos.once(call, Fault::HoldRequest);
-    let (locks, client) = (mutexes(&alice, &THREE), alice.clone());
+    let (locks, client) = (mutexes(&alice, &KEYS), alice.clone());
     let locking = spawn(async move { client.try_lock_all(locks).await });
     soon("it is on its way", chaos.arrived(call, before + 1)).await;
     locking.abort();
-    let asked = if call == Call::EnterAll { THREE.len() } else { 1 };
+    let asked = if call == Call::EnterAll { KEYS.len() } else { 1 };
     soon("the caller left all", chaos.arrived(Call::Leave, asked)).await;
     chaos.let_go();
     soon("it lands", chaos.landed(1)).await;
@@ -242,14 +242,14 @@ pub(crate) async fn many_locks_that_land_after_their_caller_gave_up_are_left(ben
 }
 
 pub(crate) async fn many_locks_hold_from_before_they_were_asked_for(bench: &dyn Bench) {
-    let ttl = lease(&*bench.handle(), 12);
+    let ttl = renewable_ttl(&*bench.handle(), 12);
     let chaos = Chaos::new(bench.handle());
-    let (alice, call) = (careful_client(Arc::new(chaos.clone()), ttl), enter_call(&chaos));
-    let bob = Actor::patient(bench).await;
+    let (alice, call) = (long_grace_client(Arc::new(chaos.clone()), ttl), enter_call(&chaos));
+    let bob = Actor::long_lived(bench).await;
     let lock_late = async |pause: Duration| {
         let arrived = chaos.count(call);
         chaos.once(call, Fault::HoldReply);
-        let (locks, client) = (mutexes(&alice, &THREE), alice.clone());
+        let (locks, client) = (mutexes(&alice, &KEYS), alice.clone());
         let locking = spawn(async move { client.try_lock_all(locks).await });
         soon("the slow call", chaos.arrived(call, arrived + 1)).await;
         sleep_until(clock::now() + pause).await;
@@ -275,7 +275,7 @@ pub(crate) async fn many_locks_hold_from_before_they_were_asked_for(bench: &dyn 
 pub(crate) async fn tries_of_many_keys_never_overlap(bench: &dyn Bench) {
     const TURNS: usize = 25;
     let sets = [["{k}/a", "{k}/b"], ["{k}/b", "{k}/c"], ["{k}/c", "{k}/a"], ["{k}/b", "{k}/a"]];
-    let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let clients = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let tasks: JoinSet<_> = sets
         .into_iter()
         .enumerate()
@@ -313,13 +313,13 @@ async fn hold_for_a_moment(guards: Vec<Guard>, holds: &mut Vec<Held>) {
 
 /// Two clients must never both fail by blocking each other. Only a holder may cause a rejection.
 pub(crate) async fn of_two_who_try_the_same_keys_one_gets_them(bench: &dyn Bench) {
-    let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let clients = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     if !clients[0].store().guarantees().has(Property::Line) {
         // The clients may split the servers' votes.
         return lacks(Need::Line);
     }
     let tried = async |client: &Client, order: [usize; 3]| {
-        let locks = mutexes(client, &order.map(|at| THREE[at]));
+        let locks = mutexes(client, &order.map(|at| KEYS[at]));
         client.try_lock_all(locks).await.expect("answers")
     };
     for round in 0..25 {
@@ -338,7 +338,8 @@ fn mutexes(client: &Client, keys: &[&str]) -> Vec<Lock> {
 }
 
 pub(crate) async fn many_keys_are_locked_all_or_nothing(bench: &dyn Bench) {
-    let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
+    let ((chaos, alice), bob) =
+        (chaos_client(bench, LASTING_TTL), client(bench.handle(), LASTING_TTL));
     let keys = ["c", "a", "b"];
     let guards = soon("all", alice.lock_all(mutexes(&alice, &keys))).await.expect("all are free");
     let held: Vec<_> = guards.iter().map(|guard| guard.key().as_str()).collect();
@@ -364,7 +365,8 @@ pub(crate) async fn many_keys_are_locked_all_or_nothing(bench: &dyn Bench) {
 }
 
 pub(crate) async fn when_one_of_many_keys_fails_the_others_are_given_back(bench: &dyn Bench) {
-    let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
+    let ((chaos, alice), bob) =
+        (chaos_client(bench, LASTING_TTL), client(bench.handle(), LASTING_TTL));
     let first = bob.mutex("a").expect("a mutex").lock().await.expect("is free");
     let locking = spawn({
         let five = alice.semaphore("b", 5).expect("a semaphore").units(1).expect("units");
@@ -383,7 +385,7 @@ pub(crate) async fn when_one_of_many_keys_fails_the_others_are_given_back(bench:
 }
 
 pub(crate) async fn a_wait_for_many_keys_outlasts_trouble(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let keys = ["a", "b"];
     for call in [Call::EnterAll, Call::Enter] {
         chaos.once(call, Fault::Fail);
@@ -392,8 +394,8 @@ pub(crate) async fn a_wait_for_many_keys_outlasts_trouble(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_wait_for_many_keys_keeps_no_free_one(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
-    let operator = Actor::patient(bench).await;
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
+    let operator = Actor::long_lived(bench).await;
     let last = bob.mutex("c").expect("a mutex").lock().await.expect("is free");
     let (waits, mut waiting) = tokio::sync::watch::channel(false);
     let locks = mutexes(&alice, &["c", "a", "b"]).into_iter().map(move |lock| {
@@ -418,7 +420,7 @@ pub(crate) async fn many_keys_in_any_order_do_not_deadlock(bench: &dyn Bench) {
     let tasks: JoinSet<_> = orders
         .into_iter()
         .map(|order| {
-            let client = client(bench.handle(), PATIENT);
+            let client = client(bench.handle(), LASTING_TTL);
             async move {
                 let mut holds = Vec::new();
                 for turn in 0..TURNS {

@@ -13,14 +13,14 @@ use leasehold::{
 use leasehold_core::{Provided, Record};
 
 use crate::Bench;
-use crate::actor::{PATIENT, client, key, revoke_holder, soon, spawn, troubled, until};
+use crate::actor::{LASTING_TTL, chaos_client, client, key, revoke_holder, soon, spawn, until};
 use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
 
 const DAY: Duration = Duration::from_hours(24);
 
-fn patient(bench: &dyn Bench) -> Client {
-    client(bench.handle(), PATIENT)
+fn lasting_client(bench: &dyn Bench) -> Client {
+    client(bench.handle(), LASTING_TTL)
 }
 
 fn id(client: &Client) -> IdempotencyKey {
@@ -50,7 +50,7 @@ pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
     let runs = Arc::new(AtomicU32::new(0));
     let replays = Arc::new(AtomicU32::new(0));
     let deliver = |number: u32| {
-        let (id, runs) = (id(&patient(bench)).payload(b"body"), Arc::clone(&runs));
+        let (id, runs) = (id(&lasting_client(bench)).payload(b"body"), Arc::clone(&runs));
         let replays = Arc::clone(&replays);
         let counting = id.clone().on_replay(move || {
             replays.fetch_add(1, Ordering::SeqCst);
@@ -70,7 +70,7 @@ pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
     }
     assert_eq!((runs.load(Ordering::SeqCst), results.len()), (1, 1), "{results:?}");
     assert_eq!(replays.load(Ordering::SeqCst), 7);
-    let client = patient(bench);
+    let client = lasting_client(bench);
     let other = id(&client).payload(b"another body").attempt().await;
     assert_eq!(other.expect_err("differs").kind(), ErrorKind::PayloadMismatch);
     assert!(client.jobs("").await.expect("answers").is_empty(), "an id is no job");
@@ -79,7 +79,7 @@ pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
 }
 
 pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn Bench) {
-    let [alice, bob] = [patient(bench), patient(bench)];
+    let [alice, bob] = [lasting_client(bench), lasting_client(bench)];
     let work = first(&id(&alice).payload(b"a")).await;
     for (payload, kind) in [(b"a", ErrorKind::InProgress), (b"b", ErrorKind::PayloadMismatch)] {
         let refused = id(&bob).payload(payload).attempt().await.expect_err("alice works");
@@ -103,7 +103,7 @@ pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn B
 }
 
 pub(crate) async fn a_detached_finish_may_be_repeated_anywhere(bench: &dyn Bench) {
-    let [alice, bob] = [patient(bench), patient(bench)];
+    let [alice, bob] = [lasting_client(bench), lasting_client(bench)];
     let lock = id(&alice).payload(b"a").keep(DAY).expect("a time").detached_lock();
     let Claimed::Held(grant, _) = alice.try_claim(&lock).await.expect("answers") else {
         panic!("the id is new")
@@ -123,7 +123,8 @@ pub(crate) async fn a_detached_finish_may_be_repeated_anywhere(bench: &dyn Bench
 
 /// Another caller completes the work between this caller's read and its claim.
 pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Bench) {
-    let [(delay, late), (chaos, other)] = [troubled(bench, PATIENT), troubled(bench, PATIENT)];
+    let [(delay, late), (chaos, other)] =
+        [chaos_client(bench, LASTING_TTL), chaos_client(bench, LASTING_TTL)];
     let largest = "\"".repeat(IdempotencyKey::MAX_RESULT);
     let work = first(&id(&other)).await;
     delay.once(Call::Enter, Fault::HoldRequest);
@@ -142,7 +143,7 @@ pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Be
 
 /// A single ID is sent alone. Many IDs are sent in batches that mix new and known ones.
 pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench) {
-    let (chaos, client) = troubled(bench, PATIENT);
+    let (chaos, client) = chaos_client(bench, LASTING_TTL);
     if !client.store().guarantees().seals {
         return lacks(Need::Seals);
     }
@@ -182,7 +183,8 @@ pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
             store.write(&key(name), Provided::Unchanged(None), &record).await.expect("answers")
         );
     }
-    let _held = patient(bench).mutex("a/held").expect("a key").lock().await.expect("is free");
+    let _held =
+        lasting_client(bench).mutex("a/held").expect("a key").lock().await.expect("is free");
     let mut listed = match soon("the list", store.records("a/")).await {
         // Listing is only needed to migrate to another store.
         Err(error) if error.kind() == ErrorKind::Unsupported => return lacks(Need::Lists),
@@ -198,15 +200,15 @@ pub(crate) async fn a_pool_serves_its_waiters_in_order(bench: &dyn Bench) {
     let pool = |client: &Client| {
         Pool::new(["a", "b"].map(|name| client.mutex(name).expect("a key"))).expect("a pool")
     };
-    let owner = patient(bench);
+    let owner = lasting_client(bench);
     let outside = owner.mutex("a").expect("a key").lock().await.expect("is free");
     let mut held = pool(&owner).try_lock().await.expect("answers").expect("one is free");
     assert_eq!(held.key().as_str(), "b");
-    assert!(pool(&patient(bench)).try_lock().await.expect("answers").is_none());
+    assert!(pool(&lasting_client(bench)).try_lock().await.expect("answers").is_none());
     let has_line = owner.store().guarantees().has(Property::Line);
     let mut waiters = Vec::new();
     for count in 1..=if has_line { 3 } else { 1 } {
-        let pool = pool(&patient(bench));
+        let pool = pool(&lasting_client(bench));
         waiters.push(spawn(async move { pool.lock().await }));
         for member in ["a", "b"].into_iter().filter(|_| has_line) {
             until_waiters(&owner, member, count).await;
@@ -231,7 +233,7 @@ async fn gains(worker: &mut Partitions, count: usize) -> Vec<Partition> {
 }
 
 pub(crate) async fn a_partition_moves_when_its_owner_has_finished(bench: &dyn Bench) {
-    let clients = [patient(bench), patient(bench)];
+    let clients = [lasting_client(bench), lasting_client(bench)];
     let join = |client: &Client| client.partition_group("g", 0..5)?.join();
     let mut older = join(&clients[0]).expect("joins");
     let owned = gains(&mut older, 5).await;
@@ -262,12 +264,12 @@ fn assert_superseded(outcome: Result<Guard, Error>, by: &str) {
 }
 
 pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
-    let owner = patient(bench);
+    let owner = lasting_client(bench);
     // Keep the clients alive, because a dropped client leaves its claims to expire if the store
     // stalls.
     let mut clients = Vec::new();
     let mut wait = |sequence| {
-        let client = patient(bench);
+        let client = lasting_client(bench);
         let lock = newest(&client, Some(sequence));
         clients.push(client);
         spawn(async move { lock.lock().await })
@@ -295,11 +297,12 @@ pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &dyn Bench) {
-    let owner = patient(bench);
+    let owner = lasting_client(bench);
     let lock = owner.mutex("k").expect("a key");
     let held = lock.lock().await.expect("is free");
     let guarantees = owner.store().guarantees();
-    let freeze = async |reason, length| patient(bench).freeze("k", "ops", reason, length).await;
+    let freeze =
+        async |reason, length| lasting_client(bench).freeze("k", "ops", reason, length).await;
     if !guarantees.freezes {
         assert_eq!(freeze("no", DAY).await.expect_err("cannot").kind(), ErrorKind::Unsupported);
         return lacks(Need::Freezes);
@@ -307,7 +310,7 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     let long = "x".repeat(1001);
     let refused = owner.freeze("k", "ops", &long, DAY).await.expect_err("is too long");
     assert!(refused.to_string().contains("a reason of at most 1000 bytes"), "{refused}");
-    let waiting = patient(bench).mutex("k").expect("a key");
+    let waiting = lasting_client(bench).mutex("k").expect("a key");
     let waiter = spawn(async move { waiting.lock().await });
     until_waiters(&owner, "k", 1).await;
     assert_eq!(freeze("first", DAY * 30).await.expect("freezes").holders.len(), 1);
@@ -335,11 +338,11 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
 }
 
 pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Bench) {
-    let (chaos, operator) = troubled(bench, PATIENT);
+    let (chaos, operator) = chaos_client(bench, LASTING_TTL);
     if !operator.store().guarantees().freezes {
         return lacks(Need::Freezes);
     }
-    let (owner, other) = (patient(bench), patient(bench));
+    let (owner, other) = (lasting_client(bench), lasting_client(bench));
     let held = owner.mutex("k").expect("a key").lock().await.expect("is free");
     let waiting = other.mutex("k").expect("a key");
     let waiter = spawn(async move { waiting.lock().await });
@@ -358,7 +361,7 @@ pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Be
 }
 
 pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench) {
-    let ((chaos, slow), quick) = (troubled(bench, PATIENT), patient(bench));
+    let ((chaos, slow), quick) = (chaos_client(bench, LASTING_TTL), lasting_client(bench));
     if !quick.store().guarantees().freezes {
         return lacks(Need::Freezes);
     }
@@ -376,7 +379,7 @@ pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench
 }
 
 pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dyn Bench) {
-    let owner = patient(bench);
+    let owner = lasting_client(bench);
     let guarantees = owner.store().guarantees();
     if guarantees.answers_slowly {
         return lacks(Need::Speed);
@@ -386,7 +389,7 @@ pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dy
     }
     let _held = owner.mutex("k").expect("a key").lock().await.expect("is free");
     for count in 1..=3 {
-        let lock = patient(bench).mutex("k").and_then(|lock| lock.note(&count.to_string()));
+        let lock = lasting_client(bench).mutex("k").and_then(|lock| lock.note(&count.to_string()));
         spawn(async move { lock?.lock().await.map(drop) });
         until_waiters(&owner, "k", count).await;
     }

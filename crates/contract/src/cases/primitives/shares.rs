@@ -11,8 +11,8 @@ use leasehold_core::Enter;
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_times_out, client, key, revoke_holder, share, soon, spawn, troubled,
-    until,
+    Actor, LASTING_TTL, assert_times_out, chaos_client, client, key, revoke_holder, share, soon,
+    spawn, until,
 };
 use crate::chaos::{Call, Fault};
 use crate::needs;
@@ -34,7 +34,7 @@ async fn line_is(client: &Client, on: &str, holders: usize, waiters: usize) {
 
 pub(crate) async fn a_client_of_a_store_that_does_not_count_is_told_at_once(bench: &dyn Bench) {
     let counting = needs::counting(bench).await;
-    let client = client(bench.handle(), PATIENT);
+    let client = client(bench.handle(), LASTING_TTL);
     // A semaphore of one is a mutex, which every store supports.
     let one = client.semaphore("one", 1).expect("a mutex by another name");
     held("the one unit", one.acquire()).await.release().await.expect("releases");
@@ -53,7 +53,7 @@ pub(crate) async fn a_client_of_a_store_that_does_not_count_is_told_at_once(benc
 }
 
 pub(crate) async fn readers_share_and_a_waiting_writer_is_not_overtaken(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let [ours, theirs] = [alice.rwlock("k").expect("a lock"), bob.rwlock("k").expect("a lock")];
     let one = held("a reader", ours.read()).await;
     let two = held("another", theirs.read()).await;
@@ -78,7 +78,7 @@ pub(crate) async fn readers_share_and_a_waiting_writer_is_not_overtaken(bench: &
 }
 
 pub(crate) async fn a_writer_downgrades_without_a_gap(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let ours = alice.rwlock("k").expect("a lock");
     let guard = held("the writer", ours.write()).await;
     assert_eq!(guard.units(), MAX);
@@ -86,7 +86,7 @@ pub(crate) async fn a_writer_downgrades_without_a_gap(bench: &dyn Bench) {
     let later = |write: bool| {
         // Use a new client, because one client's tasks would queue locally rather than in the
         // store.
-        let theirs = client(bench.handle(), PATIENT).rwlock("k").expect("a lock");
+        let theirs = client(bench.handle(), LASTING_TTL).rwlock("k").expect("a lock");
         spawn(async move { if write { theirs.write().await } else { theirs.read().await } })
     };
     let reading = later(false);
@@ -114,8 +114,8 @@ pub(crate) async fn a_writer_downgrades_without_a_gap(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_downgrade_whose_reply_got_lost_is_one(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
-    let bob = client(bench.handle(), PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
+    let bob = client(bench.handle(), LASTING_TTL);
     let guard = held("the writer", alice.rwlock("k").expect("a lock").write()).await;
     chaos.once(Call::Amend, Fault::DropReply);
     soon("the downgrade", guard.downgrade()).await.expect("asks again");
@@ -126,11 +126,11 @@ pub(crate) async fn a_downgrade_whose_reply_got_lost_is_one(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_downgrade_after_the_loss_says_lost(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     // The guard is not notified of the loss, so the downgrade discovers it.
     chaos.always(Call::Disturbed, Fault::Freeze);
     let guard = held("the writer", alice.rwlock("k").expect("a lock").write()).await;
-    let operator = Actor::patient(bench).await;
+    let operator = Actor::long_lived(bench).await;
     revoke_holder(&*operator.store, "k").await;
     let other = share("k", MAX, MAX);
     operator.holds(&other).await;
@@ -143,7 +143,7 @@ pub(crate) async fn a_downgrade_after_the_loss_says_lost(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_note_changes_under_a_guard(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let guard = held("a reader", alice.rwlock("k").expect("a lock").write()).await;
     guard.set_note("10.0.0.1").await.expect("changes");
     guard.downgrade().await.expect("downgrades");
@@ -158,7 +158,7 @@ pub(crate) async fn a_note_changes_under_a_guard(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_semaphore_lets_in_its_limit_and_names_another(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let three = alice.semaphore("k", 3).expect("a semaphore");
     let [one, two] =
         [three.acquire().await.expect("free"), three.acquire_many(2).await.expect("free")];
@@ -180,7 +180,7 @@ pub(crate) async fn a_semaphore_lets_in_its_limit_and_names_another(bench: &dyn 
 }
 
 pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let lock = alice.mutex("k").expect("a mutex");
     let inside = lock.run(async |_guard| {
         let error = lock.lock().await.expect_err("it would wait for itself");
@@ -195,7 +195,7 @@ pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench:
             async move { assert_times_out(&lock).await }
         });
         elsewhere.await.expect("no panic");
-        let theirs = client(bench.handle(), PATIENT).mutex("k").expect("a mutex");
+        let theirs = client(bench.handle(), LASTING_TTL).mutex("k").expect("a mutex");
         assert_times_out(&theirs).await;
         free
     });
@@ -226,7 +226,7 @@ pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench:
 }
 
 pub(crate) async fn a_task_that_waits_for_itself_is_warned_and_no_other_is(bench: &dyn Bench) {
-    let alice = client(bench.handle(), PATIENT);
+    let alice = client(bench.handle(), LASTING_TTL);
     let warned = Arc::new(AtomicU32::new(0));
     let lock = alice.mutex("k").expect("a mutex").on_wait({
         let warned = Arc::clone(&warned);
@@ -251,7 +251,7 @@ pub(crate) async fn a_task_that_waits_for_itself_is_warned_and_no_other_is(bench
 }
 
 pub(crate) async fn the_number_of_stored_slots_changes_while_they_are_held(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let [ours, theirs] = [alice.slots("k").expect("slots"), bob.slots("k").expect("slots")];
     assert_eq!(ours.get().await.expect("answers"), None);
     let error = ours.acquire().await.expect_err("nobody has said how many there are");
@@ -291,7 +291,7 @@ pub(crate) async fn the_number_of_stored_slots_changes_while_they_are_held(bench
 }
 
 pub(crate) async fn a_wait_for_stored_slots_outlasts_trouble(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, PATIENT);
+    let (chaos, alice) = chaos_client(bench, LASTING_TTL);
     let slots = alice.slots("k").expect("slots");
     slots.set(1).await.expect("is written down");
     let told = Arc::new(AtomicU32::new(0));
@@ -314,7 +314,7 @@ pub(crate) async fn a_wait_for_stored_slots_outlasts_trouble(bench: &dyn Bench) 
 }
 
 pub(crate) async fn a_new_number_of_stored_slots_reaches_the_waiters(bench: &dyn Bench) {
-    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let [alice, bob] = [client(bench.handle(), LASTING_TTL), client(bench.handle(), LASTING_TTL)];
     let (slots, lock) = (alice.slots("k").expect("slots"), bob.slots("k").expect("slots").units(1));
     slots.set(1).await.expect("is written down");
     let lock = lock.fail_on_outdated_place();

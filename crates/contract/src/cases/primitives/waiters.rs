@@ -8,24 +8,25 @@ use leasehold::{Claimed, Property};
 use leasehold_core::ClaimId;
 use leasehold_core::waiter::LONG_TTL;
 
-use super::detached::insist;
+use super::detached::retry_unavailable;
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, client, key, share, soon, until};
+use crate::actor::{Actor, LASTING_TTL, client, key, share, soon, until};
 
 /// Whether the holder's remaining lease exceeds any shortened lease.
 async fn lasts_long(store: &dyn Store, name: &str, id: ClaimId) -> bool {
     let name = key(name);
-    let line = insist(|| store.inspect(&name)).await.expect("answers");
+    let line = retry_unavailable(|| store.inspect(&name)).await.expect("answers");
     let holder = line.holders.iter().find(|holder| holder.claim == Some(id));
     holder.is_some_and(|holder| holder.left.is_none_or(|left| left > LONG_TTL))
 }
 
 pub(crate) async fn only_a_lease_without_a_hold_is_shortened(bench: &dyn Bench) {
     for (name, limit) in [("mutex", 1), ("semaphore", 2)] {
-        let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+        let [alice, bob] = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];
         let [hold, waiter, next] = [(); 3].map(|()| share(name, limit, limit));
-        let shorten =
-            async |claim| insist(|| bob.store.shorten(&bob.session, claim)).await.expect("answers");
+        let shorten = async |claim| {
+            retry_unavailable(|| bob.store.shorten(&bob.session, claim)).await.expect("answers")
+        };
         let shortens = bob.store.guarantees().shortens;
         alice.holds(&hold).await;
         bob.waits(&waiter).await;
@@ -33,7 +34,7 @@ pub(crate) async fn only_a_lease_without_a_hold_is_shortened(bench: &dyn Bench) 
         alice.leave(&hold).await;
         assert_eq!(lasts_long(&*alice.store, name, waiter.id).await, !shortens, "nobody asked yet");
         bob.until_held(&waiter).await;
-        insist(|| bob.store.renew(&bob.session, &[])).await.expect("answers");
+        retry_unavailable(|| bob.store.renew(&bob.session, &[])).await.expect("answers");
         assert!(!shorten(&waiter).await, "a heartbeat that comes late");
         bob.waits(&next).await;
         shorten(&next).await;
@@ -44,7 +45,7 @@ pub(crate) async fn only_a_lease_without_a_hold_is_shortened(bench: &dyn Bench) 
 /// Release acfd1079 revokes a hold whose record marks its waiter as overdue, and a store may
 /// restore such a record.
 pub(crate) async fn no_record_ends_a_holder_that_had_waited(bench: &dyn Bench) {
-    let [alice, bob] = [(); 2].map(|()| client(bench.handle(), PATIENT));
+    let [alice, bob] = [(); 2].map(|()| client(bench.handle(), LASTING_TTL));
     let [ours, theirs] = [&alice, &bob].map(|client| client.mutex("k").expect("a mutex"));
     let guard = ours.lock().await.expect("is free");
     let place = match bob.claim(&theirs, None, ready(())).await.expect("answers") {
@@ -57,13 +58,13 @@ pub(crate) async fn no_record_ends_a_holder_that_had_waited(bench: &dyn Bench) {
     let store = alice.store();
     if store.guarantees().has(Property::Records) {
         let name = key(&format!("leasehold:waiter:{}", grant.claim_id().to_hex()));
-        let read = async || insist(|| store.read(&name)).await.expect("answers").written;
+        let read = async || retry_unavailable(|| store.read(&name)).await.expect("answers").written;
         assert_eq!(read().await, None, "that release finds no reason to revoke");
         let overdue = UNIX_EPOCH.elapsed().expect("after 1970").as_millis() - 60_000;
         let text = format!(
             r#"{{"leasehold":"waiter/1","ttl_ms":900000,"state":"waiting","until_ms":{overdue}}}"#
         );
-        let record = Record::new(text.as_bytes(), PATIENT).expect("a record");
+        let record = Record::new(text.as_bytes(), LASTING_TTL).expect("a record");
         until("the overdue record", || async {
             let _ = store.write(&name, Provided::Unchanged(None), &record).await;
             read().await.is_some()

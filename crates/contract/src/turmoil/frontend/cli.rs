@@ -32,7 +32,7 @@ static HAS_SHELL: LazyLock<bool> = LazyLock::new(|| Path::new("/bin/sh").exists(
 
 struct Cli {
     gateway: Arc<Gateway>,
-    distant: Relay,
+    slow_relay: Relay,
     program: OsString,
     /// The variables to set, or to remove if they have no value.
     env: Vec<(OsString, Option<OsString>)>,
@@ -72,9 +72,9 @@ pub(super) fn start(launch: Launch) -> Started {
     env.push(("NO_PROXY".into(), Some("*".into())));
     let program = launch.command.get_program().to_owned();
     let (child, reader, gateway) = gateway::serve(launch);
-    let distant = Relay::start(Route { latency: JOB_LATENCY, ..gateway.route.clone() });
+    let slow_relay = Relay::start(Route { latency: JOB_LATENCY, ..gateway.route.clone() });
     let (claims, commands) = Default::default();
-    let frontend = Arc::new(Cli { gateway, distant, program, env, claims, commands });
+    let frontend = Arc::new(Cli { gateway, slow_relay, program, env, claims, commands });
     Started { child, reader, frontend }
 }
 
@@ -104,7 +104,7 @@ fn options(claim: &Claim) -> Vec<String> {
 
 impl Cli {
     fn command(&self, subcommand: &str, key: &str) -> Command {
-        let relay = if subcommand == "once" { &self.distant } else { &self.gateway.relay };
+        let relay = if subcommand == "once" { &self.slow_relay } else { &self.gateway.relay };
         let mut command = Command::new(&self.program);
         for (name, value) in &self.env {
             match value {

@@ -21,7 +21,7 @@ use super::{
 };
 
 /// The default of `--longest-wait`.
-const LONGEST_WAIT: Duration = Duration::from_secs(50);
+const MAX_WAIT: Duration = Duration::from_secs(50);
 
 pub(super) struct Gateway {
     owner: String,
@@ -157,8 +157,8 @@ impl Frontend for Gateway {
     }
 
     async fn take(&self, key: &str, mut fields: Value, wait: Duration) -> Result<bool, Problem> {
-        fields["wait_ms"] = millis(wait.min(LONGEST_WAIT)).into();
-        if wait > LONGEST_WAIT {
+        fields["wait_ms"] = millis(wait.min(MAX_WAIT)).into();
+        if wait > MAX_WAIT {
             fields["total_wait_ms"] = millis(wait).into();
         }
         match self.post(["limits", key, "take"], &fields).await {

@@ -2,7 +2,7 @@
 //! part in a run.
 //!
 //! To add a kind of process, implement [`Frontend`], write a [`Start`] function, and list it in
-//! [`LINEUP`]. The workload, the faults and the judge need no change.
+//! [`ROLES`]. The workload, the faults and the judge need no change.
 
 mod cli;
 mod engine;
@@ -24,7 +24,7 @@ use tokio::task::JoinHandle;
 
 /// The process types in a run, repeated as needed. `None` is a Rust library worker, which drives
 /// itself.
-pub(super) const LINEUP: [Option<Role>; 7] = [
+pub(super) const ROLES: [Option<Role>; 7] = [
     None,
     Some(Role { name: "engine", start: engine::start, prefers_previous: false }),
     Some(Role { name: "gateway", start: gateway::start, prefers_previous: true }),

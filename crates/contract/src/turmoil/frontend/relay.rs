@@ -43,7 +43,7 @@ impl Relay {
             let mut connections = JoinSet::new();
             loop {
                 if let Ok((client, _)) = listener.accept().await {
-                    connections.spawn(route.clone().pass(client));
+                    connections.spawn(route.clone().forward(client));
                 }
                 while connections.try_join_next().is_some() {}
             }
@@ -53,7 +53,7 @@ impl Relay {
 }
 
 impl Route {
-    async fn pass(mut self, mut client: TcpStream) -> io::Result<()> {
+    async fn forward(mut self, mut client: TcpStream) -> io::Result<()> {
         let port = *self.gateway.wait_for(Option::is_some).await.map_err(io::Error::other)?;
         let mut gateway = TcpStream::connect((Ipv4Addr::LOCALHOST, port.unwrap_or(0))).await?;
         let ((mut requests, mut to_client), (responses, mut to_gateway)) =

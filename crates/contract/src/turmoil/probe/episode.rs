@@ -14,13 +14,13 @@ use leasehold_core::{
 use super::model::{Entry, Model};
 use crate::actor::{key, share, sleep_until, terms};
 use crate::turmoil::log::Span;
-use crate::turmoil::notes::Notes;
+use crate::turmoil::recorder::Recorder;
 
 /// Each burst opens a session, sends its requests, and pauses so that some leases expire.
 const BURSTS: usize = 6;
 const REQUESTS_PER_BURST: usize = 20;
 /// The last key is a semaphore or a read-write lock if the store has them. The others are mutexes.
-const KEYS: usize = 4;
+const KEY_COUNT: usize = 4;
 
 pub(super) enum Stop {
     /// A request failed, so the state of the store is unknown.
@@ -67,11 +67,11 @@ impl<'a> Episode<'a> {
         Self { store, guarantees, prefix, ttl, random, limit, sessions, model, records }
     }
 
-    pub(super) async fn run(&mut self, notes: &Notes) -> Result<(), Stop> {
+    pub(super) async fn run(&mut self, recorder: &Recorder) -> Result<(), Stop> {
         let mut next_burst = clock::now();
         for _ in 0..BURSTS {
             sleep_until(next_burst).await;
-            let terms = Terms { detached: self.below(3) == 0, ..terms(self.ttl, "probe") };
+            let terms = Terms { detached: self.random_below(3) == 0, ..terms(self.ttl, "probe") };
             let sent = clock::now();
             self.sessions.push((self.store.open(&terms).await?, sent));
             // This keeps some holds beyond their first lease.
@@ -82,14 +82,14 @@ impl<'a> Episode<'a> {
             }
             for _ in 0..REQUESTS_PER_BURST {
                 self.request().await?;
-                notes.count("probe_requests");
+                recorder.count("probe_requests");
             }
-            next_burst = next_burst + self.ttl * [1, 4, 7, 7, 14][self.below(5)] / 10;
+            next_burst = next_burst + self.ttl * [1, 4, 7, 7, 14][self.random_below(5)] / 10;
         }
         Ok(())
     }
 
-    fn below(&mut self, bound: usize) -> usize {
+    fn random_below(&mut self, bound: usize) -> usize {
         usize::try_from(self.random.bits() % bound as u64).expect("it is below the bound")
     }
 
@@ -102,10 +102,10 @@ impl<'a> Episode<'a> {
     }
 
     async fn request(&mut self) -> Result<(), Stop> {
-        let (kind, count) = (self.below(24), self.model.entries.len());
+        let (kind, count) = (self.random_below(24), self.model.entries.len());
         // Prefer recent claims, because most older ones are gone.
-        let among = if self.below(3) == 0 { count } else { count.min(5) };
-        let at = count.saturating_sub(1 + self.below(among.max(1)));
+        let among = if self.random_below(3) == 0 { count } else { count.min(5) };
+        let at = count.saturating_sub(1 + self.random_below(among.max(1)));
         let downgradable = self.valid_holder(|entry| entry.claim.units() > 1);
         let has_records = self.guarantees.has(Property::Records);
         match kind {
@@ -147,9 +147,9 @@ impl<'a> Episode<'a> {
     }
 
     fn new_claim(&mut self, number: usize) -> Claim {
-        let limit = if number % KEYS == KEYS - 1 { self.limit } else { 1 };
-        let units = [1, 1, limit.min(2), limit][self.below(4)];
-        share(&format!("{}/{}", self.prefix, number % KEYS), units, limit)
+        let limit = if number % KEY_COUNT == KEY_COUNT - 1 { self.limit } else { 1 };
+        let units = [1, 1, limit.min(2), limit][self.random_below(4)];
+        share(&format!("{}/{}", self.prefix, number % KEY_COUNT), units, limit)
     }
 
     /// Adds a claim that the newest session has entered, and returns its index.
@@ -173,16 +173,17 @@ impl<'a> Episode<'a> {
     }
 
     fn granted(&mut self, at: usize, fence: Fence, sent: Moment) -> Result<(), Stop> {
-        self.model.holds(at, since(sent), "granted")?;
+        self.model.check_holds(at, since(sent), "granted")?;
         if self.model.entries[at].fence.is_none() {
-            self.model.issued(at, fence, fence)?;
+            self.model.check_issued(at, fence, fence)?;
         }
         Ok(())
     }
 
     async fn enter(&mut self) -> Result<(), Stop> {
         // The shared key is drawn twice as often, because it has more states.
-        let (number, kind) = (self.below(KEYS + 1).min(KEYS - 1), self.below(4));
+        let (number, kind) =
+            (self.random_below(KEY_COUNT + 1).min(KEY_COUNT - 1), self.random_below(4));
         let waits = kind < 2 && self.guarantees.has(Property::Line);
         let claim = self.new_claim(number);
         let is_id = kind == 2 && self.guarantees.seals && claim.limit() == 1;
@@ -206,7 +207,7 @@ impl<'a> Episode<'a> {
     }
 
     async fn enter_all(&mut self) -> Result<(), Stop> {
-        let (first, count) = (self.below(KEYS), 2 + self.below(4) / 3);
+        let (first, count) = (self.random_below(KEY_COUNT), 2 + self.random_below(4) / 3);
         let claims: Vec<Claim> = (first..first + count).map(|it| self.new_claim(it)).collect();
         let sent = clock::now();
         if let Together::Held(fences) = self.store.enter_all(self.newest_session(), &claims).await?
@@ -250,9 +251,9 @@ impl<'a> Episode<'a> {
                 continue;
             }
             if self.model.entries[index].is_holder {
-                self.model.holds(index, span, "renewed")?;
+                self.model.check_holds(index, span, "renewed")?;
             } else {
-                self.model.exists(index, span, "renewed")?;
+                self.model.check_exists(index, span, "renewed")?;
             }
             self.model.entries[index].valid_until = Some(sent + self.ttl * 3 / 4);
         }
@@ -262,7 +263,7 @@ impl<'a> Episode<'a> {
     async fn leave(&mut self, at: usize) -> Result<(), Stop> {
         let (session, claim, sent) = self.claim_at(at);
         if self.store.leave(&session, &claim).await? == Left::Released {
-            self.model.exists(at, since(sent), "still held")?;
+            self.model.check_exists(at, since(sent), "still held")?;
         }
         self.model.entries[at].end(clock::now());
         Ok(())
@@ -292,7 +293,7 @@ impl<'a> Episode<'a> {
         let (session, claim, sent) = self.claim_at(at);
         let amended = claim.amended(Note::default(), NonZeroU32::MIN);
         if self.store.amend(&session, &amended).await? {
-            self.model.holds(at, since(sent), "amended")?;
+            self.model.check_holds(at, since(sent), "amended")?;
             self.model.entries[at].claim = amended;
         }
         Ok(())
@@ -304,8 +305,8 @@ impl<'a> Episode<'a> {
             && self.model.entries[at].is_holder
             && let Some(fences) = self.store.reserve(&session, &claim, NonZeroU32::MIN).await?
         {
-            self.model.holds(at, since(sent), "reserved fencing tokens for")?;
-            self.model.issued(at, fences.first, fences.last())?;
+            self.model.check_holds(at, since(sent), "reserved fencing tokens for")?;
+            self.model.check_issued(at, fences.first, fences.last())?;
         }
         Ok(())
     }
@@ -318,7 +319,7 @@ impl<'a> Episode<'a> {
 
     /// Writes a record under a claim, as when a job or an idempotency key completes.
     async fn write_under(&mut self, at: usize) -> Result<(), Stop> {
-        let (record, may_seal) = (self.new_record(), self.below(2) == 0);
+        let (record, may_seal) = (self.new_record(), self.random_below(2) == 0);
         let (session, claim, sent) = self.claim_at(at);
         let seals = may_seal && self.guarantees.seals && claim.limit() == 1;
         let is_written = if seals {
@@ -327,7 +328,7 @@ impl<'a> Episode<'a> {
             self.store.write(&claim.key, Provided::Held(&session, &claim), &record).await?
         };
         if is_written {
-            self.model.holds(at, since(sent), "wrote a record for")?;
+            self.model.check_holds(at, since(sent), "wrote a record for")?;
             self.records.insert(claim.key, record);
             if seals {
                 self.model.entries[at].end(clock::now());
@@ -338,7 +339,7 @@ impl<'a> Episode<'a> {
 
     /// Reads a record, and sends two writes that both expect the version that was read.
     async fn compare_and_set(&mut self) -> Result<(), Stop> {
-        let number = self.below(KEYS);
+        let number = self.random_below(KEY_COUNT);
         let key = key(&format!("{}/{number}", self.prefix));
         let found = self.store.read(&key).await?.written;
         if found.as_ref().map(|it| &*it.value) != self.records.get(&key).map(Record::value) {

@@ -17,15 +17,15 @@ use leasehold_core::backoff::Random;
 use tokio::time::timeout;
 
 use self::episode::{Episode, Stop};
-use super::notes::Notes;
 use super::observation::Event;
-use crate::actor::{SOON, sleep_until};
+use super::recorder::Recorder;
+use crate::actor::{HANG_TIMEOUT, sleep_until};
 
-pub(super) const PROBE_KEYS: &str = "probe/";
+pub(super) const PROBE_KEY_PREFIX: &str = "probe/";
 
 pub(super) struct Probe {
     pub(super) store: Arc<dyn Store>,
-    pub(super) notes: Notes,
+    pub(super) recorder: Recorder,
     pub(super) ttl: Duration,
     /// Part of each key, so that the records of other probes and earlier runs cannot interfere.
     pub(super) name: String,
@@ -39,7 +39,7 @@ impl Probe {
         let mut random = Random::new(seed);
         for number in 0_u64.. {
             let (seed, began) = (random.bits(), clock::now());
-            let prefix = |copy| format!("{PROBE_KEYS}{}/{number}/{copy}", self.name);
+            let prefix = |copy| format!("{PROBE_KEY_PREFIX}{}/{number}/{copy}", self.name);
             join_all((0..self.copies).map(|copy| self.episode(prefix(copy), seed))).await;
             // Episodes fail immediately while the store is down.
             sleep_until(began + self.ttl / 2).await;
@@ -50,9 +50,9 @@ impl Probe {
         let began = clock::now();
         let mut episode = Episode::new(&*self.store, &prefix, self.ttl, seed);
         if let Ok(Err(Stop::Violation(why))) =
-            timeout(self.ttl * 10 + SOON, episode.run(&self.notes)).await
+            timeout(self.ttl * 10 + HANG_TIMEOUT, episode.run(&self.recorder)).await
         {
-            self.notes.observe(&prefix, began, Event::Probed { why });
+            self.recorder.observe(&prefix, began, Event::Probed { why });
         }
         // If this fails, the sessions expire.
         let closing = episode.sessions.iter().map(|(session, _)| self.store.close(session));

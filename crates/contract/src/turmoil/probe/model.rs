@@ -55,14 +55,14 @@ pub(super) struct Model {
 }
 
 impl Model {
-    pub(super) fn exists(&self, at: usize, span: Span, did: &str) -> Result<(), String> {
+    pub(super) fn check_exists(&self, at: usize, span: Span, did: &str) -> Result<(), String> {
         if self.entries[at].is_gone(span.from) {
             return Err(format!("an expired or released claim was revived: the store {did} it"));
         }
         Ok(())
     }
 
-    pub(super) fn holds(&mut self, at: usize, span: Span, did: &str) -> Result<(), String> {
+    pub(super) fn check_holds(&mut self, at: usize, span: Span, did: &str) -> Result<(), String> {
         let Entry { claim, is_holder, .. } = &self.entries[at];
         let rivals = self.entries.iter().enumerate().filter(|(index, other)| {
             *index != at && other.claim.key == claim.key && other.valid_until > Some(span.to)
@@ -70,7 +70,7 @@ impl Model {
         if !fits(claim, rivals.clone().map(|(_, other)| other).filter(|other| other.is_holder)) {
             return Err(format!("{TWO_HOLDERS}: the store {did} a claim during another's lease"));
         }
-        self.exists(at, span, did)?;
+        self.check_exists(at, span, did)?;
         let ahead = rivals.filter(|(index, it)| it.is_holder || (*index < at && it.is_queued));
         if !is_holder && !fits(claim, ahead.map(|(_, other)| other)) {
             return Err(format!("a waiter was overtaken: the store {did} a later claim"));
@@ -86,7 +86,12 @@ impl Model {
     }
 
     /// Checks the range of fencing tokens that the store issued to a holder.
-    pub(super) fn issued(&mut self, at: usize, first: Fence, last: Fence) -> Result<(), String> {
+    pub(super) fn check_issued(
+        &mut self,
+        at: usize,
+        first: Fence,
+        last: Fence,
+    ) -> Result<(), String> {
         let Entry { claim, fence, .. } = &self.entries[at];
         let earlier = self.entries.iter().filter(|other| other.conflicts_with(claim));
         let greatest = earlier.filter_map(|other| other.fence).chain(*fence).max();
@@ -130,37 +135,37 @@ mod tests {
     #[test]
     fn holders_must_fit_while_their_leases_are_certain() {
         let mut model = claims(&[1, 2, 1]);
-        model.holds(0, at(1), "granted").unwrap();
-        model.holds(1, at(2), "granted").unwrap();
-        rejected(model.holds(2, at(3), "granted"), TWO_HOLDERS);
-        model.holds(2, at(49), "granted").unwrap();
+        model.check_holds(0, at(1), "granted").unwrap();
+        model.check_holds(1, at(2), "granted").unwrap();
+        rejected(model.check_holds(2, at(3), "granted"), TWO_HOLDERS);
+        model.check_holds(2, at(49), "granted").unwrap();
     }
 
     #[test]
     fn a_replaced_or_expired_claim_must_stay_gone() {
         let mut model = claims(&[3, 3]);
-        model.holds(0, at(1), "granted").unwrap();
-        model.holds(0, at(60), "renewed").unwrap();
-        model.holds(1, at(70), "granted").unwrap();
-        rejected(model.holds(0, at(80), "renewed"), "an expired or released claim");
-        model.exists(1, at(99), "renewed").unwrap();
-        rejected(model.exists(1, at(100), "renewed"), "an expired or released claim");
+        model.check_holds(0, at(1), "granted").unwrap();
+        model.check_holds(0, at(60), "renewed").unwrap();
+        model.check_holds(1, at(70), "granted").unwrap();
+        rejected(model.check_holds(0, at(80), "renewed"), "an expired or released claim");
+        model.check_exists(1, at(99), "renewed").unwrap();
+        rejected(model.check_exists(1, at(100), "renewed"), "an expired or released claim");
     }
 
     #[test]
     fn a_valid_waiter_must_not_be_overtaken() {
-        rejected(claims(&[3, 1]).holds(1, at(1), "granted"), "a waiter was overtaken");
-        claims(&[3, 1]).holds(1, at(60), "granted").unwrap();
+        rejected(claims(&[3, 1]).check_holds(1, at(1), "granted"), "a waiter was overtaken");
+        claims(&[3, 1]).check_holds(1, at(60), "granted").unwrap();
         // The first claim may hold too, without knowing it yet.
-        claims(&[2, 1]).holds(1, at(1), "granted").unwrap();
+        claims(&[2, 1]).check_holds(1, at(1), "granted").unwrap();
     }
 
     #[test]
     fn a_token_must_exceed_those_of_conflicting_claims() {
         let (mut model, fence) = (claims(&[2, 1, 3]), Fence::new);
-        model.issued(0, fence(5), fence(9)).unwrap();
-        model.issued(1, fence(4), fence(4)).unwrap();
-        rejected(model.issued(2, fence(9), fence(9)), "a fencing token did not increase");
-        model.issued(2, fence(10), fence(10)).unwrap();
+        model.check_issued(0, fence(5), fence(9)).unwrap();
+        model.check_issued(1, fence(4), fence(4)).unwrap();
+        rejected(model.check_issued(2, fence(9), fence(9)), "a fencing token did not increase");
+        model.check_issued(2, fence(10), fence(10)).unwrap();
     }
 }

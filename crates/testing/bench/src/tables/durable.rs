@@ -1,6 +1,6 @@
 //! Benchmarks durable holds, which wait for a disk flush, and idempotency keys.
 
-use crate::delay::{Delay, FAR, NEAR};
+use crate::delay::{DELAYED_NETWORK, Delay, LOOPBACK};
 use crate::effort::Effort;
 use crate::subject::Subject;
 use crate::table::{Row, Sheet, Table};
@@ -86,7 +86,7 @@ const LOADS: [Load; 5] = [
 
 async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
     let (far, slow) = (Delay::before(&subject.url), subject.twin_with_slow_disk());
-    let mut setups = vec![(NEAR, &subject.url), (FAR, &far.url)];
+    let mut setups = vec![(LOOPBACK, &subject.url), (DELAYED_NETWORK, &far.url)];
     setups.extend(slow.as_ref().map(|slow| (SLOW_DISK, &slow.url)));
     for load in LOADS.iter().filter(|load| load.store == subject.name) {
         for (network, url) in &setups {

@@ -1,6 +1,6 @@
 //! Benchmarks a typical service load in each language: many callers, and a new key for each lock.
 
-use crate::delay::{Delay, FAR, NEAR};
+use crate::delay::{DELAYED_NETWORK, Delay, LOOPBACK};
 use crate::effort::Effort;
 use crate::subject::Subject;
 use crate::table::{Sheet, Table};
@@ -43,7 +43,7 @@ async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
     for (language, name, peer, warm_up) in LANGUAGES {
         let measuring = async {
             let mut rows = Vec::new();
-            for (network, url) in [(NEAR, &subject.url), (FAR, &proxy.url)] {
+            for (network, url) in [(LOOPBACK, &subject.url), (DELAYED_NETWORK, &proxy.url)] {
                 let mut worker = Worker::start(language, url).await;
                 worker.round(64, effort.turn() * warm_up).await;
                 for callers in [1, 64] {

@@ -5,7 +5,7 @@ use leasehold::Client;
 use crate::effort::Effort;
 use crate::hand_off;
 use crate::processes::{LIBRARY, LINGERING, PROCESSES, Processes};
-use crate::subject::{SHARED, Subject};
+use crate::subject::{CONTENTION_STORES, Subject};
 use crate::table::{Row, Table, show};
 use crate::turn::{Turn, median, percentiles};
 
@@ -22,7 +22,7 @@ pub(crate) const TABLE: Table = Table {
         "hand-off, median, ms",
         "hand-off, p99, ms",
     ],
-    stores: SHARED,
+    stores: CONTENTION_STORES,
     measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
 };
 

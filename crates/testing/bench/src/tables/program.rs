@@ -5,7 +5,7 @@ use tokio::process::Command;
 use crate::built::Installed;
 use crate::effort::Effort;
 use crate::gateway::Gateway;
-use crate::subject::{SHARED, Subject};
+use crate::subject::{CONTENTION_STORES, Subject};
 use crate::table::{Row, Table, show};
 use crate::turn::Turn;
 
@@ -21,7 +21,7 @@ pub(crate) const TABLE: Table = Table {
         "HTTP, 1 caller, pairs/s",
         "HTTP, 64 callers, pairs/s",
     ],
-    stores: SHARED,
+    stores: CONTENTION_STORES,
     measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
 };
 

@@ -7,7 +7,7 @@ use leasehold::store::{Claim, ClaimId, Enter, Place, Renewed, Terms};
 use leasehold::{Client, Key, Note};
 
 use crate::effort::Effort;
-use crate::subject::{SERVERS, Subject};
+use crate::subject::{SERVER_STORES, Subject};
 use crate::table::{Row, Table, show};
 
 pub(crate) const TABLE: Table = Table {
@@ -15,11 +15,11 @@ pub(crate) const TABLE: Table = Table {
     title: "Processor time of the server",
     about: "The client is one process that holds 10 keys.",
     columns: &["store", "acquire and release a key, ms", "renew all holds, ms"],
-    stores: SERVERS,
+    stores: SERVER_STORES,
     measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
 };
 
-const HOLDS: u8 = 10;
+const HELD_KEYS: u8 = 10;
 /// The unit of times in `/proc` (`USER_HZ`).
 const TICK: Duration = Duration::from_millis(10);
 
@@ -29,12 +29,12 @@ async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     let store = client.store();
     let terms = Terms { ttl: Duration::from_mins(1), owner: Note::default(), detached: false };
     let session = store.open(&terms).await.unwrap();
-    let roll: Vec<Claim> = (0..HOLDS).map(claim).collect();
+    let roll: Vec<Claim> = (0..HELD_KEYS).map(claim).collect();
     for claim in &roll {
         let place = store.enter(&session, claim, Enter::Try).await.unwrap();
         assert!(matches!(place, Place::Held(_)), "{place:?}");
     }
-    let other = claim(HOLDS);
+    let other = claim(HELD_KEYS);
     let pair = cost(lasts, async || {
         store.enter(&session, &other, Enter::Try).await.unwrap();
         store.leave(&session, &other).await.unwrap();

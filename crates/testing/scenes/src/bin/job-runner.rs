@@ -11,7 +11,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 struct Asked {
     key: String,
@@ -152,7 +152,7 @@ fn call_blocking(client: &blocking::Client, asked: &Asked) -> Result<String, Fai
         };
         while !is_over() {
             // sleep: blocking work has no signal to wait for.
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         drop(Heard);
         asked.result(|message| turn.set_failure_reason(message))

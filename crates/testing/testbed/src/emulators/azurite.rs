@@ -13,7 +13,7 @@ use crate::server::{Server, Spec};
 
 const ACCOUNT: &str = "leasehold";
 /// An account SAS, signed with [`Azurite::KEY`], that may create containers.
-const MAY_CREATE: &str = "sv=2019-12-12&ss=b&srt=c&sp=c&se=2200-01-01T00:00:00Z\
+const CREATE_CONTAINER_SAS: &str = "sv=2019-12-12&ss=b&srt=c&sp=c&se=2200-01-01T00:00:00Z\
                           &sig=7byiKV%2FSUQ0Kd%2BQLHa4QRilTQ95dDA3mqkrTc4AXNDk%3D";
 
 /// An emulator with one container, which it keeps in memory.
@@ -72,7 +72,7 @@ fn create_container(port: u16) -> Result<(), String> {
     let asked = TcpStream::connect(("127.0.0.1", port)).and_then(|mut stream| {
         stream.set_read_timeout(Some(Duration::from_secs(20)))?;
         let head = "Host: 127.0.0.1\r\nContent-Length: 0\r\nConnection: close";
-        let path = format!("/{ACCOUNT}/box?restype=container&{MAY_CREATE}");
+        let path = format!("/{ACCOUNT}/box?restype=container&{CREATE_CONTAINER_SAS}");
         write!(stream, "PUT {path} HTTP/1.1\r\n{head}\r\n\r\n")?;
         stream.read_to_string(&mut answer)
     });

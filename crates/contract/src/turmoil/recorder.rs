@@ -12,20 +12,20 @@ use super::observation::{Event, Observation};
 use super::resource::KEYS;
 
 #[derive(Clone, Default)]
-pub(super) struct Notes {
+pub(super) struct Recorder {
     history: Arc<Mutex<RunHistory>>,
-    pub(super) now: watch::Sender<Now>,
+    pub(super) live: watch::Sender<LiveState>,
 }
 
 #[derive(Default)]
-pub(super) struct Now {
+pub(super) struct LiveState {
     /// When each of the [`KEYS`] was last granted.
     pub(super) granted: BTreeMap<String, Moment>,
     /// The process and turn numbers of the current holders.
     pub(super) holding: BTreeSet<(usize, u64)>,
 }
 
-impl Notes {
+impl Recorder {
     pub(super) fn history(&self) -> MutexGuard<'_, RunHistory> {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -33,13 +33,13 @@ impl Notes {
     /// For a grant, pass its `key`.
     pub(super) fn step(&self, process: usize, key: Option<&str>, step: Step) {
         match step.what {
-            StepKind::Held { .. } => self.now.send_modify(|now| {
-                now.holding.insert((process, step.turn));
+            StepKind::Held { .. } => self.live.send_modify(|live| {
+                live.holding.insert((process, step.turn));
                 let key = key.filter(|key| KEYS.contains(key));
-                now.granted.extend(key.map(|key| (key.to_owned(), step.at)));
+                live.granted.extend(key.map(|key| (key.to_owned(), step.at)));
             }),
-            StepKind::Lost | StepKind::Leaving => self.now.send_modify(|now| {
-                now.holding.remove(&(process, step.turn));
+            StepKind::Lost | StepKind::Leaving => self.live.send_modify(|live| {
+                live.holding.remove(&(process, step.turn));
             }),
             _ => {}
         }
