@@ -10,15 +10,15 @@ const { warn } = require("./warnings.cjs");
 const { performance } = builtin("perf_hooks");
 const { debuglog } = builtin("util");
 
-/** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {import("./transport.js").JsonObject} JsonObject */
 
 const PACKAGE = "leasehold-client-native";
 /** A store that responds within this many ms is local, so calls wait for it synchronously. */
-const NEAR = 0.5;
+const LOCAL_STORE_LATENCY = 0.5;
 /** Yield to the event loop after this many ms in synchronous calls. */
-const TURN = 1;
+const MAX_SYNC_TIME = 1;
 /** Batching starts when this many calls are pending and this many in a row needed the store. */
-const CROWD = 4;
+const BATCH_THRESHOLD = 4;
 
 /** How a call starts. Mirrors `Start` in `crates/node`. */
 const [NOW, IN_ORDER, LINGERING, GATHERED] = [0, 1, 2, 3];
@@ -46,10 +46,10 @@ function load(need) {
   return (Bridge = found);
 }
 
-/** @param {string} said @returns {Answer} */
-const read = (said) => JSON.parse(said);
+/** @param {string} json @returns {JsonObject} */
+const read = (json) => JSON.parse(json);
 
-/** Returns a response's value, or throws its error. @param {Answer} answer */
+/** Returns a response's value, or throws its error. @param {JsonObject} answer */
 function valueOf({ value, problem, reason }) {
   if (reason !== undefined) throw reason;
   if (problem) throw errorOf(problem.status, problem);
@@ -59,7 +59,7 @@ function valueOf({ value, problem, reason }) {
 /**
  * A pending call. It is kept small, because there may be thousands.
  * @typedef {object} Listener
- * @property {(answer: Answer) => void} hear
+ * @property {(answer: JsonObject) => void} onResponse
  * @property {boolean} [isAwaited] Whether it keeps the process alive.
  * @property {boolean} [isBrief]
  * @property {() => void} [unlisten]
@@ -67,7 +67,7 @@ function valueOf({ value, problem, reason }) {
  */
 
 class Calls {
-  /** @type {Record<number, Listener>} See `bag.cjs` for why this is not a `Map`. */
+  /** @type {Record<number, Listener>} See `unordered-list.cjs` for why this is not a `Map`. */
   #listeners = {};
   #handle;
   #last = 0;
@@ -76,8 +76,8 @@ class Calls {
   /** Time spent in calls since the last yield to the event loop. */
   #spent = 0;
   /** How many upcoming calls skip the synchronous wait, because responses were slow. */
-  #rest = 0;
-  #nextRest = 0;
+  #syncSkips = 0;
+  #nextSyncSkips = 0;
   /** The number of consecutive calls without an immediate response. */
   #streak = 0;
   /** The number of calls batched in this event loop iteration. */
@@ -85,7 +85,7 @@ class Calls {
 
   /** @param {string} need */
   constructor(need) {
-    this.bridge = new (load(need))(this.#hearAll.bind(this));
+    this.bridge = new (load(need))(this.#onResponses.bind(this));
     this.#handle = this.bridge.handle();
   }
 
@@ -94,12 +94,12 @@ class Calls {
     return Bridge.remaining(this.#handle, hold);
   }
 
-  /** @param {string} news A JSON array of alternating call ids and responses. */
-  #hearAll(news) {
-    const all = JSON.parse(news);
+  /** @param {string} responses A JSON array of alternating call ids and responses. */
+  #onResponses(responses) {
+    const all = JSON.parse(responses);
     for (let at = 0; at < all.length; at += 2) {
       try {
-        this.#hear(all[at], all[at + 1]);
+        this.#onResponse(all[at], all[at + 1]);
       } catch (error) {
         // Rethrow later, because a following response may report a loss and must be delivered.
         process.nextTick(() => { throw error; });
@@ -107,60 +107,60 @@ class Calls {
     }
   }
 
-  /** @param {number} id @param {Answer} answer */
-  #hear(id, answer) {
+  /** @param {number} id @param {JsonObject} answer */
+  #onResponse(id, answer) {
     if (answer.log !== undefined) return answer.warns ? warn(answer.log) : debug("%s", answer.log);
     const listener = this.#end(id);
-    if (listener) return listener.hear(answer);
+    if (listener) return listener.onResponse(answer);
     // The caller gave up while this response was in flight, so release its holds.
     for (const [hold] of answer.value?.holds ?? []) this.now({ op: "release", hold });
   }
 
-  /** Makes a call whose response is immediate or not needed. @param {Answer} call */
+  /** Makes a call whose response is immediate or not needed. @param {JsonObject} call */
   now(call) {
-    const said = Bridge.call(this.#handle, (this.#last += 1), JSON.stringify(call), NOW);
-    return said === null ? null : valueOf(read(said));
+    const json = Bridge.call(this.#handle, (this.#last += 1), JSON.stringify(call), NOW);
+    return json === null ? null : valueOf(read(json));
   }
 
   /**
    * Makes a call that does not keep the process alive. Returns a function that cancels it.
-   * @param {Answer} call @param {(answer: Answer) => void} listener
+   * @param {JsonObject} call @param {(answer: JsonObject) => void} listener
    */
   listen(call, listener) {
     const id = (this.#last += 1);
-    const said = Bridge.call(this.#handle, id, JSON.stringify(call), NOW);
-    if (said === null) this.#listeners[id] = { hear: listener };
-    else listener(read(said));
+    const json = Bridge.call(this.#handle, id, JSON.stringify(call), NOW);
+    if (json === null) this.#listeners[id] = { onResponse: listener };
+    else listener(read(json));
     return () => this.#cancel(id);
   }
 
   /**
    * Returns the response or a promise for it, with a `value`, a `problem` or the signal's `reason`.
-   * @param {Answer} call @param {AbortSignal} [signal] @param {boolean} isBrief
+   * @param {JsonObject} call @param {AbortSignal} [signal] @param {boolean} isBrief
    * @param {object} [owner]
-   * @returns {Answer | Promise<Answer>}
+   * @returns {JsonObject | Promise<JsonObject>}
    */
-  ask(call, signal, isBrief = true, owner) {
+  send(call, signal, isBrief = true, owner) {
     signal?.throwIfAborted();
     const id = (this.#last += 1);
-    if (isBrief && this.#waiting >= CROWD && this.#streak >= CROWD) {
+    if (isBrief && this.#waiting >= BATCH_THRESHOLD && this.#streak >= BATCH_THRESHOLD) {
       this.#sendAfterTurn();
-      const said = Bridge.call(this.#handle, id, JSON.stringify(call), GATHERED);
-      return said === null ? this.#later(id, signal, isBrief, owner) : read(said);
+      const json = Bridge.call(this.#handle, id, JSON.stringify(call), GATHERED);
+      return json === null ? this.#later(id, signal, isBrief, owner) : read(json);
     }
     // Only wait synchronously if no other call is pending.
-    const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
+    const lingers = isBrief && this.#waiting === 0 && this.#syncSkips-- <= 0;
     const began = performance.now();
-    const said = Bridge.call(this.#handle, id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
+    const json = Bridge.call(this.#handle, id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
     const took = performance.now() - began;
     if (lingers) {
-      this.#rest = took > NEAR ? this.#nextRest : 0;
-      this.#nextRest = took > NEAR ? Math.min(2 * this.#nextRest + 1, 1_000) : 0;
+      this.#syncSkips = took > LOCAL_STORE_LATENCY ? this.#nextSyncSkips : 0;
+      this.#nextSyncSkips = took > LOCAL_STORE_LATENCY ? Math.min(2 * this.#nextSyncSkips + 1, 1_000) : 0;
     }
-    this.#streak = said === null ? this.#streak + 1 : 0;
-    if (said === null) return this.#later(id, signal, isBrief, owner);
+    this.#streak = json === null ? this.#streak + 1 : 0;
+    if (json === null) return this.#later(id, signal, isBrief, owner);
     this.#spent += took;
-    return this.#spent < TURN ? read(said) : this.#afterTurn(read(said));
+    return this.#spent < MAX_SYNC_TIME ? read(json) : this.#afterTurn(read(json));
   }
 
   /**
@@ -169,19 +169,19 @@ class Calls {
    */
   abortAll(owner, why) {
     for (const [id, listener] of Object.entries(this.#listeners)) {
-      if (listener.owner === owner) this.#cancel(Number(id))?.hear({ reason: why() });
+      if (listener.owner === owner) this.#cancel(Number(id))?.onResponse({ reason: why() });
     }
   }
 
   /** @param {string} path @param {number} fence @param {Uint8Array} contents */
   async write(path, fence, contents) {
     const id = (this.#last += 1);
-    const said = this.bridge.write(id, path, fence, contents);
-    valueOf(said === null ? await this.#later(id, undefined, false) : read(said));
+    const json = this.bridge.write(id, path, fence, contents);
+    valueOf(json === null ? await this.#later(id, undefined, false) : read(json));
   }
 
   /** Yields first, because a loop of immediate responses would starve timers and signals. */
-  #afterTurn(/** @type {Answer} */ answer) {
+  #afterTurn(/** @type {JsonObject} */ answer) {
     this.#waiting += 1;
     return new Promise((resolve) => setImmediate(() => {
       this.#waiting -= 1;
@@ -193,14 +193,14 @@ class Calls {
   /**
    * @param {number} id @param {AbortSignal | undefined} signal @param {boolean} isBrief
    * @param {object} [owner]
-   * @returns {Promise<Answer>}
+   * @returns {Promise<JsonObject>}
    */
   #later(id, signal, isBrief, owner) {
     this.#waiting += Number(isBrief);
     keepAlive(1);
     const unlisten = signal && this.#abortBy(signal, id);
-    return new Promise((hear) => {
-      this.#listeners[id] = { hear, isAwaited: true, isBrief, unlisten, owner };
+    return new Promise((onResponse) => {
+      this.#listeners[id] = { onResponse, isAwaited: true, isBrief, unlisten, owner };
     });
   }
 
@@ -209,7 +209,7 @@ class Calls {
     this.#gathered += 1;
     if (this.#gathered > 1) return;
     setImmediate(() => {
-      if (this.#gathered < CROWD) this.#streak = 0;
+      if (this.#gathered < BATCH_THRESHOLD) this.#streak = 0;
       this.#gathered = 0;
       this.bridge.sendGathered();
     });
@@ -217,7 +217,7 @@ class Calls {
 
   /** @param {AbortSignal} signal @param {number} id */
   #abortBy(signal, id) {
-    const abort = () => this.#cancel(id)?.hear({ reason: signal.reason });
+    const abort = () => this.#cancel(id)?.onResponse({ reason: signal.reason });
     signal.addEventListener("abort", abort);
     return () => signal.removeEventListener("abort", abort);
   }

@@ -9,22 +9,22 @@ const { AsyncLocalStorage } = builtin("async_hooks");
 /**
  * @typedef {object} Block
  * @property {string} store The transport's name.
- * @property {import("./way.js").Lease[]} leases
- * @property {import("./way.js").LockOptions} options
+ * @property {import("./transport.js").Lease[]} leases
+ * @property {import("./transport.js").LockOptions} options
  * @property {{ _isRecalled: boolean }} held The value passed to the work.
  * @property {boolean} isJob
  * @property {boolean} [hasEnded]
  */
 
 /** @type {import("node:async_hooks").AsyncLocalStorage<Block[]>} */
-const around = new AsyncLocalStorage();
+const blockStorage = new AsyncLocalStorage();
 /** The number of open blocks in this thread. */
 let running = 0;
 
 /**
  * Returns the open enclosing blocks, outermost first. Code may outlive the block that started it.
  */
-const blocks = () => around.getStore()?.filter((block) => !block.hasEnded) ?? [];
+const blocks = () => blockStorage.getStore()?.filter((block) => !block.hasEnded) ?? [];
 
 /**
  * Runs `work` in a block, and keeps the process alive until it finishes, because the work may be
@@ -38,13 +38,13 @@ async function inside(block, work) {
   keepAlive(1);
   running += 1;
   try {
-    return await around.run([...blocks(), block], work, block.held);
+    return await blockStorage.run([...blocks(), block], work, block.held);
   } finally {
     block.hasEnded = true;
     keepAlive(-1);
     running -= 1;
     // Before Node 24, an enabled storage slows down every promise. `run` enables it again.
-    if (running === 0) around.disable();
+    if (running === 0) blockStorage.disable();
   }
 }
 
@@ -67,20 +67,20 @@ const isBlock = (call) => call.getFunctionName() === inside.name;
 
 /**
  * Returns the `within` option for a call to this store, or undefined outside of its blocks.
- * @param {string} store @returns {import("./way.js").Claiming["within"]}
+ * @param {string} store @returns {import("./transport.js").LockRequest["within"]}
  */
-function holdsAround(store) {
-  const outer = around.getStore();
-  if (!outer?.some((block) => block.store === store && !block.hasEnded)) return undefined;
+function enclosingHolds(store) {
+  const enclosing = blockStorage.getStore();
+  if (!enclosing?.some((block) => block.store === store && !block.hasEnded)) return undefined;
   return () => {
-    const awaiting = awaitedBy(outer.filter((block) => !block.hasEnded));
+    const awaiting = awaitedBy(enclosing.filter((block) => !block.hasEnded));
     const leases = awaiting.flatMap((block) => (block.store === store ? block.leases : []));
     return leases.filter((lease) => lease.remaining() > 0);
   };
 }
 
 /** Runs code outside the block whose timer happens to be running. @param {() => void} code */
-const outside = (code) => (around.getStore() ? around.run([], code) : code());
+const outside = (code) => (blockStorage.getStore() ? blockStorage.run([], code) : code());
 
 /** Whether an enclosing block holds the key. @param {string} store @param {string} key */
 const holdsKey = (store, key) => blocks().some((block) => holds(block, store, key));
@@ -97,10 +97,10 @@ const current = () => blocks().at(-1)?.held;
 
 /**
  * Whether the enclosing blocks would keep a request with these options waiting.
- * @param {string} store @param {string} key @param {import("./way.js").LockOptions} options
+ * @param {string} store @param {string} key @param {import("./transport.js").LockOptions} options
  */
 function isBlocked(store, key, options) {
-  if (!around.getStore()) return false;
+  if (!blockStorage.getStore()) return false;
   const shares = blocks().filter((it) => holds(it, store, key)).map((block) => block.options);
   if (shares.push(options) === 1 || shares.every(({ shared }) => shared)) return false;
   // Only the store knows whether stored slots have room.
@@ -110,8 +110,8 @@ function isBlocked(store, key, options) {
   return shares.reduce((sum, { units = 1 }) => sum + units, 0) > (options.slots ?? 1);
 }
 
-/** @type {Set<(code: number, ended: import("./way.js").Lease[]) => void>} */
-const farewells = new Set();
+/** @type {Set<(code: number, ended: import("./transport.js").Lease[]) => void>} */
+const exitHooks = new Set();
 
 /** @type {Set<string> | undefined} Process events that have ever had a listener. */
 let handled;
@@ -134,15 +134,15 @@ function exit(given) {
   const jobs = blocks().filter(({ isJob, options }) => isJob && !options.signal?.aborted);
   const runs = mayBeOfHandler(code) ? [] : jobs.filter(({ held }) => !held._isRecalled);
   const ended = runs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
-  for (const farewell of farewells) farewell(code, ended);
+  for (const hook of exitHooks) hook(code, ended);
 }
 
 /**
- * Calls `farewell` when this thread exits, with the job runs whose outcome is the exit code.
- * @param {(code: number, ended: import("./way.js").Lease[]) => void} farewell
+ * Calls `hook` when this thread exits, with the job runs whose outcome is the exit code.
+ * @param {(code: number, ended: import("./transport.js").Lease[]) => void} hook
  */
-function atExit(farewell) {
-  if (farewells.size === 0) {
+function atExit(hook) {
+  if (exitHooks.size === 0) {
     process.on("exit", exit);
     // Keep this handler last, because the application's exit handlers may need their locks.
     process.on("newListener", (name, listener) => {
@@ -150,9 +150,9 @@ function atExit(farewell) {
       void Promise.resolve().then(() => process.off("exit", exit).on("exit", exit));
     });
   }
-  farewells.add(farewell);
+  exitHooks.add(hook);
 }
 
 module.exports = {
-  atExit, awaitedBy, blocks, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchHandlers,
+  atExit, awaitedBy, blocks, current, enclosingHolds, holdsKey, inside, isBlocked, isInside, outside, watchHandlers,
 };

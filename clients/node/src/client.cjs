@@ -1,17 +1,17 @@
 // The public client, for both transports. `leasehold-client.d.mts` documents its methods.
 "use strict";
 
-const { Bag } = require("./bag.cjs");
-const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
+const { UnorderedList } = require("./unordered-list.cjs");
+const { enclosingHolds, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
   InProgress, JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported,
   anyOf, closedDuringWait, selfWaits, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Transaction, Turn } = require("./held.cjs");
-const { HttpWay } = require("./http.cjs");
+const { GatewayTransport } = require("./http.cjs");
 const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./input.cjs");
-const { NativeWay, defaultStore } = require("./native.cjs");
+const { NativeTransport, defaultStore } = require("./native.cjs");
 const { Worker, namesOrCount } = require("./partitions.cjs");
 const { fingerprintOf } = require("./payloads.cjs");
 const { encode, notDone, replay, withValue, withoutResult } = require("./results.cjs");
@@ -20,20 +20,20 @@ const { traced } = require("./spans.cjs");
 const { now, sleep } = require("./time.cjs");
 const { TransactionCall } = require("./transactions/steps.cjs");
 const { warnOnce } = require("./warnings.cjs");
-const { NotRun, decorator, finished, hasQuery } = require("./work.cjs");
+const { NotRun, decorator, requireFinished, hasQuery } = require("./work.cjs");
 
-/** @typedef {import("./way.js").LockOptions} LockOptions */
-/** @typedef {import("./way.js").JobOptions} JobOptions */
-/** @typedef {import("./way.js").Transacting} IdempotencyOptions */
-/** @typedef {import("./way.js").Beginning} Beginning */
-/** @typedef {import("./way.js").Holding} Holding */
+/** @typedef {import("./transport.js").LockOptions} LockOptions */
+/** @typedef {import("./transport.js").JobOptions} JobOptions */
+/** @typedef {import("./transport.js").TransactionRequest} IdempotencyOptions */
+/** @typedef {import("./transport.js").JobRequest} JobRequest */
+/** @typedef {import("./transport.js").BaseHold} BaseHold */
 /** @typedef {(held: any) => unknown} Work */
 /** @typedef {import("./work.cjs").KeyOf} KeyOf */
 
 /** A block may request its own key without awaiting it, so it gets this long to exit. */
-const NESTED = 1_000;
+const NESTING_GRACE = 1_000;
 /** How long `close` waits for blocks to exit. */
-const STOPPING = 3_000;
+const BLOCK_EXIT_TIMEOUT = 3_000;
 /** Marks the options from `Client.default`, whose store gets the configured credentials. */
 const CONFIGURED = Symbol("configured");
 
@@ -55,35 +55,35 @@ const looksLikeRoute = (req, res, next) => typeof next === "function" && req?.ro
 
 /**
  * Selects a response's public fields, and renames them to match the declared type.
- * @param {import("./way.js").Answer} answer @param {string[][]} names
+ * @param {import("./transport.js").JsonObject} answer @param {string[][]} names
  */
 const pick = (answer, names) => Object.fromEntries(
   names.filter(([, field]) => field in answer).map(([name, field]) => [name, answer[field]]));
 
-/** @param {import("./way.js").StoreOptions} options */
-function refuseForGateways({ demand, history, linger, credentials, credentialsCommand, metricKeys }) {
-  const refusal = (/** @type {string} */ said) => new Unsupported(said, 501);
-  if (demand) throw refusal("`demand` cannot be used with a gateway. Pass `--demand` to `leasehold serve` instead.");
+/** @param {import("./transport.js").StoreOptions} options */
+function rejectStoreOptions({ demand, history, linger, credentials, credentialsCommand, metricKeys }) {
+  const rejection = (/** @type {string} */ message) => new Unsupported(message, 501);
+  if (demand) throw rejection("`demand` cannot be used with a gateway. Pass `--demand` to `leasehold serve` instead.");
   if (history !== undefined) {
-    throw refusal("`history` cannot be used with a gateway. The gateway records history " +
+    throw rejection("`history` cannot be used with a gateway. The gateway records history " +
       "unless it runs with `leasehold serve --no-history`.");
   }
-  if (linger) throw refusal("`linger` cannot be used with a gateway. Remove it, or connect directly to the store.");
+  if (linger) throw rejection("`linger` cannot be used with a gateway. Remove it, or connect directly to the store.");
   if (credentials || credentialsCommand) {
-    throw refusal("store credentials cannot be used with a gateway. Pass them to `leasehold serve`, and pass this client a `token`.");
+    throw rejection("store credentials cannot be used with a gateway. Pass them to `leasehold serve`, and pass this client a `token`.");
   }
-  if (metricKeys) throw refusal("`metricKeys` cannot be used with a gateway. Pass `--metric-key` to `leasehold serve` instead.");
+  if (metricKeys) throw rejection("`metricKeys` cannot be used with a gateway. Pass `--metric-key` to `leasehold serve` instead.");
 }
 
 class Client {
-  /** @type {import("./way.js").Way} */
-  #way;
-  /** @type {import("./way.js").Gateways | undefined} */
+  /** @type {import("./transport.js").Transport} */
+  #transport;
+  /** @type {import("./transport.js").Gateways | undefined} */
   #gateways;
   #settings;
   /** @type {import("./held.cjs").OpenHolds} */
-  #open = new Bag();
-  #closings = 0;
+  #open = new UnorderedList();
+  #closeCount = 0;
 
   /**
    * @param {string | readonly string[]} given
@@ -104,12 +104,13 @@ class Client {
         throw new TypeError("`token` and `tls` only apply to gateways. For a store, put the credentials " +
           "and certificate options in its URL.");
       }
-      const way = (this.#way = new NativeWay(addresses[0], { ...common, credentials, configured: CONFIGURED in options }));
-      addresses = [way.url];
+      const transport = (this.#transport =
+        new NativeTransport(addresses[0], { ...common, credentials, configured: CONFIGURED in options }));
+      addresses = [transport.url];
     } else {
       this.#gateways = new Gateways(addresses, token, { ...tls }, responseTimeout);
-      refuseForGateways({ ...common, credentials });
-      this.#way = new HttpWay(this.#gateways, (...request) => this._ask(...request));
+      rejectStoreOptions({ ...common, credentials });
+      this.#transport = new GatewayTransport(this.#gateways, (...request) => this._ask(...request));
     }
     const own = { token, tls: { ...tls }, ...common };
     this.#settings = { addresses: addresses.map(String), options: own };
@@ -128,27 +129,27 @@ class Client {
   }
 
   async close() {
-    this.#closings += 1;
+    this.#closeCount += 1;
     // Abort the waits first, or they would acquire the keys released below.
-    const leaving = this.#way.endWaits();
-    const [holds, until] = [this.#open.items(), now() + STOPPING];
+    const leaving = this.#transport.endWaits();
+    const [holds, until] = [this.#open.items(), now() + BLOCK_EXIT_TIMEOUT];
     for (const held of holds) held._recall();
     for (const held of holds) {
-      while (held._isAtWork && !isInside(held) && now() < until) await sleep(5);
+      while (held._isInUse && !isInside(held) && now() < until) await sleep(5);
     }
     await Promise.all([leaving, ...holds.map((held) => held.release())]);
-    await this.#way.close();
+    await this.#transport.close();
   }
 
   /** @param {string} key @param {LockOptions} options */
   async acquire(key, options = {}) {
     checkOptions(options, OPTIONS.lock);
     checkKey(key);
-    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    const closings = this.#closings;
-    const taking = traced(key, options, () => this.#way.acquire(key, this.#claiming(options)));
+    if (this.#isNested(key, options)) await this.#rejectNested(key, options);
+    const closeCount = this.#closeCount;
+    const taking = traced(key, options, () => this.#transport.acquire(key, this.#lockRequest(options)));
     const lease = "then" in taking ? await taking : taking;
-    return this.#deliver(new Held(lease, this.#open, options.detached), closings);
+    return this.#deliver(new Held(lease, this.#open, options.detached), closeCount);
   }
 
   /** @param {string} key @param {LockOptions} options */
@@ -166,7 +167,7 @@ class Client {
 
   /** @param {string} key @param {Work} work @param {LockOptions} options */
   withLock(key, work, options = {}) {
-    return this.#holding(this.acquire(key, options), work, options);
+    return this.#runBlock(this.acquire(key, options), work, options);
   }
 
   /** @param {string[]} keys @param {LockOptions} options */
@@ -174,15 +175,15 @@ class Client {
     checkOptions(options, OPTIONS.locks);
     checkKeys(keys);
     const own = [...keys];
-    for (const key of own) if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    const closings = this.#closings;
-    const leases = await traced(own, options, () => this.#way.acquireAll(own, this.#claiming(options)));
-    return this.#deliver(new HeldAll(leases, this.#open), closings);
+    for (const key of own) if (this.#isNested(key, options)) await this.#rejectNested(key, options);
+    const closeCount = this.#closeCount;
+    const leases = await traced(own, options, () => this.#transport.acquireAll(own, this.#lockRequest(options)));
+    return this.#deliver(new HeldAll(leases, this.#open), closeCount);
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
   withLocks(keys, work, options = {}) {
-    return this.#holding(this.acquireAll(keys, options), work, options);
+    return this.#runBlock(this.acquireAll(keys, options), work, options);
   }
 
   /** @param {string[]} keys @param {LockOptions} options */
@@ -191,15 +192,15 @@ class Client {
     checkKeys(keys);
     const own = [...keys];
     const isNested = () => own.every((key) => this.#isNested(key, options));
-    if (isNested()) await this.#refuseNested(anyOf(own), options, isNested);
-    const closings = this.#closings;
-    const lease = await traced(own, options, () => this.#way.acquireAny(own, options));
-    return this.#deliver(new Held(lease, this.#open, options.detached), closings);
+    if (isNested()) await this.#rejectNested(anyOf(own), options, isNested);
+    const closeCount = this.#closeCount;
+    const lease = await traced(own, options, () => this.#transport.acquireAny(own, options));
+    return this.#deliver(new Held(lease, this.#open, options.detached), closeCount);
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
   withAnyLock(keys, work, options = {}) {
-    return this.#holding(this.acquireAny(keys, options), work, options);
+    return this.#runBlock(this.acquireAny(keys, options), work, options);
   }
 
   /**
@@ -210,18 +211,18 @@ class Client {
     checkOptions(options, OPTIONS.partitions);
     checkKey(key);
     checkWork(work);
-    const [all, once, way] = [namesOrCount(partitions), { ...options, wait: 0 }, this.#way];
-    const closings = this.#closings;
+    const [all, once, transport] = [namesOrCount(partitions), { ...options, wait: 0 }, this.#transport];
+    const closeCount = this.#closeCount;
     await new Worker({
       key,
-      isClosed: () => this.#closings > closings,
+      isClosed: () => this.#closeCount > closeCount,
       join: (note) => this.acquire(key, { ...once, shared: true, note }),
-      rebalance: (report) => way.rebalance(key, { ...all, ...report }, options.signal),
+      rebalance: (report) => transport.rebalance(key, { ...all, ...report }, options.signal),
       tryLock: async (name) => {
-        const lease = await way.acquire(`${key}/${name}`, once);
-        return this.#deliver(new Partition(lease, this.#open, name), closings);
+        const lease = await transport.acquire(`${key}/${name}`, once);
+        return this.#deliver(new Partition(lease, this.#open, name), closeCount);
       },
-      run: (partition) => this.#holding(Promise.resolve(partition), work, options),
+      run: (partition) => this.#runBlock(Promise.resolve(partition), work, options),
     }, options.signal).run();
   }
 
@@ -237,20 +238,21 @@ class Client {
 
   /** @param {string | undefined} id @param {Work} work @param {IdempotencyOptions} options */
   #transact(id, work, options) {
-    const closings = this.#closings;
+    const closeCount = this.#closeCount;
     return new TransactionCall(id, options).run({
-      refuseNested: async (key) => {
-        if (key === id && holdsKey(this.#way.name, key)) await this.#checkNestedId(key, options, true);
-        else if (this.#isNested(key, options)) await this.#refuseNested(key, options);
+      rejectNested: async (key) => {
+        if (key === id && holdsKey(this.#transport.name, key)) await this.#checkNestedId(key, options, true);
+        else if (this.#isNested(key, options)) await this.#rejectNested(key, options);
       },
       acquire: async (keys, own) => {
-        if (closings !== this.#closings) throw closedDuringWait();
-        const claiming = this.#claiming(own);
-        return keys.length > 1 ? this.#way.acquireAll(keys, claiming) : [await this.#way.acquire(keys[0], claiming)];
+        if (closeCount !== this.#closeCount) throw closedDuringWait();
+        const lockRequest = this.#lockRequest(own);
+        return keys.length > 1 ? this.#transport.acquireAll(keys, lockRequest)
+          : [await this.#transport.acquire(keys[0], lockRequest)];
       },
-      count: (event) => id !== undefined && this.#way.count?.(id, event),
+      count: (event) => id !== undefined && this.#transport.count?.(id, event),
       hold: async (leases, block) => {
-        const held = await this.#deliver(new Transaction(leases, this.#open), closings);
+        const held = await this.#deliver(new Transaction(leases, this.#open), closeCount);
         held._isInBlock = true;
         try {
           return await block(held);
@@ -273,16 +275,16 @@ class Client {
     if ("keys" in options) throw new TypeError("`keys` requires the `connection` option, because the keys are checked in a transaction");
     const { payload, serializer, onReplay, ...others } = options;
     const once = { ...others, fingerprint: fingerprintOf(payload) };
-    const waitsForItself = holdsKey(this.#way.name, key) && await this.#checkNestedId(key, once);
-    const closings = this.#closings;
-    const answer = await traced(key, once, () => this.#way.idempotent(key, once)).catch((error) => {
+    const waitsForItself = holdsKey(this.#transport.name, key) && await this.#checkNestedId(key, once);
+    const closeCount = this.#closeCount;
+    const answer = await traced(key, once, () => this.#transport.idempotent(key, once)).catch((error) => {
       if (waitsForItself && error instanceof InProgress) selfWaits.add(error);
       throw error;
     });
     if (!answer.lease) return replay(key, answer.result, { serializer, onReplay });
-    const held = await this.#deliver(new Processing(answer.lease, this.#open), closings);
+    const held = await this.#deliver(new Processing(answer.lease, this.#open), closeCount);
     try {
-      const result = finished(await this.#inside(held, work, once).catch((error) => {
+      const result = requireFinished(await this.#inside(held, work, once).catch((error) => {
         throw notDone(key, error);
       }));
       const stored = encode(result, { serializer });
@@ -319,35 +321,35 @@ class Client {
     });
   }
 
-  /** @param {string} key @param {import("./way.js").FreezeOptions} options */
+  /** @param {string} key @param {import("./transport.js").FreezeOptions} options */
   async freeze(key, options) {
     checkOptions(options, OPTIONS.freeze);
     checkKey(key);
-    return this.#way.freeze(key, options);
+    return this.#transport.freeze(key, options);
   }
 
   /** @param {string} key */
   async unfreeze(key) {
     checkKey(key);
-    return this.#way.unfreeze(key);
+    return this.#transport.unfreeze(key);
   }
 
   /** @param {string} key @param {string} token */
   async adopt(key, token) {
     checkKey(key);
     if (typeof token !== "string") throw new TypeError("the token must be the string that `detach` returned");
-    const closings = this.#closings;
-    return this.#deliver(new Held(await this.#way.adopt(key, token), this.#open, true), closings);
+    const closeCount = this.#closeCount;
+    return this.#deliver(new Held(await this.#transport.adopt(key, token), this.#open, true), closeCount);
   }
 
   /** @param {string} key @param {string} note @param {LockOptions} options */
   async campaign(key, note = "", options = {}) {
     checkOptions(options, OPTIONS.office);
     checkKey(key);
-    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    const closings = this.#closings;
-    const lease = await traced(key, options, () => this.#way.campaign(key, note, this.#claiming(options)));
-    return this.#deliver(new Leader(lease, this.#open), closings);
+    if (this.#isNested(key, options)) await this.#rejectNested(key, options);
+    const closeCount = this.#closeCount;
+    const lease = await traced(key, options, () => this.#transport.campaign(key, note, this.#lockRequest(options)));
+    return this.#deliver(new Leader(lease, this.#open), closeCount);
   }
 
   /**
@@ -355,40 +357,40 @@ class Client {
    * @param {LockOptions} options
    */
   lead(key, note, work, options = {}) {
-    return this.#holding(this.campaign(key, note, options), work, options);
+    return this.#runBlock(this.campaign(key, note, options), work, options);
   }
 
-  /** @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options */
+  /** @param {string} key @param {string} rate @param {import("./transport.js").RateOptions} options */
   async take(key, rate, options = {}) {
     return (await this.decide(key, rate, options)).allowed;
   }
 
-  /** @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options */
+  /** @param {string} key @param {string} rate @param {import("./transport.js").RateOptions} options */
   async decide(key, rate, options = {}) {
     checkOptions(options, OPTIONS.rate);
     checkKey(key);
-    const answer = await this.#way.take(key, rate, options);
+    const answer = await this.#transport.take(key, rate, options);
     return Object.assign(pick(answer, Object.entries(DECISION)), { alone: answer.alone === true });
   }
 
   /** @param {string} key */
   async leader(key) {
     checkKey(key);
-    return this.#way.leader(key);
+    return this.#transport.leader(key);
   }
 
   /** @param {string} key @param {{ signal?: AbortSignal }} options */
   observe(key, { signal } = {}) {
     checkKey(key);
     share(signal);
-    return this.#way.follow("elections", key, signal);
+    return this.#transport.follow("elections", key, signal);
   }
 
   /** @param {string} key @param {{ signal?: AbortSignal }} options */
   events(key, { signal } = {}) {
     checkKey(key);
     share(signal);
-    return this.#way.follow("locks", key, signal);
+    return this.#transport.follow("locks", key, signal);
   }
 
   /** @param {string} key */
@@ -404,14 +406,14 @@ class Client {
   /** @param {string} key */
   async inspect(key) {
     checkKey(key);
-    return pick({ ...await this.#way.inspect(key), key }, LINE.map((field) => [field, field]));
+    return pick({ ...await this.#transport.inspect(key), key }, LINE.map((field) => [field, field]));
   }
 
   /** @param {string} key @param {{ at?: number, since?: number }} options */
   async history(key, options = {}) {
     checkOptions(options, ["at", "since"]);
     checkKey(key);
-    const history = await this.#way.history(key, whole(options.at), whole(options.since));
+    const history = await this.#transport.history(key, whole(options.at), whole(options.since));
     delete history.isDoubtful;
     return history;
   }
@@ -420,14 +422,14 @@ class Client {
   async breakLock(key, options = {}) {
     checkOptions(options, ["fence", "reason"]);
     checkKey(key);
-    const holders = await this.#way.breakLock(key, options.fence, options.reason);
+    const holders = await this.#transport.breakLock(key, options.fence, options.reason);
     // Abort the broken holds' signals now, because the engine may report the loss later.
     for (const held of this.#open.items()) if (!held._isRecalled) held.remaining();
     return holders;
   }
 
   async jobs(prefix = "") {
-    return this.#way.jobs(prefix);
+    return this.#transport.jobs(prefix);
   }
 
   /** @param {string} key @param {JobOptions} options */
@@ -452,27 +454,27 @@ class Client {
     return this.#runJob(key, work, { ...options, wait, version, migration: true });
   }
 
-  /** @param {string} key @param {Beginning} options */
+  /** @param {string} key @param {JobRequest} options */
   async #begin(key, { onSkip, ...options }) {
     checkKey(key);
-    const isNested = () => holdsKey(this.#way.name, key);
-    if (isNested() && (await this.#lasts(isNested, options.signal))) {
+    const isNested = () => holdsKey(this.#transport.name, key);
+    if (isNested() && (await this.#staysTrue(isNested, options.signal))) {
       throw new Nested(`the job ${key} can never run, because it is nested in a block that holds the same key. ` +
         "Use a different key for the job.");
     }
-    const closings = this.#closings;
-    const answer = await traced(key, options, () => this.#way.begin(key, options));
-    if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open), closings);
+    const closeCount = this.#closeCount;
+    const answer = await traced(key, options, () => this.#transport.begin(key, options));
+    if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open), closeCount);
     const skip = skipOf(key, answer);
     onSkip?.(skip);
     return null;
   }
 
-  /** @param {string} key @param {Work} work @param {Beginning} options */
+  /** @param {string} key @param {Work} work @param {JobRequest} options */
   async #runJob(key, work, options) {
     /** @type {unknown} */
     let failure;
-    const closings = this.#closings;
+    const closeCount = this.#closeCount;
     // Count retries here too, because each new period resets the store's failure count.
     for (let left = options.retries ?? 0; ; left -= 1) {
       const turn = await this.#begin(key, options).catch((error) => {
@@ -483,7 +485,7 @@ class Client {
       try {
         const failed = await this.#run(turn, work, options);
         if (!failed) return true;
-        if (left === 0 || closings !== this.#closings) throw failed.error;
+        if (left === 0 || closeCount !== this.#closeCount) throw failed.error;
         failure = failed.error;
       } finally {
         turn._isInBlock = false;
@@ -493,11 +495,11 @@ class Client {
 
   /**
    * Runs a job's work. Returns its error if the run was recorded as failed.
-   * @param {InstanceType<typeof Turn>} turn @param {Work} work @param {Beginning} options
+   * @param {InstanceType<typeof Turn>} turn @param {Work} work @param {JobRequest} options
    */
   async #run(turn, work, options) {
     try {
-      finished(await this.#inside(turn, work, options, true));
+      requireFinished(await this.#inside(turn, work, options, true));
     } catch (error) {
       if (error instanceof NotRun) await turn.release();
       if (await turn._endAfterError(error, options.signal)) return { error };
@@ -525,35 +527,35 @@ class Client {
 
   /**
    * Every gateway request passes through here, so that tests can drop its response.
-   * @type {import("./way.js").Ask}
+   * @type {import("./transport.js").Send}
    */
   _ask(...request) {
-    return /** @type {import("./way.js").Gateways} */ (this.#gateways).ask(...request);
+    return /** @type {import("./transport.js").Gateways} */ (this.#gateways).send(...request);
   }
 
   /**
    * Returns a new hold, or releases it and rejects if the client was closed during the call. The
    * transport cannot abort a wait whose grant has already arrived.
-   * @template {Holding} T @param {T} held @param {number} closings The count before the call.
+   * @template {BaseHold} T @param {T} held @param {number} closeCount The count before the call.
    * @returns {T | Promise<never>}
    */
-  #deliver(held, closings) {
-    if (closings === this.#closings) return held;
+  #deliver(held, closeCount) {
+    if (closeCount === this.#closeCount) return held;
     return held.release().then(() => Promise.reject(closedDuringWait()));
   }
 
-  /** @param {Holding} held @param {Work} work @param {LockOptions} options */
+  /** @param {BaseHold} held @param {Work} work @param {LockOptions} options */
   #inside(held, work, options, isJob = false) {
     if (held._isRecalled) throw held._loss;
     held._isInBlock = true;
-    return inside({ store: this.#way.name, leases: held._leases, options, held, isJob }, work);
+    return inside({ store: this.#transport.name, leases: held._leases, options, held, isJob }, work);
   }
 
-  /** @param {Promise<Holding>} taking @param {Work} work @param {LockOptions} options */
-  async #holding(taking, work, options) {
+  /** @param {Promise<BaseHold>} taking @param {Work} work @param {LockOptions} options */
+  async #runBlock(taking, work, options) {
     const held = await taking;
     try {
-      const result = finished(await this.#inside(held, work, options));
+      const result = requireFinished(await this.#inside(held, work, options));
       if (!(await held._leave())) throw held._loss;
       return result;
     } catch (error) {
@@ -564,23 +566,23 @@ class Client {
     }
   }
 
-  /** @param {LockOptions} options @returns {import("./way.js").Claiming} */
-  #claiming(options) {
-    const within = holdsAround(this.#way.name);
+  /** @param {LockOptions} options @returns {import("./transport.js").LockRequest} */
+  #lockRequest(options) {
+    const within = enclosingHolds(this.#transport.name);
     return within ? { ...options, within } : options;
   }
 
   /** Skips the nesting check if the caller passed an explicit `wait`. */
   #isNested(/** @type {string} */ key, /** @type {LockOptions} */ options) {
-    return options.wait === undefined && isBlocked(this.#way.name, key, options);
+    return options.wait === undefined && isBlocked(this.#transport.name, key, options);
   }
 
   /** @param {() => boolean} isNested @param {AbortSignal} [signal] */
-  async #lasts(isNested, signal, time = NESTED) {
-    const closings = this.#closings;
-    for (let waited = 0; waited < time; waited += NESTED / 50) {
-      await sleep(NESTED / 50, signal);
-      if (closings !== this.#closings) throw closedDuringWait();
+  async #staysTrue(isNested, signal, time = NESTING_GRACE) {
+    const closeCount = this.#closeCount;
+    for (let waited = 0; waited < time; waited += NESTING_GRACE / 50) {
+      await sleep(NESTING_GRACE / 50, signal);
+      if (closeCount !== this.#closeCount) throw closedDuringWait();
       if (!isNested()) return false;
     }
     return true;
@@ -592,10 +594,10 @@ class Client {
    */
   async #checkNestedId(key, options, rejects = options.wait === Infinity) {
     if (options.wait === 0) return false;
-    const isAwaited = () => Boolean(holdsAround(this.#way.name)?.().some((lease) => lease.key === key));
-    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    else if (rejects) await this.#refuseNested(key, options, isAwaited);
-    else if (await this.#lasts(isAwaited, options.signal, 1)) {
+    const isAwaited = () => Boolean(enclosingHolds(this.#transport.name)?.().some((lease) => lease.key === key));
+    if (this.#isNested(key, options)) await this.#rejectNested(key, options);
+    else if (rejects) await this.#rejectNested(key, options, isAwaited);
+    else if (await this.#staysTrue(isAwaited, options.signal, 1)) {
       warnOnce("the work for an idempotency key is awaiting a call with the same key. Use a different key for the inner call.");
       return true;
     }
@@ -603,8 +605,8 @@ class Client {
   }
 
   /** @param {string} key @param {LockOptions} options */
-  async #refuseNested(key, options, isNested = () => this.#isNested(key, options)) {
-    if (!(await this.#lasts(isNested, options.signal))) return;
+  async #rejectNested(key, options, isNested = () => this.#isNested(key, options)) {
+    if (!(await this.#staysTrue(isNested, options.signal))) return;
     throw new Nested(`the lock on ${key} is nested in a block that already holds it, and locks are not re-entrant. ` +
       "Reuse the outer hold or use a different key. If the block does not await this call, pass `wait: Infinity`.");
   }

@@ -41,7 +41,7 @@ function describe(thrown) {
 
 /**
  * Supplies an engine with credentials until this thread exits, without keeping the process alive.
- * @param {import("./way.js").Calls} calls @param {number} engine @param {Callback} callback
+ * @param {import("./transport.js").Calls} calls @param {number} engine @param {Callback} callback
  */
 function serveCredentials(calls, engine, callback) {
   /** @param {number} ticket */

@@ -1,10 +1,10 @@
 // The error classes and messages that both transports share.
 "use strict";
 
-/** @typedef {Record<string, any>} Answer A JSON response from a gateway or the engine. */
+/** @typedef {Record<string, any>} JsonObject A JSON response from a gateway or the engine. */
 
 /** Statuses for an unavailable gateway, store or proxy. `null` means no response. */
-const AWAY = [null, 500, 502, 503, 504];
+const OUTAGE_STATUSES = [null, 500, 502, 503, 504];
 
 class LeaseholdError extends Error {
   /** Overrides the `name` of instances, which defaults to the class name. */
@@ -13,7 +13,7 @@ class LeaseholdError extends Error {
   /**
    * @param {string} message
    * @param {number | null} status
-   * @param {Answer} answer
+   * @param {JsonObject} answer
    */
   constructor(message, status = null, answer = {}) {
     super(message);
@@ -61,7 +61,7 @@ const CLASSES = {
 for (const [value, Kind] of Object.entries(CLASSES)) Object.defineProperty(Kind, "name", { value });
 
 /** @type {Record<string, typeof LeaseholdError>} */
-const KINDS = {
+const ERROR_CLASSES = {
   invalid: Invalid,
   unauthenticated: Denied,
   forbidden: Denied,
@@ -77,13 +77,13 @@ const KINDS = {
   stale: Stale,
 };
 
-/** Returns the problem's name, such as `held`. @param {Answer} answer */
+/** Returns the problem's name, such as `held`. @param {JsonObject} answer */
 const problemOf = (answer) => String(answer.type).split("#").at(-1) ?? "";
 
-/** Builds the error for a problem response. @param {number} status @param {Answer} answer */
+/** Builds the error for a problem response. @param {number} status @param {JsonObject} answer */
 function errorOf(status, answer) {
-  const usual = AWAY.includes(status) ? Unavailable : LeaseholdError;
-  const named = Object.hasOwn(KINDS, problemOf(answer)) ? KINDS[problemOf(answer)] : usual;
+  const usual = OUTAGE_STATUSES.includes(status) ? Unavailable : LeaseholdError;
+  const named = Object.hasOwn(ERROR_CLASSES, problemOf(answer)) ? ERROR_CLASSES[problemOf(answer)] : usual;
   const Kind = named === Invalid && answer.reason === "no-result" ? NoResult : named;
   return new Kind(String(answer.detail ?? `the gateway returned HTTP ${status}`), status, answer);
 }
@@ -94,7 +94,7 @@ function errorOf(status, answer) {
  * @param {unknown} error
  * @param {AbortSignal} [signal]
  */
-function ours(error, signal) {
+function requestError(error, signal) {
   if (!(error instanceof LeaseholdError) || error === signal?.reason) throw error;
   return error;
 }
@@ -107,16 +107,16 @@ const closedDuringWait = () =>
 
 /**
  * Builds the error for a lock that was not acquired, naming the holder if it is known.
- * @param {string} key @param {number} wait @param {Answer} answer
+ * @param {string} key @param {number} wait @param {JsonObject} answer
  */
 function notAcquired(key, wait, answer) {
   const { holder } = answer;
   const note = holder?.note ? ` (${holder.note})` : "";
   const by = holder?.owner ? `: ${holder.owner} holds it${note}` : "";
   const within = wait > 0 ? `was not acquired within ${wait} ms` : "is not free";
-  const said = `the lock on ${key} ${within}${by}`;
+  const message = `the lock on ${key} ${within}${by}`;
   // A waiter's response contains its queue token (`place`), which is a secret.
-  return "place" in answer ? new NotAcquired(said) : new NotAcquired(said, 409, answer);
+  return "place" in answer ? new NotAcquired(message) : new NotAcquired(message, 409, answer);
 }
 
 /** Describes a pool for error messages. @param {string[]} keys */
@@ -130,7 +130,7 @@ const JOB_ERRORS = { held: NotAcquired, "job-failed": JobFailed, "job-missed": J
 
 /**
  * Throws the error in a `begin` response, or returns the reason for skipping the work.
- * @param {string} key @param {Answer} answer
+ * @param {string} key @param {JsonObject} answer
  */
 function skipOf(key, answer) {
   // A 0.2.0 gateway sends only the outcome.
@@ -145,5 +145,6 @@ module.exports = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,
-  AWAY, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, ours, problemOf, selfWaits, skipOf,
+  OUTAGE_STATUSES, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, problemOf, requestError,
+  selfWaits, skipOf,
 };

@@ -9,8 +9,8 @@ const { unwatch, watch } = require("./warnings.cjs");
 
 const { getEventListeners } = builtin("events");
 
-/** @typedef {import("./way.js").Lease} Lease */
-/** @typedef {InstanceType<typeof import("./bag.cjs").Bag<Holding>>} OpenHolds A client's holds. */
+/** @typedef {import("./transport.js").Lease} Lease */
+/** @typedef {InstanceType<typeof import("./unordered-list.cjs").UnorderedList<BaseHold>>} OpenHolds A client's holds. */
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 
@@ -35,7 +35,7 @@ function abort(controller, reason) {
 }
 
 /** One lease, or several that are released and lost together. */
-class Holding {
+class BaseHold {
   #leases;
   #open;
   /** This hold's entry in `#open`, until it is released. */
@@ -47,11 +47,11 @@ class Holding {
   /** @type {Error | undefined} */
   #reason;
   #isOver = false;
-  #isTold = false; // whether `check` has reported the loss
+  #hasReportedLoss = false; // whether `check` has reported the loss
   /** Whether the hold was revoked because its client closed. */
   _isRecalled = false;
   /** Whether the work may have noticed a loss, and therefore returned early. */
-  _mayHaveHeard = false;
+  _mayHaveSeenLoss = false;
   /** Whether a block is still using the hold. */
   _isInBlock = false;
 
@@ -63,7 +63,7 @@ class Holding {
   }
 
   get signal() {
-    this._mayHaveHeard = true;
+    this._mayHaveSeenLoss = true;
     const left = this.remaining(); // timers have not run if the event loop was blocked
     if (this.#loss === undefined) {
       this.#loss = new AbortController();
@@ -73,12 +73,12 @@ class Holding {
         for (const lease of this.#leases) lease.watch(() => this.#lose(lease), left);
       }
     }
-    this.#tell();
+    this.#signalLoss();
     return this.#loss.signal;
   }
 
   remaining() {
-    this._mayHaveHeard ||= this._isRecalled;
+    this._mayHaveSeenLoss ||= this._isRecalled;
     if (this.#isOver || this.#reason) return 0;
     let least = Infinity;
     for (const lease of this.#leases) {
@@ -93,7 +93,7 @@ class Holding {
       throw new Lost(`the lock on ${this._keys} was already released. Acquire it again before you continue.`);
     }
     if (this.remaining() > 0) return;
-    this.#isTold = true;
+    this.#hasReportedLoss = true;
     throw this.#reason;
   }
 
@@ -107,7 +107,7 @@ class Holding {
 
   /** For `await using`. If this throws, it hides the block's own error in a `SuppressedError`. */
   async [DISPOSE]() {
-    if (!(await this._leave()) && !this.#isTold) throw this._loss;
+    if (!(await this._leave()) && !this.#hasReportedLoss) throw this._loss;
   }
 
   /** Releases after a block. Returns whether the lock was held for as long as the block needed. */
@@ -120,11 +120,11 @@ class Holding {
     if (this.#isOver) return;
     this._isRecalled = true;
     this.#reason ??= new Lost(`the lock on ${this._keys} was lost because the client was closed`);
-    this.#tell();
+    this.#signalLoss();
   }
 
   /** Whether `close` should wait for this hold. */
-  get _isAtWork() {
+  get _isInUse() {
     return this._isInBlock;
   }
 
@@ -157,18 +157,18 @@ class Holding {
   /** @param {Lease} lease */
   #lose(lease) {
     if (!this.#isOver) this.#reason ??= lost(lease.key);
-    this.#tell();
+    this.#signalLoss();
     return 0;
   }
 
-  #tell() {
+  #signalLoss() {
     if (!this.#reason) return;
     outside(() => abort(this.#loss, this.#reason));
     unwatch(this.#watched);
   }
 }
 
-class Held extends Holding {
+class Held extends BaseHold {
   #isDetached;
 
   /** @param {Lease} lease @param {OpenHolds} open @param {boolean} isDetached */
@@ -189,7 +189,7 @@ class Held extends Holding {
   }
 }
 
-class HeldAll extends Holding {
+class HeldAll extends BaseHold {
   /** @param {Lease[]} leases @param {OpenHolds} open */
   constructor(leases, open) {
     super(leases, open);
@@ -240,11 +240,11 @@ class Partition extends Held {
 class Processing extends Held {
   /**
    * Records the work as done, unless it may have returned early after noticing a loss.
-   * @param {string | undefined} result @param {import("./way.js").Once} options
+   * @param {string | undefined} result @param {import("./transport.js").IdempotencyRequest} options
    */
   async _finish(result, options) {
     const [lease] = this._leases;
-    if (this._isOver || lease.remaining() <= 0 || (this._isRecalled && this._mayHaveHeard)) {
+    if (this._isOver || lease.remaining() <= 0 || (this._isRecalled && this._mayHaveSeenLoss)) {
       throw new Lost(`the lock on ${this.key} was lost or released before the work was recorded, so another ` +
         "caller may repeat the work");
     }
@@ -254,7 +254,7 @@ class Processing extends Held {
 }
 
 /** How many characters of a failure's reason are sent. The engine stores fewer. */
-const LONGEST_REASON = 4_000;
+const MAX_REASON_LENGTH = 4_000;
 
 /**
  * An error's type and message, or any other thrown value, as valid Unicode. Without a type, the first
@@ -275,7 +275,7 @@ function describe(thrown) {
   } catch {
     // A getter or `toString` is broken. The failure is recorded without the message.
   }
-  return text.slice(0, LONGEST_REASON).replace(/\p{Surrogate}/gu, "\ufffd") || undefined;
+  return text.slice(0, MAX_REASON_LENGTH).replace(/\p{Surrogate}/gu, "\ufffd") || undefined;
 }
 
 /** A job run. The client reports the outcome, and the engine or gateway interprets it. */
@@ -287,7 +287,7 @@ class Turn extends Held {
     this.#hasSucceeded = true;
   }
 
-  get _isAtWork() {
+  get _isInUse() {
     return this._isInBlock || !this._isOver;
   }
 
@@ -301,7 +301,7 @@ class Turn extends Held {
     await this.#end({ ok: false, code, failure_reason: describe(reason) });
   }
 
-  /** @param {import("./way.js").Outcome} outcome */
+  /** @param {import("./transport.js").Outcome} outcome */
   async #end(outcome) {
     if (this._isOver && this._isRecalled) throw this._loss;
     this._stop();
@@ -310,14 +310,14 @@ class Turn extends Held {
 
   /**
    * Records success after the work returns, unless it may have stopped early on a loss or abort.
-   * @param {import("./way.js").Beginning} options
+   * @param {import("./transport.js").JobRequest} options
    */
   async _endAfterReturn({ signal, migration }) {
     if (this.#hasSucceeded || (this._isOver && !this._isRecalled && !migration)) return;
     if (this._isOver && !this._isRecalled) {
       throw new Lost(`the run of ${this.key} ended without being recorded as successful`);
     }
-    const isLost = this._leases[0].remaining() <= 0 || (this._isRecalled && this._mayHaveHeard);
+    const isLost = this._leases[0].remaining() <= 0 || (this._isRecalled && this._mayHaveSeenLoss);
     // Ignore `AbortSignal.timeout`, which only limits the wait. Otherwise longer work would never
     // be recorded.
     const isStopped = signal?.aborted && signal.reason?.name !== "TimeoutError";
@@ -339,4 +339,4 @@ class Turn extends Held {
   }
 }
 
-module.exports = { Held, HeldAll, Holding, Leader, Partition, Processing, Transaction, Turn };
+module.exports = { Held, HeldAll, BaseHold, Leader, Partition, Processing, Transaction, Turn };

@@ -14,8 +14,8 @@ const useCreateRequire = (create) => void (createRequire = create);
 const requireFrom = (file) => (createRequire ?? require("node:module").createRequire)(file);
 
 /**
- * @template {keyof import("./way.js").Builtins} Name
- * @param {Name} name @returns {import("./way.js").Builtins[Name]}
+ * @template {keyof import("./transport.js").Builtins} Name
+ * @param {Name} name @returns {import("./transport.js").Builtins[Name]}
  */
 const builtin = (name) => requireFrom(process.execPath)(`node:${name}`);
 

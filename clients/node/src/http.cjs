@@ -3,33 +3,33 @@
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
 const { Deadlock, Invalid, NotAcquired, closedDuringWait, lost, notAcquired } = require("./errors.cjs");
-const { Endings } = require("./http/endings.cjs");
-const { ANSWER, pathOf } = require("./http/gateways.cjs");
+const { ReleaseQueue } = require("./http/releases.cjs");
+const { REQUEST_TIMEOUT, pathOf } = require("./http/gateways.cjs");
 const { byBytes, plainFields } = require("./input.cjs");
 const { GatewayLease } = require("./http/leases.cjs");
-const { Rates } = require("./http/rates.cjs");
+const { RateLimiter } = require("./http/rates.cjs");
 const { Renewals } = require("./http/renewals.cjs");
 const { follow } = require("./http/streams.cjs");
 const { now } = require("./time.cjs");
 const { warn } = require("./warnings.cjs");
 
-/** @typedef {import("./way.js").Way} Way */
-/** @typedef {import("./way.js").Claiming} Claiming */
+/** @typedef {import("./transport.js").Transport} Transport */
+/** @typedef {import("./transport.js").LockRequest} LockRequest */
 
-/** @implements {Way} */
-class HttpWay {
-  #link;
+/** @implements {Transport} */
+class GatewayTransport {
+  #context;
   #claims;
-  #rates;
+  #limiter;
   /** @type {Map<AbortController, Promise<unknown>>} The calls that `endWaits` aborts. */
   #waits = new Map();
 
-  /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
-  constructor(gateways, ask) {
+  /** @param {import("./transport.js").Gateways} gateways @param {import("./transport.js").Send} send */
+  constructor(gateways, send) {
     this.name = gateways.inTurn().map(({ url }) => url.href).sort().join(" ");
-    this.#link = { gateways, ask, endings: new Endings(), renewals: new Renewals(gateways, ask) };
-    this.#claims = new Claims(this.#link);
-    this.#rates = new Rates(this.#link);
+    this.#context = { gateways, send, releases: new ReleaseQueue(), renewals: new Renewals(gateways, send) };
+    this.#claims = new Claims(this.#context);
+    this.#limiter = new RateLimiter(this.#context);
   }
 
   /**
@@ -59,17 +59,17 @@ class HttpWay {
     return Promise.allSettled(this.#waits.values());
   }
 
-  /** @type {Way["acquire"]} */
+  /** @type {Transport["acquire"]} */
   acquire(key, options) {
     return this.#untilClose(options, (own) => this.#acquire(key, own));
   }
 
-  /** @type {Way["acquireAll"]} */
+  /** @type {Transport["acquireAll"]} */
   acquireAll(keys, options) {
     return this.#untilClose(options, (own) => this.#acquireAll(keys, own));
   }
 
-  /** @param {string} key @param {Claiming} options */
+  /** @param {string} key @param {LockRequest} options */
   #acquire(key, options) {
     const fields = plainFields("acquire", options);
     fields.shared ||= undefined;
@@ -79,7 +79,7 @@ class HttpWay {
 
   /**
    * Acquires the keys in byte order, as all clients do, which prevents deadlocks.
-   * @param {string[]} keys @param {Claiming} options
+   * @param {string[]} keys @param {LockRequest} options
    */
   async #acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
     checkMaxHold({ maxHold, ttl: options.ttl });
@@ -88,17 +88,17 @@ class HttpWay {
     for (;;) {
       /** @type {Map<string, InstanceType<typeof GatewayLease>>} */
       const taken = new Map();
-      const giveBack = () => Promise.all([...taken.values()].map((lease) => lease.release()));
-      const outer = () => [...(options.within?.() ?? []), ...taken.values()];
+      const releaseTaken = () => Promise.all([...taken.values()].map((lease) => lease.release()));
+      const enclosing = () => [...(options.within?.() ?? []), ...taken.values()];
       for (const key of ordered) {
         const left = Math.max(0, until - now());
-        const within = taken.size > 0 ? outer : options.within;
+        const within = taken.size > 0 ? enclosing : options.within;
         try {
           taken.set(key, await this.#acquire(key, { ...options, wait: left, within }));
         } catch (error) {
-          await this.#link.gateways.tidyUp(giveBack(), error);
-          const isRefusal = error instanceof NotAcquired && error !== options.signal?.reason;
-          throw isRefusal && !(error instanceof Deadlock)
+          await this.#context.gateways.cleanUp(releaseTaken(), error);
+          const isRejection = error instanceof NotAcquired && error !== options.signal?.reason;
+          throw isRejection && !(error instanceof Deadlock)
             ? notAcquired(key, wait, error.answer)
             : error;
         }
@@ -107,67 +107,67 @@ class HttpWay {
       // A hold may be lost during the wait for a later key.
       const gone = leases.find((lease) => lease.remaining() <= 0);
       if (!gone) return leases.map((lease) => lease.limit(maxHold));
-      await this.#link.gateways.tidyUp(giveBack());
+      await this.#context.gateways.cleanUp(releaseTaken());
       if (now() >= until) throw notAcquired(gone.key, wait, {});
     }
   }
 
-  /** @param {string} key @param {string} note @param {Claiming} options */
+  /** @param {string} key @param {string} note @param {LockRequest} options */
   campaign(key, note, options) {
     const fields = { ...plainFields("campaign", options), note };
     return this.#untilClose(options, (own) => this.#claims.claim("elections", key, fields, own));
   }
 
-  /** @type {Way["acquireAny"]} */
+  /** @type {Transport["acquireAny"]} */
   acquireAny(keys, options) {
     return this.#untilClose(options, (own) => this.#claims.claimAny(keys, own));
   }
 
-  /** @type {Way["idempotent"]} */
+  /** @type {Transport["idempotent"]} */
   idempotent(key, options) {
-    return this.#untilClose(options, (own) => this.#claims.beginOnce(key, own));
+    return this.#untilClose(options, (own) => this.#claims.beginIdempotent(key, own));
   }
 
-  /** @type {Way["rebalance"]} */
+  /** @type {Transport["rebalance"]} */
   async rebalance(key, fields, signal) {
     const path = pathOf("partitions", key, "rebalance");
-    return (await this.#link.ask(path, fields, ANSWER, signal)).answer;
+    return (await this.#context.send(path, fields, REQUEST_TIMEOUT, signal)).answer;
   }
 
-  /** @type {Way["freeze"]} */
+  /** @type {Transport["freeze"]} */
   async freeze(key, options) {
     const path = pathOf("locks", key, "freeze");
-    const { answer } = await this.#link.ask(path, plainFields("freeze", options), ANSWER);
+    const { answer } = await this.#context.send(path, plainFields("freeze", options), REQUEST_TIMEOUT);
     for (const warning of answer.warnings ?? []) warn(warning);
     return answer.holders;
   }
 
-  /** @type {Way["unfreeze"]} */
+  /** @type {Transport["unfreeze"]} */
   async unfreeze(key) {
-    return (await this.#link.ask(pathOf("locks", key, "unfreeze"), {}, ANSWER)).answer.was_frozen;
+    return (await this.#context.send(pathOf("locks", key, "unfreeze"), {}, REQUEST_TIMEOUT)).answer.was_frozen;
   }
 
   /** @param {string} key @param {string} handed */
   async adopt(key, handed) {
     const [, fence, token] = /^(\d+):(.+)$/.exec(handed) ?? [];
     if (!token) throw new Invalid("invalid token. Pass the string that `detach` returned, unchanged.", 422);
-    const { sent, answer } = await this.#link.ask(pathOf("locks", key, "renew"), { token }, ANSWER);
+    const { sent, answer } = await this.#context.send(pathOf("locks", key, "renew"), { token }, REQUEST_TIMEOUT);
     const grant = { key, token, fence: Number(fence), waited_ms: 0, left_ms: answer.left_ms };
-    const lease = new GatewayLease(this.#link, "locks", grant, sent, answer.left_ms);
+    const lease = new GatewayLease(this.#context, "locks", grant, sent, answer.left_ms);
     if (lease.remaining() > 0) return lease;
     lease.detach();
     throw lost(key);
   }
 
-  /** @type {Way["begin"]} */
+  /** @type {Transport["begin"]} */
   begin(key, options) {
     return this.#untilClose(options, (own) => this.#claims.begin(key, own));
   }
 
-  /** @type {Way["take"]} */
+  /** @type {Transport["take"]} */
   take(key, rate, options) {
-    if (!options.wait) return this.#rates.take(key, rate, options);
-    return this.#untilClose(options, (own) => this.#rates.take(key, rate, own));
+    if (!options.wait) return this.#limiter.take(key, rate, options);
+    return this.#untilClose(options, (own) => this.#limiter.take(key, rate, own));
   }
 
   /** @param {string} key */
@@ -187,35 +187,35 @@ class HttpWay {
     return this.#get(pathOf("locks", key));
   }
 
-  /** @type {Way["history"]} */
+  /** @type {Transport["history"]} */
   history(key, at, since) {
     const times = Object.entries({ at, since }).filter(([, time]) => time !== undefined);
     const query = times.map(([name, time]) => `${name}_unix_ms=${time}`).join("&");
     return this.#get(pathOf("locks", key, "history") + (query && `?${query}`));
   }
 
-  /** @type {Way["breakLock"]} */
+  /** @type {Transport["breakLock"]} */
   async breakLock(key, fence, reason) {
     const path = pathOf("locks", key, "break");
-    const { holders } = (await this.#link.ask(path, { fence, reason }, ANSWER)).answer;
-    this.#link.renewals.loseBroken(key, holders);
+    const { holders } = (await this.#context.send(path, { fence, reason }, REQUEST_TIMEOUT)).answer;
+    this.#context.renewals.loseBroken(key, holders);
     return holders;
   }
 
-  /** @type {Way["follow"]} */
+  /** @type {Transport["follow"]} */
   follow(kind, key, signal) {
-    return follow(this.#link.gateways, pathOf(kind, key, "events"), signal);
+    return follow(this.#context.gateways, pathOf(kind, key, "events"), signal);
   }
 
   close() {
-    this.#link.endings.report();
-    for (const gateway of this.#link.gateways.inTurn()) gateway.close();
+    this.#context.releases.report();
+    for (const gateway of this.#context.gateways.inTurn()) gateway.close();
   }
 
   /** @param {string} path */
   async #get(path) {
-    return (await this.#link.ask(path, null, ANSWER)).answer;
+    return (await this.#context.send(path, null, REQUEST_TIMEOUT)).answer;
   }
 }
 
-module.exports = { HttpWay };
+module.exports = { GatewayTransport };

@@ -7,7 +7,7 @@ const { FIELDS, PLAIN, REQUESTS } = require("./schema.cjs");
 const { setMaxListeners } = builtin("events");
 const { inspect } = builtin("util");
 
-/** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {import("./transport.js").JsonObject} JsonObject */
 
 /** The job options that migrations do not accept. */
 const PERIODIC = ["every", "cron", "zone", "version", "noLaterThan"];
@@ -75,7 +75,7 @@ function checkOptions(options, names) {
 
 /**
  * Errors never quote an invalid value, because it may be a secret.
- * @param {import("./way.js").StoreOptions} options
+ * @param {import("./transport.js").StoreOptions} options
  */
 function checkStoreOptions({ credentials, credentialsCommand, metricKeys }) {
   if (credentials !== undefined && typeof credentials !== "function") {
@@ -109,7 +109,7 @@ const whole = (ms) => ms && Math.round(ms);
 
 /**
  * Sets the request field for an option.
- * @param {Answer} fields @param {string} name @param {any} value
+ * @param {JsonObject} fields @param {string} name @param {any} value
  */
 function setField(fields, name, value) {
   const { field = name, kind } = FIELDS[name] ?? {};
@@ -118,10 +118,10 @@ function setField(fields, name, value) {
 
 /**
  * Returns the fields that are sent to a gateway unchanged. Older gateways reject unknown fields.
- * @param {keyof typeof PLAIN} op @param {Answer} options
+ * @param {keyof typeof PLAIN} op @param {JsonObject} options
  */
 function plainFields(op, options) {
-  /** @type {Answer} */
+  /** @type {JsonObject} */
   const fields = {};
   for (const name of PLAIN[op]) setField(fields, name, options[name]);
   return fields;

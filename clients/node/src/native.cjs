@@ -2,10 +2,10 @@
 "use strict";
 
 const { Calls, load, valueOf } = require("./addon.cjs");
-const { Bag } = require("./bag.cjs");
+const { UnorderedList } = require("./unordered-list.cjs");
 const { atExit } = require("./blocks.cjs");
 const { serveCredentials } = require("./credentials.cjs");
-const { Invalid, anyOf, closedDuringWait, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
+const { Invalid, anyOf, closedDuringWait, lost, notAcquired, requestError, problemOf } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { checkOptions, checkStoreOptions, setField } = require("./input.cjs");
 const { now, setImmediate, setTimeout } = require("./time.cjs");
@@ -13,14 +13,14 @@ const { warn } = require("./warnings.cjs");
 
 const path = builtin("path");
 
-/** @typedef {import("./way.js").Answer} Answer */
-/** @typedef {import("./way.js").Lease} Lease */
-/** @typedef {import("./way.js").Way} Way */
+/** @typedef {import("./transport.js").JsonObject} JsonObject */
+/** @typedef {import("./transport.js").Lease} Lease */
+/** @typedef {import("./transport.js").Transport} Transport */
 
-const CLAIMS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
+const ACQUIRING_OPS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
 
 /** Watching for a loss costs an engine task, so it is deferred by up to this many ms. */
-const BRIEF_HOLD = 10;
+const MAX_WATCH_DELAY = 10;
 /** Watch immediately if the deadline is this close, so that only news of a break can be delayed. */
 const NEAR_DEADLINE = 1_000;
 
@@ -43,7 +43,7 @@ function connect(need) {
   return calls;
 }
 
-/** A loss watch that has not started yet. See `bag.cjs` for why this is a class. */
+/** A loss watch that has not started yet. See `unordered-list.cjs` for why this is a class. */
 class DeferredWait {
   isDue = false;
 
@@ -53,8 +53,8 @@ class DeferredWait {
   }
 }
 
-/** @type {InstanceType<typeof Bag<DeferredWait>>} */
-const deferred = new Bag();
+/** @type {InstanceType<typeof UnorderedList<DeferredWait>>} */
+const deferred = new UnorderedList();
 let isSweepPlanned = false;
 
 /** Uses one timer for all holds, because most are released before it fires. */
@@ -68,7 +68,7 @@ function planSweep() {
       wait.isDue = true;
     }
     if (deferred.size > 0) planSweep();
-  }, BRIEF_HOLD / 2).unref();
+  }, MAX_WATCH_DELAY / 2).unref();
 }
 
 /** @implements {Lease} */
@@ -90,10 +90,10 @@ class NativeLease {
   }
 
   /** @type {Lease["watch"]} */
-  watch(tell, left) {
+  watch(notify, left) {
     const listen = () => {
       this.#unwatch?.();
-      if (!this.#hasEnded) this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
+      if (!this.#hasEnded) this.#unwatch = calls.listen({ op: "lost", hold: this.number }, notify);
     };
     if (left < NEAR_DEADLINE) return listen();
     const entry = deferred.add(new DeferredWait(listen));
@@ -102,11 +102,11 @@ class NativeLease {
   }
 
   release() {
-    const answer = calls.ask(this.#last("release"));
+    const answer = calls.send(this.#last("release"));
     return "then" in answer ? answer.then(valueOf) : valueOf(answer);
   }
 
-  /** @param {import("./way.js").Outcome} outcome */
+  /** @param {import("./transport.js").Outcome} outcome */
   end(outcome) {
     return this.#record("end", outcome);
   }
@@ -116,22 +116,22 @@ class NativeLease {
     return this.#record("finish", { result });
   }
 
-  /** @param {string} op @param {Answer} outcome */
+  /** @param {string} op @param {JsonObject} outcome */
   async #record(op, outcome) {
     if (this.#hasEnded) throw lost(this.key);
     try {
-      valueOf(await calls.ask({ ...this.#last(op), ...outcome }));
+      valueOf(await calls.send({ ...this.#last(op), ...outcome }));
     } catch (error) {
       if (op === "finish" && error instanceof Invalid) throw error; // only the result is missing
       // Without the record, another client may repeat the work.
-      const { message, status, answer } = ours(error);
+      const { message, status, answer } = requestError(error);
       throw Object.assign(lost(this.key), { message, status, answer });
     }
   }
 
   /** @param {string} note */
   async proclaim(note) {
-    valueOf(await calls.ask({ op: "proclaim", hold: this.number, note }));
+    valueOf(await calls.send({ op: "proclaim", hold: this.number, note }));
   }
 
   /** @returns {string} */
@@ -147,13 +147,13 @@ class NativeLease {
   }
 }
 
-/** @implements {Way} */
-class NativeWay {
+/** @implements {Transport} */
+class NativeTransport {
   #engine;
   #lingers;
-  #closings = 0;
+  #closeCount = 0;
 
-  /** @param {string} url @param {import("./way.js").StoreOptions} options */
+  /** @param {string} url @param {import("./transport.js").StoreOptions} options */
   constructor(url, options) {
     checkStoreOptions(options);
     const { demand, history, linger = 0, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
@@ -176,9 +176,9 @@ class NativeWay {
     this.name = isShared ? this.url : String(opened.engine);
   }
 
-  /** @param {string} op @param {Answer} call Modified in place. @param {Answer} options */
-  #ask(op, call, options = {}, usualWait = Infinity) {
-    const { wait = usualWait, signal } = options;
+  /** @param {string} op @param {JsonObject} call Modified in place. @param {JsonObject} options */
+  #send(op, call, options = {}, defaultWait = Infinity) {
+    const { wait = defaultWait, signal } = options;
     call.op = op;
     call.engine = this.#engine;
     for (const name of Object.keys(options)) {
@@ -186,124 +186,124 @@ class NativeWay {
       else if (name !== "signal" && name !== "wait") setField(call, name, options[name]);
     }
     if (wait <= Number.MAX_SAFE_INTEGER) call.wait_ms = Math.max(0, Math.ceil(wait));
-    const endsAtClose = CLAIMS.has(op) || (op === "take" && wait > 0);
-    return calls.ask(call, signal, true, endsAtClose ? this : undefined);
+    const endsAtClose = ACQUIRING_OPS.has(op) || (op === "take" && wait > 0);
+    return calls.send(call, signal, true, endsAtClose ? this : undefined);
   }
 
   /**
    * Acquires holds. A nested call first tries without waiting, so only a wait reads the stack
    * trace.
-   * @param {string} op @param {Answer} fields @param {import("./way.js").Claiming} options
+   * @param {string} op @param {JsonObject} fields @param {import("./transport.js").LockRequest} options
    */
   #claim(op, fields, options) {
     if (options.within) return this.#claimInside(op, fields, options);
-    return this.#ask(op, fields, options);
+    return this.#send(op, fields, options);
   }
 
-  /** @param {string} op @param {Answer} fields @param {import("./way.js").Claiming} options */
+  /** @param {string} op @param {JsonObject} fields @param {import("./transport.js").LockRequest} options */
   async #claimInside(op, fields, { within, wait = Infinity, ...options }) {
     const until = now() + wait;
-    const closings = this.#closings;
-    const tried = await this.#ask(op, { ...fields }, { ...options, wait: 0 });
+    const closeCount = this.#closeCount;
+    const tried = await this.#send(op, { ...fields }, { ...options, wait: 0 });
     if (wait <= 0 || !["held", "store-away"].includes(problemOf(tried.problem ?? {}))) return tried;
     // The response may have arrived before the callers started to await this call.
     await new Promise((resolve) => setImmediate(resolve));
-    if (closings !== this.#closings) throw closedDuringWait();
+    if (closeCount !== this.#closeCount) throw closedDuringWait();
     const numbers = within?.().map((lease) => /** @type {NativeLease} */ (lease).number);
-    return this.#ask(op, { ...fields, within: numbers }, { ...options, wait: until - now() });
+    return this.#send(op, { ...fields, within: numbers }, { ...options, wait: until - now() });
   }
 
-  /** @type {Way["acquire"]} */
+  /** @type {Transport["acquire"]} */
   acquire(key, options) {
-    const answering = this.#claim("acquire", { key }, options);
+    const pending = this.#claim("acquire", { key }, options);
     // With a signal, resolve asynchronously, because the caller may abort right after the call.
-    if (!("then" in answering || options.signal)) return leases([key], answering, options)[0];
+    if (!("then" in pending || options.signal)) return leases([key], pending, options)[0];
     // An async function would use more memory, and there may be thousands of waiters.
-    return Promise.resolve(answering).then((answer) => leases([key], answer, options)[0]);
+    return Promise.resolve(pending).then((answer) => leases([key], answer, options)[0]);
   }
 
-  /** @type {Way["acquireAll"]} */
+  /** @type {Transport["acquireAll"]} */
   async acquireAll(keys, options) {
     return leases(keys, await this.#claim("acquire_all", { keys }, options), options);
   }
 
-  /** @type {Way["acquireAny"]} */
+  /** @type {Transport["acquireAny"]} */
   async acquireAny(keys, options) {
-    const answer = await this.#ask("acquire_any", { keys }, options);
+    const answer = await this.#send("acquire_any", { keys }, options);
     const key = answer.value ? calls.bridge.key(answer.value.holds[0][0]) : anyOf(keys);
     return leases([key], answer, options)[0];
   }
 
-  /** @type {Way["idempotent"]} */
+  /** @type {Transport["idempotent"]} */
   async idempotent(key, options) {
-    const answer = await this.#ask("idempotent", { key }, options);
+    const answer = await this.#send("idempotent", { key }, options);
     return valueOf(answer).holds ? { lease: leases([key], answer, options)[0] } : answer.value;
   }
 
-  /** @type {Way["rebalance"]} */
+  /** @type {Transport["rebalance"]} */
   async rebalance(key, fields, signal) {
-    return valueOf(await this.#ask("rebalance", { key, ...fields }, { signal }));
+    return valueOf(await this.#send("rebalance", { key, ...fields }, { signal }));
   }
 
-  /** @type {Way["freeze"]} */
+  /** @type {Transport["freeze"]} */
   async freeze(key, options) {
-    return valueOf(await this.#ask("freeze", { key }, options)).holders;
+    return valueOf(await this.#send("freeze", { key }, options)).holders;
   }
 
-  /** @type {Way["unfreeze"]} */
+  /** @type {Transport["unfreeze"]} */
   async unfreeze(key) {
-    return valueOf(await this.#ask("unfreeze", { key }));
+    return valueOf(await this.#send("unfreeze", { key }));
   }
 
   /** @param {string} file @param {number} fence */
   async checkFenced(file, fence) {
-    valueOf(await this.#ask("fence_check", { path: file, fence }));
+    valueOf(await this.#send("fence_check", { path: file, fence }));
   }
 
-  /** @type {Way["campaign"]} */
+  /** @type {Transport["campaign"]} */
   async campaign(key, note, options) {
     return leases([key], await this.#claim("campaign", { key, note }, options), options)[0];
   }
 
-  /** @type {Way["adopt"]} */
+  /** @type {Transport["adopt"]} */
   async adopt(key, token) {
-    return leases([key], await this.#ask("adopt", { key, token }), {})[0];
+    return leases([key], await this.#send("adopt", { key, token }), {})[0];
   }
 
-  /** @type {Way["begin"]} */
+  /** @type {Transport["begin"]} */
   async begin(key, options) {
-    const answer = await this.#ask("begin", { key }, options, 0);
+    const answer = await this.#send("begin", { key }, options, 0);
     return valueOf(answer).holds ? { lease: leases([key], answer, options)[0] } : answer.value;
   }
 
-  /** @type {Way["take"]} */
+  /** @type {Transport["take"]} */
   async take(key, rate, options) {
-    return valueOf(await this.#ask("take", { key, rate }, options, 0));
+    return valueOf(await this.#send("take", { key, rate }, options, 0));
   }
 
-  /** @type {Way["leader"]} */
+  /** @type {Transport["leader"]} */
   async leader(key) {
-    return valueOf(await this.#ask("leader", { key }));
+    return valueOf(await this.#send("leader", { key }));
   }
 
-  /** @type {Way["jobs"]} */
+  /** @type {Transport["jobs"]} */
   async jobs(prefix) {
-    return valueOf(await this.#ask("jobs", { prefix }));
+    return valueOf(await this.#send("jobs", { prefix }));
   }
 
-  /** @type {Way["inspect"]} */
+  /** @type {Transport["inspect"]} */
   async inspect(key) {
-    return valueOf(await this.#ask("inspect", { key }));
+    return valueOf(await this.#send("inspect", { key }));
   }
 
-  /** @type {Way["history"]} */
+  /** @type {Transport["history"]} */
   async history(key, at, since) {
-    return valueOf(await this.#ask("history", { key, at_unix_ms: at, since_unix_ms: since }));
+    return valueOf(await this.#send("history", { key, at_unix_ms: at, since_unix_ms: since }));
   }
 
-  /** @type {Way["breakLock"]} */
+  /** @type {Transport["breakLock"]} */
   async breakLock(key, fence, reason) {
-    return valueOf(await this.#ask("break", { key, fence, reason }));
+    return valueOf(await this.#send("break", { key, fence, reason }));
   }
 
   /**
@@ -315,19 +315,19 @@ class NativeWay {
   }
 
   endWaits() {
-    this.#closings += 1;
+    this.#closeCount += 1;
     calls.abortAll(this, closedDuringWait);
   }
 
   async close() {
-    if (this.#lingers) valueOf(await this.#ask("release_idle", {}));
+    if (this.#lingers) valueOf(await this.#send("release_idle", {}));
   }
 
   /** @param {"locks" | "elections"} kind @param {string} key @param {AbortSignal} [signal] */
   async *follow(kind, key, signal) {
-    const stream = valueOf(await this.#ask(kind === "locks" ? "events" : "observe", { key }));
+    const stream = valueOf(await this.#send(kind === "locks" ? "events" : "observe", { key }));
     try {
-      for (;;) yield valueOf(await calls.ask({ op: "next", stream }, signal, false));
+      for (;;) yield valueOf(await calls.send({ op: "next", stream }, signal, false));
     } finally {
       calls.now({ op: "unfollow", stream });
     }
@@ -336,7 +336,7 @@ class NativeWay {
 
 /**
  * Converts a response to leases, or throws its error.
- * @param {string[]} keys @param {Answer} answer @param {import("./way.js").LockOptions} options
+ * @param {string[]} keys @param {JsonObject} answer @param {import("./transport.js").LockOptions} options
  */
 function leases(keys, answer, { wait = Infinity, signal }) {
   const { problem } = answer;
@@ -362,14 +362,14 @@ function checkFence(fence) {
   if (!Number.isSafeInteger(fence) || fence < 1) throw new TypeError("the fencing token must be a positive integer. Pass `held.fence`.");
 }
 
-/** @type {NativeWay | undefined} Every engine call needs a store, even for files. */
+/** @type {NativeTransport | undefined} Every engine call needs a store, even for files. */
 let forFiles;
 
 /** @param {string} file @param {number} fence */
 async function checkFenced(file, fence) {
   checkFence(fence);
   connect("`checkFenced`");
-  await (forFiles ??= new NativeWay("memory:", {})).checkFenced(path.resolve(file), fence);
+  await (forFiles ??= new NativeTransport("memory:", {})).checkFenced(path.resolve(file), fence);
 }
 
 /** @param {string} file @param {number} fence @param {string | Uint8Array} contents */
@@ -387,4 +387,4 @@ function fenceSql(dialect, options = {}) {
   return valueOf(JSON.parse(load("`fenceSql`").fenceSql(dialect, schema, table, key, column)));
 }
 
-module.exports = { NativeWay, checkFenced, defaultStore, fenceSql, writeFenced };
+module.exports = { NativeTransport, checkFenced, defaultStore, fenceSql, writeFenced };

@@ -1,37 +1,37 @@
 // A worker that starts and stops partitions according to the engine's or gateway's plan.
 "use strict";
 
-const { Lost, NotAcquired, Unavailable, ours } = require("./errors.cjs");
+const { Lost, NotAcquired, Unavailable, requestError } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { sleep } = require("./time.cjs");
 const { warn } = require("./warnings.cjs");
 
 const { inspect } = builtin("util");
 
-/** @typedef {import("./way.js").Partition} Partition */
+/** @typedef {import("./transport.js").Partition} Partition */
 /**
  * @typedef {object} Group The client operations that a worker uses.
  * @property {string} key
  * @property {() => boolean} isClosed Whether the client was closed since the worker began.
- * @property {(note: string) => Promise<import("./way.js").Holding>} join
- * @property {(report: object) => Promise<import("./way.js").Answer>} rebalance
+ * @property {(note: string) => Promise<import("./transport.js").BaseHold>} join
+ * @property {(report: object) => Promise<import("./transport.js").JsonObject>} rebalance
  * @property {(name: string) => Promise<Partition>} tryLock
  * @property {(partition: Partition) => Promise<unknown>} run Releases it after its work.
  */
 
 /** The delay before retrying a failed rebalance. */
-const PAUSE = 500;
+const RETRY_DELAY = 500;
 
 class Worker {
   #group;
   #signal;
   #member = builtin("crypto").randomUUID();
-  /** @type {import("./way.js").Holding | undefined} */
+  /** @type {import("./transport.js").BaseHold | undefined} */
   #membership;
   /** @type {Map<Partition, Promise<unknown>>} */
   #running = new Map();
   #state = "";
-  #isInTrouble = false;
+  #isInOutage = false;
 
   /** @param {Group} group @param {AbortSignal} [signal] */
   constructor(group, signal) {
@@ -43,7 +43,7 @@ class Worker {
     const revokeAll = () => this.#running.forEach((_, partition) => partition._revoke());
     this.#signal?.addEventListener("abort", revokeAll);
     try {
-      for (;;) await sleep(await this.#step().catch((error) => this.#outlast(error)), this.#signal);
+      for (;;) await sleep(await this.#step().catch((error) => this.#retryDelay(error)), this.#signal);
     } catch (error) {
       if (!this.#signal?.aborted || error !== this.#signal.reason) throw error;
     } finally {
@@ -72,15 +72,15 @@ class Worker {
     for (const name of plan.acquire) {
       this.#checkOpen();
       if (wanted === 0) break;
-      if (await this.#gain(name)) wanted -= 1;
+      if (await this.#tryStart(name)) wanted -= 1;
     }
     if (plan.join) {
       this.#checkOpen();
       const earlier = this.#membership;
-      this.#membership = await this.#unlessRefused(this.#group.join(plan.join));
+      this.#membership = await this.#unlessBusy(this.#group.join(plan.join));
       await earlier?.release();
     }
-    this.#isInTrouble = false;
+    this.#isInOutage = false;
     return plan.again_ms;
   }
 
@@ -91,16 +91,16 @@ class Worker {
   }
 
   /** @template T @param {Promise<T>} trying */
-  #unlessRefused(trying) {
+  #unlessBusy(trying) {
     return trying.catch((error) => {
-      if (ours(error, this.#signal) instanceof NotAcquired) return undefined;
+      if (requestError(error, this.#signal) instanceof NotAcquired) return undefined;
       throw error;
     });
   }
 
   /** Starts a partition's work if the partition is free. @param {string} name */
-  async #gain(name) {
-    const partition = await this.#unlessRefused(this.#group.tryLock(name));
+  async #tryStart(name) {
+    const partition = await this.#unlessBusy(this.#group.tryLock(name));
     if (!partition) return false;
     const running = this.#group.run(partition).catch((error) => {
       const { aborted, reason } = partition.revoked;
@@ -116,13 +116,13 @@ class Worker {
    * Returns the retry delay for a transient error, and rethrows any other.
    * @param {unknown} thrown
    */
-  #outlast(thrown) {
+  #retryDelay(thrown) {
     this.#checkOpen();
-    const error = ours(thrown, this.#signal);
+    const error = requestError(thrown, this.#signal);
     if (!(error instanceof Unavailable || error instanceof Lost || error.status === 429)) throw error;
-    if (!this.#isInTrouble) warn(`failed to rebalance the partitions of ${this.#group.key}, retrying: ${error.message}`);
-    this.#isInTrouble = true;
-    return PAUSE;
+    if (!this.#isInOutage) warn(`failed to rebalance the partitions of ${this.#group.key}, retrying: ${error.message}`);
+    this.#isInOutage = true;
+    return RETRY_DELAY;
   }
 }
 

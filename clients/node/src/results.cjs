@@ -13,7 +13,7 @@ const { has, isStream, isThenable } = require("./work.cjs");
 
 const { types } = builtin("util");
 
-/** @typedef {import("./way.js").IdempotencyOptions} IdempotencyOptions */
+/** @typedef {import("./transport.js").IdempotencyOptions} IdempotencyOptions */
 
 const HEADER = /^leasehold-result\/(\d+) (\S+).*\n/;
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
@@ -62,12 +62,12 @@ function isUnstorable(value) {
 /**
  * Returns JSON, or undefined on failure, because the error from `JSON.stringify` would quote the
  * value.
- * @param {unknown} value @param {(part: unknown) => boolean | void} isRefused @returns {string | undefined}
+ * @param {unknown} value @param {(part: unknown) => boolean | void} isRejected @returns {string | undefined}
  */
-function jsonOf(value, isRefused) {
+function jsonOf(value, isRejected) {
   try {
     return JSON.stringify(value, (_, part) => {
-      if (isRefused(part)) throw new TypeError("not plain");
+      if (isRejected(part)) throw new TypeError("not plain");
       return part;
     });
   } catch {

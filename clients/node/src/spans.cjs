@@ -31,9 +31,9 @@ function outcomeOf(error, signal) {
 
 /**
  * The span is not made active, because the renewal timers would inherit it.
- * @param {string[]} keys @param {AbortSignal | undefined} signal @param {() => any} ask
+ * @param {string[]} keys @param {AbortSignal | undefined} signal @param {() => any} acquire
  */
-async function inSpan(keys, signal, ask) {
+async function inSpan(keys, signal, acquire) {
   const attributes = { "leasehold.key": keys[0], ...(keys.length > 1 && { "leasehold.key_count": keys.length }) };
   const span = tracer.startSpan("leasehold.wait", { attributes });
   /** @param {string} outcome @param {number} [fence] @param {unknown} [error] */
@@ -53,7 +53,7 @@ async function inSpan(keys, signal, ask) {
     }
   }
   try {
-    const answer = await ask();
+    const answer = await acquire();
     const { fence } = answer[0] ?? answer.lease ?? ("release" in answer ? answer : {});
     if (fence === undefined) end(answer.outcome === "running" ? "refused" : "skipped");
     else end("granted", fence);
@@ -65,10 +65,10 @@ async function inSpan(keys, signal, ask) {
 }
 
 /**
- * Wraps `ask` in a span. It returns a lease, several leases, or a response that may have a `lease`.
+ * Wraps `acquire` in a span. It returns a lease, several leases, or a response that may have a `lease`.
  * @template T @param {string | string[]} keys @param {{ signal?: AbortSignal }} options
- * @param {() => T} ask @returns {T | Promise<Awaited<T>>}
+ * @param {() => T} acquire @returns {T | Promise<Awaited<T>>}
  */
-const traced = (keys, options, ask) => (tracer ? inSpan([keys].flat(), options.signal, ask) : ask());
+const traced = (keys, options, acquire) => (tracer ? inSpan([keys].flat(), options.signal, acquire) : acquire());
 
 module.exports = { SCOPE, traced, useTracer };

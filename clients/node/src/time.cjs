@@ -30,7 +30,7 @@ function now() {
 }
 
 /** Exponential backoff with jitter, capped at `longest`. */
-class Pause {
+class Backoff {
   #next;
   #longest;
 
@@ -41,9 +41,9 @@ class Pause {
   }
 
   next() {
-    const pause = this.#next;
-    this.#next = Math.min(pause * 2, this.#longest);
-    return pause * (0.5 + Math.random() / 2);
+    const delay = this.#next;
+    this.#next = Math.min(delay * 2, this.#longest);
+    return delay * (0.5 + Math.random() / 2);
   }
 }
 
@@ -51,10 +51,10 @@ class Pause {
  * Sleeps for at most a day, or rejects with the signal's reason.
  * @param {number} ms
  * @param {AbortSignal} [signal]
- * @param {(wake: () => void) => void} [give] Receives a function that cuts the sleep short.
+ * @param {(wake: () => void) => void} [exposeWake] Receives a function that cuts the sleep short.
  * @returns {Promise<void>}
  */
-function sleep(ms, signal, give) {
+function sleep(ms, signal, exposeWake) {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
     const wake = () => {
@@ -65,37 +65,37 @@ function sleep(ms, signal, give) {
     };
     const timer = setTimeout(wake, Math.min(Math.max(ms, 0), DAY));
     signal?.addEventListener("abort", wake);
-    give?.(wake);
+    exposeWake?.(wake);
   });
 }
 
 /**
- * Calls `late` once both `ms` and ten event loop iterations have passed. A busy loop runs timers
- * before it reads sockets, so a single timer would blame a gateway for the application's own work.
- * Returns a function that cancels the timeout.
+ * Calls `onTimeout` once both `ms` and ten event loop iterations have passed. A busy loop runs
+ * timers before it reads sockets, so a single timer would blame a gateway for the application's own
+ * work. Returns a function that cancels the timeout.
  * @param {number} ms
- * @param {() => void} late
+ * @param {() => void} onTimeout
  */
-function afterTurns(ms, late) {
+function setLoopAwareTimeout(ms, onTimeout) {
   const slice = Math.min(ms, 2_000) / 10;
   let left = 9;
-  const turn = () => (left-- > 0 ? (timer = setTimeout(turn, slice)) : late());
+  const turn = () => (left-- > 0 ? (timer = setTimeout(turn, slice)) : onTimeout());
   let timer = setTimeout(turn, Math.max(0, ms - 9 * slice));
   return () => clearTimeout(timer);
 }
 
 /** @type {NodeJS.Timeout | undefined} */
 let anchor;
-let reasons = 0;
+let refCount = 0;
 
 /** Counts the waits and blocks that keep the process alive. @param {1 | -1} change */
 function keepAlive(change) {
   anchor ??= setInterval(() => {}, DAY);
-  reasons += change;
-  if (reasons > 0) anchor.ref();
+  refCount += change;
+  if (refCount > 0) anchor.ref();
   else anchor.unref();
 }
 
 module.exports = {
-  Pause, afterTurns, clearTimeout, keepAlive, now, setImmediate, setTimeout, sleep,
+  Backoff, setLoopAwareTimeout, clearTimeout, keepAlive, now, setImmediate, setTimeout, sleep,
 };

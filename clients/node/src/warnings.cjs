@@ -5,19 +5,19 @@
 // either been renewed or signalled its loss.
 "use strict";
 
-const { Bag } = require("./bag.cjs");
+const { UnorderedList } = require("./unordered-list.cjs");
 const { now, setImmediate, setTimeout } = require("./time.cjs");
 
 /** @typedef {{ remaining(): number }} Hold */
 
 /** Holds with more time left than this are assumed to outlast a blocking listener. */
-const FAR = 60_000;
-const LOOK = 50;
+const SAFE_TIME_LEFT = 60_000;
+const POLL_INTERVAL = 50;
 /** The maximum number of queued warnings. */
-const MOST = 1_000;
+const MAX_QUEUED_WARNINGS = 1_000;
 
-/** @type {InstanceType<typeof Bag<Hold>>} The holds whose signal is in use. */
-const watched = new Bag();
+/** @type {InstanceType<typeof UnorderedList<Hold>>} The holds whose signal is in use. */
+const watched = new UnorderedList();
 /** @type {Map<Hold, number>} The holds that the warnings wait for, each with its time of loss. */
 const awaited = new Map();
 /** @type {string[]} */
@@ -31,12 +31,12 @@ const emit = (text) => process.emitWarning(text, "LeaseholdWarning");
 /** @param {string} text */
 function warn(text) {
   if (watched.size === 0 && waiting.length === 0) return emit(text);
-  if (waiting.length >= MOST || waiting.push(text) > 1) return;
+  if (waiting.length >= MAX_QUEUED_WARNINGS || waiting.push(text) > 1) return;
   for (const hold of watched.items()) {
     const left = hold.remaining();
-    if (left < FAR) awaited.set(hold, now() + left);
+    if (left < SAFE_TIME_LEFT) awaited.set(hold, now() + left);
   }
-  setImmediate(look);
+  setImmediate(flushIfSafe);
 }
 
 /** For suspicious API usage, which would otherwise warn on every call. @param {string} text */
@@ -45,13 +45,13 @@ function warnOnce(text) {
   seen.add(text);
 }
 
-function look() {
+function flushIfSafe() {
   for (const [hold, lostAt] of awaited) {
     // Read the clock first, so that a pause here cannot be mistaken for a renewal.
     const [time, left] = [now(), hold.remaining()];
-    if (left <= 0 || time + left > lostAt + LOOK / 5) awaited.delete(hold);
+    if (left <= 0 || time + left > lostAt + POLL_INTERVAL / 5) awaited.delete(hold);
   }
-  if (awaited.size > 0) setTimeout(look, LOOK).unref();
+  if (awaited.size > 0) setTimeout(flushIfSafe, POLL_INTERVAL).unref();
   else waiting.splice(0).forEach(emit);
 }
 
@@ -64,7 +64,7 @@ const watch = (hold) => watched.add(hold);
  */
 function unwatch(entry) {
   watched.delete(entry);
-  if (entry && awaited.size > 0 && awaited.delete(entry.item) && awaited.size === 0) look();
+  if (entry && awaited.size > 0 && awaited.delete(entry.item) && awaited.size === 0) flushIfSafe();
 }
 
 module.exports = { unwatch, warn, warnOnce, watch };

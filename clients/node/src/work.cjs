@@ -51,7 +51,7 @@ function hasQuery(value, seen = new Set()) {
 }
 
 /** Returns the work's result, or throws if it is lazy. @template T @param {T} result */
-function finished(result) {
+function requireFinished(result) {
   if (typeof result !== "object" || result === null) return result;
   const has = (/** @type {string} */ name) =>
     name in result && typeof Reflect.get(result, name) === "function";
@@ -121,4 +121,4 @@ function decorator(key, around) {
     (method?.value ? { ...method, value: wrap(method.value) } : wrap(work));
 }
 
-module.exports = { NotRun, decorator, finished, has, hasQuery, isStream, isThenable };
+module.exports = { NotRun, decorator, requireFinished, has, hasQuery, isStream, isThenable };

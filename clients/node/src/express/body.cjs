@@ -5,12 +5,12 @@ const { isOpaque, jsonOf } = require("../results.cjs");
 const rules = require("./rules.cjs");
 
 /** @typedef {import("node:http").IncomingMessage & { body?: unknown, rawBody?: unknown, originalUrl?: string }} Request */
-/** @typedef {import("./stored.cjs").Answer} Answer */
+/** @typedef {import("./stored.cjs").JsonObject} JsonObject */
 
 /**
  * Reads the body and puts it back before the stream emits `end`, so that a later parser can read
  * it.
- * @param {Request} req @param {number} limit @returns {Promise<Buffer | Answer>}
+ * @param {Request} req @param {number} limit @returns {Promise<Buffer | JsonObject>}
  */
 const peek = (req, limit) => new Promise((resolve) => {
   const chunks = /** @type {Buffer[]} */ ([]);

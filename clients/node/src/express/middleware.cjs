@@ -13,7 +13,7 @@ const { decode, encode, netstrings } = require("./stored.cjs");
 
 /** @typedef {import("./body.cjs").Request} Request */
 /** @typedef {import("./recorder.cjs").Response} Response */
-/** @typedef {import("./stored.cjs").Answer} Answer */
+/** @typedef {import("./stored.cjs").JsonObject} JsonObject */
 /** @typedef {{ withIdempotencyKey(key: string, work: () => unknown, options: object): Promise<unknown> }} Client */
 /** @typedef {import("../../leasehold-client.mjs").MiddlewareOptions} Options */
 /** @typedef {ReturnType<typeof settingsOf>} Settings */
@@ -46,8 +46,8 @@ function settingsOf(client, options) {
 function idempotencyMiddleware(client, options) {
   const settings = settingsOf(client, options);
   return (req, res, next) => {
-    const isAsked = settings.required || rules.KEY_HEADER in req.headers;
-    if (!isAsked || !rules.METHODS.includes(String(req.method))) return next();
+    const isRequested = settings.required || rules.KEY_HEADER in req.headers;
+    if (!isRequested || !rules.METHODS.includes(String(req.method))) return next();
     serve(settings, req, res, next).then((answer) => {
       if (!answer) return;
       req.resume();
@@ -65,7 +65,7 @@ function idempotencyMiddleware(client, options) {
 /**
  * Returns the response to send, or nothing if the handler responds.
  * @param {Settings} settings @param {Request} req @param {Response} res @param {Next} next
- * @returns {Promise<Answer | void>}
+ * @returns {Promise<JsonObject | void>}
  */
 async function serve(settings, req, res, next) {
   if (!(rules.KEY_HEADER in req.headers)) return rules.KEY_MISSING;
@@ -108,7 +108,7 @@ async function serve(settings, req, res, next) {
   try {
     stored = await follow(settings, key, netstrings(query, body), address, work);
   } catch (error) {
-    if (!recorder && !(error instanceof NoResult)) return refusal(error);
+    if (!recorder && !(error instanceof NoResult)) return errorResponse(error);
     if (!(error instanceof NotStored || error instanceof NoResult)) warn(`${rules.NOT_RECORDED}: ${error}`);
   }
   if (recorder) return recorder.flush();
@@ -147,7 +147,7 @@ async function follow({ client, keep, ttl }, key, payload, address, work) {
 }
 
 /** @param {unknown} error */
-function refusal(error) {
+function errorResponse(error) {
   if (error instanceof NotStored) return rules.BODY_INCOMPLETE;
   if (error instanceof InProgress) return rules.IN_PROGRESS;
   if (error instanceof PayloadMismatch) return rules.PAYLOAD_MISMATCH;

@@ -5,7 +5,7 @@ const { builtin } = require("../host.cjs");
 const { MAX_RESULT_BYTES } = require("../schema.cjs");
 const rules = require("./rules.cjs");
 
-/** @typedef {{ status: number, headers: string[][], body: Buffer | string }} Answer */
+/** @typedef {{ status: number, headers: string[][], body: Buffer | string }} JsonObject */
 
 /** @param {(Buffer | string)[]} parts */
 const netstrings = (...parts) =>
@@ -42,7 +42,7 @@ function encode(status, headers, body) {
 
 /**
  * Rebuilds the response for a client whose Accept-Encoding is `accepted`.
- * @param {unknown} stored @returns {Answer}
+ * @param {unknown} stored @returns {JsonObject}
  */
 function decode(stored, accepted = "") {
   const parts = typeof stored === "string" && stored.match(rules.STORED_PATTERN);

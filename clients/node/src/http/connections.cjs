@@ -2,19 +2,19 @@
 "use strict";
 
 const { builtin } = require("../host.cjs");
-const { afterTurns, clearTimeout, setTimeout } = require("../time.cjs");
+const { setLoopAwareTimeout, clearTimeout, setTimeout } = require("../time.cjs");
 
 const dns = builtin("dns");
 const http = builtin("http");
 const https = builtin("https");
 
 /** The connect timeout. A powered-off machine does not refuse connections. */
-const CONNECT = 5_000;
+const CONNECT_TIMEOUT = 5_000;
 /** A gateway closes idle connections after 75 s, and many proxies after 60 s. */
-const IDLE = 55_000;
-const MOST_IDLE = 16;
+const IDLE_TIMEOUT = 55_000;
+const MAX_IDLE_CONNECTIONS = 16;
 /** How long a DNS lookup may take before the cached address is used. */
-const LOOKUP = 200;
+const LOOKUP_TIMEOUT = 200;
 
 /** @typedef {{ ca?: string, cert?: string, key?: string }} Tls */
 
@@ -70,17 +70,17 @@ class Pool {
 
   /**
    * @param {{ path: string, headers: import("node:http").OutgoingHttpHeaders, body: string | null }} message
-   * @param {{ isRenewal?: boolean, isFresh?: boolean }} manner
+   * @param {{ isRenewal?: boolean, isFresh?: boolean }} sendOptions
    */
   send({ path, headers, body }, { isRenewal = false, isFresh = false }) {
     const agent = (isFresh ? undefined : this.#take(isRenewal)) ??
-      new this.#module.Agent({ keepAlive: true, maxSockets: 1, timeout: IDLE });
+      new this.#module.Agent({ keepAlive: true, maxSockets: 1, timeout: IDLE_TIMEOUT });
     const method = body ? "POST" : "GET";
     const options = { ...this.#tls, method, path, headers, agent, lookup: this.#lookup };
     const request = this.#module.request(this.#url, options);
-    const exchange = new Exchange(request, (isSound) => {
-      if (isSound && isRenewal && !this.#kept) this.#kept = agent;
-      else if (isSound && this.#idle.length < MOST_IDLE) this.#idle.push(agent);
+    const exchange = new Exchange(request, (isReusable) => {
+      if (isReusable && isRenewal && !this.#kept) this.#kept = agent;
+      else if (isReusable && this.#idle.length < MAX_IDLE_CONNECTIONS) this.#idle.push(agent);
       else agent.destroy();
     });
     request.end(body);
@@ -108,7 +108,7 @@ class Pool {
       if (!isDone) done(error, address, family);
       isDone = true;
     };
-    const timer = known && setTimeout(finish, LOOKUP, null, known);
+    const timer = known && setTimeout(finish, LOOKUP_TIMEOUT, null, known);
     dns.lookup(host, options, (error, ...found) => {
       if (!error) this.#found.set(Boolean(options.all), found);
       finish(error, found);
@@ -123,21 +123,21 @@ class Exchange {
   /** Whether the connection was reused, in which case the gateway may have just closed it. */
   isReused = false;
   #request;
-  #giveBack;
-  #hasHungUp = false;
+  #returnToPool;
+  #isHalfClosed = false;
 
-  /** @param {import("node:http").ClientRequest} request @param {(isSound: boolean) => void} giveBack */
-  constructor(request, giveBack) {
+  /** @param {import("node:http").ClientRequest} request @param {(isReusable: boolean) => void} returnToPool */
+  constructor(request, returnToPool) {
     this.#request = request;
-    this.#giveBack = giveBack;
+    this.#returnToPool = returnToPool;
     request.once("socket", (socket) => {
       this.isSent = this.isReused = opened.has(socket);
       if (this.isReused) return;
-      const inTime = afterTurns(CONNECT, () => {
-        request.destroy(new Error(`connecting timed out after ${CONNECT} ms`));
+      const cancelTimeout = setLoopAwareTimeout(CONNECT_TIMEOUT, () => {
+        request.destroy(new Error(`connecting timed out after ${CONNECT_TIMEOUT} ms`));
       });
-      socket.once("close", inTime).once("encrypted" in socket ? "secureConnect" : "connect", () => {
-        inTime();
+      socket.once("close", cancelTimeout).once("encrypted" in socket ? "secureConnect" : "connect", () => {
+        cancelTimeout();
         opened.add(socket);
         this.isSent = true;
       });
@@ -152,8 +152,8 @@ class Exchange {
    * Half-closes the connection, which aborts the gateway's wait. A grant that is already in flight
    * must still arrive, or it could never be released.
    */
-  hangUp() {
-    this.#hasHungUp = true;
+  halfClose() {
+    this.#isHalfClosed = true;
     if (this.isSent) this.#request.socket?.end();
     else this.finish(false);
   }
@@ -166,8 +166,8 @@ class Exchange {
   /** @param {boolean} isRead Whether the whole response was read. */
   finish(isRead) {
     if (!isRead) this.#request.destroy();
-    this.#giveBack(isRead && !this.#hasHungUp);
-    this.#giveBack = () => {};
+    this.#returnToPool(isRead && !this.#isHalfClosed);
+    this.#returnToPool = () => {};
   }
 }
 

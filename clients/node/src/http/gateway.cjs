@@ -2,43 +2,43 @@
 "use strict";
 
 const { version } = require("../../package.json");
-const { read } = require("./answers.cjs");
+const { read } = require("./responses.cjs");
 const { Pool } = require("./connections.cjs");
-const { afterTurns, clearTimeout, now, setTimeout } = require("../time.cjs");
+const { setLoopAwareTimeout, clearTimeout, now, setTimeout } = require("../time.cjs");
 
-/** @typedef {import("../way.js").Answer} Answer */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
 
-const AGENT = `leasehold-client/${version} node/${process.versions.node}`;
+const USER_AGENT = `leasehold-client/${version} node/${process.versions.node}`;
 /**
  * The response timeout, which is longer for the first response because that includes connecting.
  */
-const [RESPONSE, FIRST_RESPONSE] = [1_000, 3_000];
+const [RESPONSE_TIMEOUT, FIRST_RESPONSE_TIMEOUT] = [1_000, 3_000];
 /** How long an abandoned request waits for a late grant, in order to release it. */
-const LINGER = 30_000;
+const LATE_GRANT_TIMEOUT = 30_000;
 /** How long to wait for a response before probing the gateway's health. */
-const SILENCE = 500;
-const PROBE = 2_500;
+const PROBE_DELAY = 500;
+const PROBE_TIMEOUT = 2_500;
 /** The interval between probes during a wait. */
-const AGAIN = 5_000;
+const PROBE_INTERVAL = 5_000;
 
 /** A request received no response. */
-class Silence extends Error {
-  /** @param {any} cause @param {import("../way.js").Exchange} exchange */
+class NoResponse extends Error {
+  /** @param {any} cause @param {import("../transport.js").Exchange} exchange */
   constructor(cause, exchange) {
     super(cause.message || cause.code);
     this.isSent = exchange.isSent;
     this.isStale = exchange.isReused && ["ECONNRESET", "EPIPE"].includes(cause.code);
-    this.isLate = cause instanceof TooLate;
+    this.isLate = cause instanceof RequestTimeout;
   }
 }
 
-class TooLate extends Error {}
+class RequestTimeout extends Error {}
 
 class Gateway {
   #token;
   #pool;
   #timeout;
-  #hasAnswered = false;
+  #hasResponded = false;
   #keepsConnection = false;
   /** When a response last proved that the store is responding too. */
   #served = -Infinity;
@@ -67,13 +67,13 @@ class Gateway {
   }
 
   get #responseTimeout() {
-    return this.#timeout ?? (this.#hasAnswered ? RESPONSE : FIRST_RESPONSE);
+    return this.#timeout ?? (this.#hasResponded ? RESPONSE_TIMEOUT : FIRST_RESPONSE_TIMEOUT);
   }
 
-  /** @param {string} path @param {Answer | null} fields */
+  /** @param {string} path @param {JsonObject | null} fields */
   message(path, fields) {
     /** @type {import("node:http").OutgoingHttpHeaders} */
-    const headers = { "User-Agent": AGENT };
+    const headers = { "User-Agent": USER_AGENT };
     if (this.#token !== null) headers.Authorization = `Bearer ${this.#token}`;
     // Omit null fields.
     const body = fields && JSON.stringify(fields, (_, value) => value ?? undefined);
@@ -91,31 +91,31 @@ class Gateway {
   }
 
   /**
-   * Returns the status and the response, or throws `Silence`.
+   * Returns the status and the response, or throws `NoResponse`.
    * @param {string} path
-   * @param {Answer | null} body
-   * @param {number} patience
+   * @param {JsonObject | null} body
+   * @param {number} timeout
    * @param {AbortSignal | undefined} signal
-   * @param {import("../way.js").Manner & { isFresh: boolean, hasOthers: boolean }} manner
+   * @param {import("../transport.js").SendOptions & { isFresh: boolean, hasOthers: boolean }} sendOptions
    */
-  async ask(path, body, patience, signal, manner) {
-    const exchange = this.#pool.send(this.message(`v1/${path}`, body), manner);
+  async send(path, body, timeout, signal, sendOptions) {
+    const exchange = this.#pool.send(this.message(`v1/${path}`, body), sendOptions);
     /** @type {(() => void)[]} */
     const stops = [];
     try {
-      const reply = await this.#await(exchange, path, manner.late, (giveUp) => {
-        const late = () => giveUp(`the request timed out after ${Math.round(patience)} ms`);
-        stops.push(afterTurns(patience, late));
-        if (manner.hasOthers) stops.push(this.#watch(giveUp));
-        if (Number.isFinite(manner.until)) stops.push(this.#limit(Number(manner.until), giveUp));
-        const hangUp = () => {
-          exchange.hangUp();
-          stops.push(afterTurns(this.#responseTimeout, () => giveUp("the request was aborted")));
+      const reply = await this.#await(exchange, path, sendOptions.late, (giveUp) => {
+        const late = () => giveUp(`the request timed out after ${Math.round(timeout)} ms`);
+        stops.push(setLoopAwareTimeout(timeout, late));
+        if (sendOptions.hasOthers) stops.push(this.#watch(giveUp));
+        if (Number.isFinite(sendOptions.until)) stops.push(this.#limit(Number(sendOptions.until), giveUp));
+        const halfClose = () => {
+          exchange.halfClose();
+          stops.push(setLoopAwareTimeout(this.#responseTimeout, () => giveUp("the request was aborted")));
         };
-        signal?.addEventListener("abort", hangUp);
-        stops.push(() => signal?.removeEventListener("abort", hangUp));
+        signal?.addEventListener("abort", halfClose);
+        stops.push(() => signal?.removeEventListener("abort", halfClose));
       });
-      if ([200, 202, 409].includes(reply.status) && !manner.isRenewal) this.#served = now();
+      if ([200, 202, 409].includes(reply.status) && !sendOptions.isRenewal) this.#served = now();
       return reply;
     } finally {
       for (const stop of stops) stop();
@@ -123,9 +123,9 @@ class Gateway {
   }
 
   /**
-   * @param {import("../way.js").Exchange} exchange
+   * @param {import("../transport.js").Exchange} exchange
    * @param {string | null} path
-   * @param {import("../way.js").Manner["late"]} late
+   * @param {import("../transport.js").SendOptions["late"]} late
    * @param {(giveUp: (why: string) => void) => void} arm
    * @returns {ReturnType<typeof read>}
    */
@@ -134,23 +134,23 @@ class Gateway {
       let isSettled = false;
       exchange.response.then((response) => read(response, path)).then((reply) => {
         exchange.finish(true);
-        this.#hasAnswered = true;
+        this.#hasResponded = true;
         if (isSettled && reply.status < 300) late?.(reply.answer);
         isSettled = true;
         resolve(reply);
       }, (error) => {
         exchange.finish(false);
         isSettled = true;
-        reject(new Silence(error, exchange));
+        reject(new NoResponse(error, exchange));
       });
       arm((why) => {
         if (isSettled) return;
         isSettled = true;
-        reject(new Silence(new TooLate(why), exchange));
+        reject(new NoResponse(new RequestTimeout(why), exchange));
         if (!late) return exchange.finish(false);
-        exchange.hangUp();
+        exchange.halfClose();
         exchange.unref();
-        setTimeout(() => exchange.finish(false), LINGER).unref();
+        setTimeout(() => exchange.finish(false), LATE_GRANT_TIMEOUT).unref();
       });
     });
   }
@@ -162,11 +162,11 @@ class Gateway {
    */
   #watch(giveUp) {
     let isStopped = false;
-    const look = async () => {
-      if (!(await this.#probe("healthz", PROBE, SILENCE))) giveUp("the gateway failed its health check");
-      else if (!isStopped) timer = setTimeout(look, AGAIN);
+    const check = async () => {
+      if (!(await this.#probe("healthz", PROBE_TIMEOUT, PROBE_DELAY))) giveUp("the gateway failed its health check");
+      else if (!isStopped) timer = setTimeout(check, PROBE_INTERVAL);
     };
-    let timer = setTimeout(look, SILENCE);
+    let timer = setTimeout(check, PROBE_DELAY);
     return () => {
       isStopped = true;
       clearTimeout(timer);
@@ -181,47 +181,47 @@ class Gateway {
   #limit(until, giveUp) {
     const sent = now();
     let stop = () => {};
-    const look = () => {
+    const check = () => {
       const [timeout, quiet] = [this.#responseTimeout, Math.max(until, sent, this.#served)];
       const early = quiet + timeout / 3 - now();
       if (early > 0) {
-        const timer = setTimeout(look, Math.min(early, AGAIN));
+        const timer = setTimeout(check, Math.min(early, PROBE_INTERVAL));
         stop = () => clearTimeout(timer);
         return;
       }
       // Time the remainder from this probe, because the event loop may have been blocked.
       void this.#probe("readyz", timeout, 0);
-      stop = afterTurns((timeout * 2) / 3, () => {
-        if (this.#served > quiet) look();
+      stop = setLoopAwareTimeout((timeout * 2) / 3, () => {
+        if (this.#served > quiet) check();
         else giveUp(`the gateway or its store did not respond for ${timeout} ms`);
       });
     };
-    look();
+    check();
     return () => stop();
   }
 
   /**
    * Checks health. An unknown path at a proxy or a failed connection is not treated as unhealthy.
-   * @param {string} path @param {number} limit @param {number} counts How long a success is cached.
+   * @param {string} path @param {number} limit @param {number} cacheFor How long a success is cached.
    */
-  #probe(path, limit, counts) {
+  #probe(path, limit, cacheFor) {
     const known = this.#probes.get(path);
     if (known) return known;
     const exchange = this.#pool.send(this.message(path, null), {});
     let stop = () => {};
     const probe = this.#await(exchange, null, undefined, (giveUp) => {
-      stop = afterTurns(limit, () => giveUp(""));
-    }).then(({ status }) => status !== 503, (silence) => !silence.isLate).then((isAtWork) => {
+      stop = setLoopAwareTimeout(limit, () => giveUp(""));
+    }).then(({ status }) => status !== 503, (error) => !error.isLate).then((isHealthy) => {
       stop();
-      if (isAtWork && path === "readyz") this.#served = now();
+      if (isHealthy && path === "readyz") this.#served = now();
       // Only cache successes, because a frozen gateway may recover before the next request.
-      if (isAtWork && counts > 0) setTimeout(() => this.#probes.delete(path), counts).unref();
+      if (isHealthy && cacheFor > 0) setTimeout(() => this.#probes.delete(path), cacheFor).unref();
       else this.#probes.delete(path);
-      return isAtWork;
+      return isHealthy;
     });
     this.#probes.set(path, probe);
     return probe;
   }
 }
 
-module.exports = { Gateway, RESPONSE, Silence };
+module.exports = { Gateway, RESPONSE_TIMEOUT, NoResponse };

@@ -1,25 +1,25 @@
 // Fails over between a client's gateways.
 "use strict";
 
-const { AWAY, Unavailable, errorOf, problemOf } = require("../errors.cjs");
-const { Gateway, RESPONSE, Silence } = require("./gateway.cjs");
+const { OUTAGE_STATUSES, Unavailable, errorOf, problemOf } = require("../errors.cjs");
+const { Gateway, RESPONSE_TIMEOUT, NoResponse } = require("./gateway.cjs");
 const { now, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
-/** @typedef {import("../way.js").LeaseholdError} LeaseholdError */
+/** @typedef {import("../transport.js").LeaseholdError} LeaseholdError */
 
 /** The time allowed for a response, in addition to the wait. */
-const ANSWER = 15_000;
+const REQUEST_TIMEOUT = 15_000;
 /** How long to retry a release. */
-const PROMPT = 5_000;
+const RELEASE_RETRY_PERIOD = 5_000;
 /** How many response timeouts one request may take while the store serves others. */
-const SLOWEST = 5;
+const MAX_RESPONSE_TIMEOUTS = 5;
 /** @type {(number | null)[]} Final statuses: store decisions and caller errors. */
-const SETTLED = [409, 410, 422, 429, 501];
+const FINAL_STATUSES = [409, 410, 422, 429, 501];
 /** Statuses from a proxy that can mean an outage. */
-const PASSING = [302, 307, 404, 408, 421, 429];
+const PROXY_OUTAGE_STATUSES = [302, 307, 404, 408, 421, 429];
 /** Problems with no effect, except on a queue position. */
-const NOTHING_DONE = ["closing", "overloaded"];
+const NO_EFFECT_PROBLEMS = ["closing", "overloaded"];
 
 /** @param {string} kind @param {string} key @param {string} [verb] */
 const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? `/${verb}` : ""}`;
@@ -29,7 +29,7 @@ const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? 
  * `URL` is hidden, because it would quote the password.
  * @param {string} address
  */
-function webAddress(address) {
+function parseAddress(address) {
   try {
     const url = new URL(address);
     if (["http:", "https:"].includes(url.protocol) && !url.href.includes("@")) return url;
@@ -41,10 +41,10 @@ function webAddress(address) {
 }
 
 /** Converts a batch renewal in which every hold failed to an error, despite its status of 200. */
-function asOne(/** @type {{ status: number, answer: import("../way.js").Answer }} */ reply) {
+function collapseFailedBatch(/** @type {{ status: number, answer: import("../transport.js").JsonObject }} */ reply) {
   const { holds = [] } = reply.answer;
   const hasFailed = (/** @type {any} */ { problem }) =>
-    problem && !SETTLED.includes(problem.status);
+    problem && !FINAL_STATUSES.includes(problem.status);
   if (reply.status !== 200 || holds.length === 0 || !holds.every(hasFailed)) return reply;
   return { status: Math.max(holds[0].problem.status, 400), answer: holds[0].problem };
 }
@@ -52,7 +52,7 @@ function asOne(/** @type {{ status: number, answer: import("../way.js").Answer }
 class Gateways {
   #all;
   #best = 0; // the gateway that last served a request
-  #isInTrouble = false;
+  #isInOutage = false;
   /** @type {Set<string>} First path segments that are known to reach a gateway. */
   #routes = new Set();
   #responseTimeout;
@@ -62,7 +62,7 @@ class Gateways {
    * @param {number} [responseTimeout]
    */
   constructor(addresses, token, tls, responseTimeout) {
-    const urls = addresses.map(webAddress);
+    const urls = addresses.map(parseAddress);
     if (urls.length === 0) throw new TypeError("at least one gateway address is required");
     if (token !== null && !/^[ -~]*$/.test(token)) {
       throw new TypeError("the token contains a line break or another invalid character");
@@ -74,25 +74,25 @@ class Gateways {
     }
     this.tls = tls;
     this.#all = urls.map((url) => new Gateway(url, token, tls, responseTimeout));
-    this.#responseTimeout = responseTimeout ?? RESPONSE;
+    this.#responseTimeout = responseTimeout ?? RESPONSE_TIMEOUT;
   }
 
   /**
    * Returns the time allowed for a response, in addition to the long poll.
    * @param {number} left How much of the caller's wait will remain after the poll.
    */
-  patience(left) {
-    const slowest = SLOWEST * this.#responseTimeout;
-    return Math.min(Math.max(ANSWER, slowest), Math.max(0, left) + slowest);
+  responseAllowance(left) {
+    const slowest = MAX_RESPONSE_TIMEOUTS * this.#responseTimeout;
+    return Math.min(Math.max(REQUEST_TIMEOUT, slowest), Math.max(0, left) + slowest);
   }
 
   /**
    * Cleans up after a failed acquisition. Unless the gateways are unavailable, this waits for the
    * cleanup, so that the caller finds the keys free.
-   * @param {Promise<unknown>} tidying @param {unknown} [error]
+   * @param {Promise<unknown>} cleanup @param {unknown} [error]
    */
-  async tidyUp(tidying, error) {
-    const done = tidying.catch(() => {});
+  async cleanUp(cleanup, error) {
+    const done = cleanup.catch(() => {});
     if (error instanceof Unavailable) return;
     await sleep(this.#responseTimeout, undefined, (wake) => void done.then(wake));
   }
@@ -106,41 +106,41 @@ class Gateways {
   /**
    * Tries each gateway in turn, and returns the send time and the response. `isDoubtful` in the
    * response means that a gateway may have executed the request but its response was lost.
-   * @type {import("../way.js").Ask}
+   * @type {import("../transport.js").Send}
    */
-  ask = async (path, body, patience, signal, manner = {}) => {
+  send = async (path, body, timeout, signal, sendOptions = {}) => {
     const terms = body?.lock ?? body; // a pool's lock options are in `lock`
     const [begun, wait, route] = [now(), terms?.wait_ms ?? 0, path.split("/")[0]];
-    const turns = this.inTurn(manner.skip).map((gateway) => ({ gateway, isFresh: false }));
-    let [trouble, refusal] = /** @type {LeaseholdError[]} */ ([]);
+    const attempts = this.inTurn(sendOptions.skip).map((gateway) => ({ gateway, isFresh: false }));
+    let [lastError, rejection] = /** @type {LeaseholdError[]} */ ([]);
     let isDoubtful = false;
-    for (const [index, { gateway, isFresh }] of turns.entries()) {
+    for (const [index, { gateway, isFresh }] of attempts.entries()) {
       signal?.throwIfAborted();
-      if (index > 0) manner.again?.();
+      if (index > 0) sendOptions.again?.();
       const sent = now();
       const waited = Math.min(wait, sent - begun);
       if (wait > 0) terms.wait_ms = Math.round(wait - waited); // minus the time already waited
       // A queue token (`place`) gets the same grant at every gateway, so the caller may use it.
-      const late = body?.place ? undefined : manner.late;
-      const how = { ...manner, late, isFresh, hasOthers: this.#all.length > 1 };
+      const late = body?.place ? undefined : sendOptions.late;
+      const attemptOptions = { ...sendOptions, late, isFresh, hasOthers: this.#all.length > 1 };
       let reply;
       try {
-        reply = await gateway.ask(path, body, patience - waited, signal, how);
+        reply = await gateway.send(path, body, timeout - waited, signal, attemptOptions);
       } catch (error) {
         signal?.throwIfAborted();
-        if (!(error instanceof Silence)) throw error;
+        if (!(error instanceof NoResponse)) throw error;
         isDoubtful ||= error.isSent;
         if (isDoubtful) this.#routes.add(route);
-        const said = `no response from ${gateway.url.host}: ${error.message}`;
-        trouble = new Unavailable(said, null, { isDoubtful });
-        if (error.isStale) turns.splice(index + 1, 0, { gateway, isFresh: true });
+        const message = `no response from ${gateway.url.host}: ${error.message}`;
+        lastError = new Unavailable(message, null, { isDoubtful });
+        if (error.isStale) attempts.splice(index + 1, 0, { gateway, isFresh: true });
         continue;
       }
-      let { status, answer } = path === "renew" ? asOne(reply) : reply;
-      isDoubtful ||= status >= 500 && status !== 501 && !NOTHING_DONE.includes(problemOf(answer));
+      let { status, answer } = path === "renew" ? collapseFailedBatch(reply) : reply;
+      isDoubtful ||= status >= 500 && status !== 501 && !NO_EFFECT_PROBLEMS.includes(problemOf(answer));
       const isOfGateway = [200, 202].includes(status) || String(answer.type).includes("#");
       if (isOfGateway || isDoubtful) this.#routes.add(route);
-      if (!isOfGateway && this.#routes.has(route) && (PASSING.includes(status) || status > 504)) {
+      if (!isOfGateway && this.#routes.has(route) && (PROXY_OUTAGE_STATUSES.includes(status) || status > 504)) {
         // Traefik, for example, returns 404 while the gateway's container restarts.
         [status, answer] = [502, { detail: `a proxy returned HTTP ${status}` }];
       }
@@ -149,18 +149,18 @@ class Gateways {
         this.#best = this.#all.indexOf(gateway);
       }
       if (status === 200 || status === 202) {
-        this.#isInTrouble = false;
+        this.#isInOutage = false;
         return { sent, answer };
       }
-      trouble = errorOf(status, answer);
-      if (SETTLED.includes(status)) throw trouble;
+      lastError = errorOf(status, answer);
+      if (FINAL_STATUSES.includes(status)) throw lastError;
       // This gateway may lack a token or path that the others have.
-      if (!AWAY.includes(status)) refusal = trouble;
+      if (!OUTAGE_STATUSES.includes(status)) rejection = lastError;
       // Keep the queue position at the next gateway.
       if (answer.place && body && "place" in body) body.place = answer.place;
       delete answer.place; // it is a secret, and callers log the error
     }
-    throw refusal ?? trouble;
+    throw rejection ?? lastError;
   };
 
   /**
@@ -168,11 +168,11 @@ class Gateways {
    * wait.
    * @param {LeaseholdError} error
    */
-  outlasts({ status, message }) {
-    if (this.#isInTrouble || [409, 410, 429].includes(status ?? 0)) return;
-    this.#isInTrouble = true;
+  noteOutage({ status, message }) {
+    if (this.#isInOutage || [409, 410, 429].includes(status ?? 0)) return;
+    this.#isInOutage = true;
     warn(`lock request failed, retrying: ${message}`);
   }
 }
 
-module.exports = { ANSWER, Gateways, PROMPT, SETTLED, pathOf };
+module.exports = { REQUEST_TIMEOUT, Gateways, RELEASE_RETRY_PERIOD, FINAL_STATUSES, pathOf };

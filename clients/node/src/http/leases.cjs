@@ -1,59 +1,59 @@
 // A lease held through gateways, and the requests that finish it.
 "use strict";
 
-const { Lost, lost, ours } = require("../errors.cjs");
-const { endAtExit } = require("../farewell.cjs");
-const { ANSWER, PROMPT, SETTLED, pathOf } = require("./gateways.cjs");
+const { Lost, lost, requestError } = require("../errors.cjs");
+const { releaseAtExit } = require("../exit.cjs");
+const { REQUEST_TIMEOUT, RELEASE_RETRY_PERIOD, FINAL_STATUSES, pathOf } = require("./gateways.cjs");
 const { plainFields } = require("../input.cjs");
-const { Term } = require("./renewals.cjs");
-const { Pause, now, setTimeout, sleep } = require("../time.cjs");
+const { RenewalState } = require("./renewals.cjs");
+const { Backoff, now, setTimeout, sleep } = require("../time.cjs");
 
-/** @typedef {import("../way.js").Answer} Answer */
-/** @typedef {import("../way.js").Lease} Lease */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
+/** @typedef {import("../transport.js").Lease} Lease */
 /** @typedef {"locks" | "elections" | "jobs"} Kind */
 /**
- * @typedef {object} Link The state that the gateway transport's calls share.
- * @property {import("../way.js").Gateways} gateways
- * @property {import("../way.js").Renewals} renewals
- * @property {import("../way.js").Endings} endings
- * @property {import("../way.js").Ask} ask
+ * @typedef {object} Context The state that the gateway transport's calls share.
+ * @property {import("../transport.js").Gateways} gateways
+ * @property {import("../transport.js").Renewals} renewals
+ * @property {import("../transport.js").ReleaseQueue} releases
+ * @property {import("../transport.js").Send} send
  */
 
 /** The fraction of a duration that has certainly elapsed, if another clock measured it. */
-const TRUSTED = 0.9;
-const ENDS_BY = { locks: "release", elections: "resign", jobs: "end" };
+const CLOCK_DRIFT_FACTOR = 0.9;
+const RELEASE_VERBS = { locks: "release", elections: "resign", jobs: "end" };
 
 /**
  * Returns the path and body of the request that releases a grant or queue position.
- * @param {Kind} kind @param {string} key @param {Answer} grant
- * @param {import("../way.js").Outcome} outcome
- * @returns {[string, Answer]}
+ * @param {Kind} kind @param {string} key @param {JsonObject} grant
+ * @param {import("../transport.js").Outcome} outcome
+ * @returns {[string, JsonObject]}
  */
-function ending(kind, key, { token, place, fence }, outcome = {}) {
+function releaseRequest(kind, key, { token, place, fence }, outcome = {}) {
   if (token === undefined) return [pathOf("locks", key, "release"), { token: place }];
   const body = kind === "jobs" ? { token, fence, ...outcome } : { token };
-  return [pathOf(kind, key, ENDS_BY[kind]), body];
+  return [pathOf(kind, key, RELEASE_VERBS[kind]), body];
 }
 
 /** @implements {Lease} */
 class GatewayLease {
-  #link;
+  #context;
   #kind;
-  #term;
+  #state;
   #forget;
   /** @type {number | undefined} */
   #confirmBy;
   #isEnding = false;
-  /** @type {import("../way.js").Outcome | undefined} */
+  /** @type {import("../transport.js").Outcome | undefined} */
   #outcome;
-  /** @type {Answer | undefined} The fields of `finish`. */
+  /** @type {JsonObject | undefined} The fields of `finish`. */
   #record;
 
   /**
-   * @param {Link} link @param {Kind} kind @param {Answer} grant @param {number} sent
+   * @param {Context} context @param {Kind} kind @param {JsonObject} grant @param {number} sent
    * @param {number} ttl
    */
-  constructor(link, kind, grant, sent, ttl) {
+  constructor(context, kind, grant, sent, ttl) {
     const { key, fence, token } = grant;
     // JSON.parse rounds larger numbers, and a rounded fencing token is unsafe.
     if (!Number.isSafeInteger(fence)) throw new RangeError("the fencing token exceeds Number.MAX_SAFE_INTEGER");
@@ -61,14 +61,14 @@ class GatewayLease {
     this.key = key;
     /** @type {number} */
     this.fence = fence;
-    this.#link = link;
+    this.#context = context;
     this.#kind = kind;
     // The gateway's clock measured the wait and may run fast, so the drift margin applies to it.
-    const granted = Math.min(sent + grant.waited_ms * TRUSTED, now());
-    this.#term = new Term({ key, token, fence }, ttl, granted + grant.left_ms);
-    this.#forget = endAtExit(this);
+    const granted = Math.min(sent + grant.waited_ms * CLOCK_DRIFT_FACTOR, now());
+    this.#state = new RenewalState({ key, token, fence }, ttl, granted + grant.left_ms);
+    this.#forget = releaseAtExit(this);
     if (grant.waited_ms > ttl) this.#confirmBy = now() + Math.min(grant.left_ms, ttl);
-    else link.renewals.add(this.#term);
+    else context.renewals.add(this.#state);
   }
 
   /**
@@ -77,44 +77,45 @@ class GatewayLease {
    */
   async confirm(signal) {
     if (this.#confirmBy === undefined) return;
-    const [term, path] = [this.#term, pathOf("locks", this.key, "renew")];
-    while (now() < this.#confirmBy && !term.isLost && !signal?.aborted) {
+    const [state, path] = [this.#state, pathOf("locks", this.key, "renew")];
+    while (now() < this.#confirmBy && !state.isLost && !signal?.aborted) {
       try {
-        const { sent, answer } = await this.#link.ask(path, { token: term.hold.token }, Math.min(ANSWER, term.ttl / 2));
-        [term.deadline, term.due] = [sent + answer.left_ms, sent + term.ttl / 3];
-        return this.#link.renewals.add(term);
+        const { sent, answer } = await this.#context
+          .send(path, { token: state.hold.token }, Math.min(REQUEST_TIMEOUT, state.ttl / 2));
+        [state.deadline, state.due] = [sent + answer.left_ms, sent + state.ttl / 3];
+        return this.#context.renewals.add(state);
       } catch (error) {
-        term.isLost ||= ours(error).status === 410;
-        this.gateways.outlasts(ours(error));
-        await sleep(term.pause.next());
+        state.isLost ||= requestError(error).status === 410;
+        this.gateways.noteOutage(requestError(error));
+        await sleep(state.backoff.next());
       }
     }
-    term.isLost = true;
+    state.isLost = true;
   }
 
   /** Signals a loss one grace period before `maxHold`, then releases even if the work hangs. */
   limit(maxHold = Infinity) {
     if (maxHold === Infinity) return this;
-    this.#term.longest = now() + maxHold;
-    this.#term.onUsedUp = () => {
+    this.#state.longest = now() + maxHold;
+    this.#state.onMaxHold = () => {
       const end = () => this.#isEnding || this.release().catch(() => {});
-      setTimeout(end, this.#term.longest - now()).unref();
+      setTimeout(end, this.#state.longest - now()).unref();
     };
-    this.#link.renewals.add(this.#term);
+    this.#context.renewals.add(this.#state);
     return this;
   }
 
   get gateways() {
-    return this.#link.gateways;
+    return this.#context.gateways;
   }
 
   remaining() {
-    return this.#term.remaining();
+    return this.#state.remaining();
   }
 
-  /** @param {() => void} tell */
-  watch(tell) {
-    this.#term.onLoss = tell;
+  /** @param {() => void} notify */
+  watch(notify) {
+    this.#state.onLoss = notify;
   }
 
   async release() {
@@ -127,23 +128,23 @@ class GatewayLease {
     }
     this.#isEnding = true;
     this.#stop();
-    const until = Math.min(this.#term.deadline, now() + PROMPT);
-    const pause = new Pause(500);
+    const until = Math.min(this.#state.deadline, now() + RELEASE_RETRY_PERIOD);
+    const backoff = new Backoff(500);
     try {
-      for (let isDoubtful = false; ; await sleep(pause.next())) {
+      for (let isDoubtful = false; ; await sleep(backoff.next())) {
         try {
-          const { answer } = await this.#askToEnd(2_000);
+          const { answer } = await this.#sendRelease(2_000);
           return isOurs && (answer.held || isDoubtful || answer.isDoubtful);
         } catch (thrown) {
-          const error = ours(thrown);
+          const error = requestError(thrown);
           // The lease expires by itself.
-          if (SETTLED.includes(error.status)) return isOurs;
+          if (FINAL_STATUSES.includes(error.status)) return isOurs;
           if (now() >= until) {
-            const ask = () => this.#askToEnd(2_000);
-            this.#link.endings.repeatRelease(this.key, this.#term.deadline, error, ask);
+            const send = () => this.#sendRelease(2_000);
+            this.#context.releases.retryRelease(this.key, this.#state.deadline, error, send);
             return isOurs;
           }
-          this.gateways.outlasts(error);
+          this.gateways.noteOutage(error);
           isDoubtful ||= error.answer.isDoubtful;
         }
       }
@@ -154,20 +155,20 @@ class GatewayLease {
 
   /**
    * Records the outcome. Renewals continue until then.
-   * @param {import("../way.js").Outcome} outcome
+   * @param {import("../transport.js").Outcome} outcome
    */
   async end(outcome) {
-    const { isUsedUp } = this.#term;
+    const { reachedMaxHold } = this.#state;
     this.#isEnding = true;
-    this.#outcome = isUsedUp ? { ok: false, reached_max_hold: true } : outcome;
-    const pause = new Pause(500);
+    this.#outcome = reachedMaxHold ? { ok: false, reached_max_hold: true } : outcome;
+    const backoff = new Backoff(500);
     // Limit retries without an outcome: the process wants to exit, and the lease may be long.
-    const left = Math.min(this.remaining(), "ok" in outcome ? Infinity : PROMPT);
-    const until = isUsedUp ? Math.min(this.#term.deadline, now() + PROMPT) : now() + left;
+    const left = Math.min(this.remaining(), "ok" in outcome ? Infinity : RELEASE_RETRY_PERIOD);
+    const until = reachedMaxHold ? Math.min(this.#state.deadline, now() + RELEASE_RETRY_PERIOD) : now() + left;
     try {
-      for (; ; await sleep(pause.next())) {
-        const error = await this.#askToEnd(ANSWER, { until }).then(() => null, ours);
-        if (error === null && isUsedUp && outcome.ok) {
+      for (; ; await sleep(backoff.next())) {
+        const error = await this.#sendRelease(REQUEST_TIMEOUT, { until }).then(() => null, requestError);
+        if (error === null && reachedMaxHold && outcome.ok) {
           throw new Lost(`the job ${this.key} failed because it reached its \`maxHold\``);
         }
         if (error === null) return;
@@ -181,10 +182,10 @@ class GatewayLease {
           continue;
         }
         if (status !== 410 && now() >= until) {
-          this.#link.endings.noteUnreleased(this.#term.deadline, error);
+          this.#context.releases.noteUnreleased(this.#state.deadline, error);
         }
         if (status === 410 || now() >= until) throw new Lost(message, status, answer);
-        if (SETTLED.includes(status)) throw error;
+        if (FINAL_STATUSES.includes(status)) throw error;
       }
     } finally {
       this.#stop();
@@ -200,12 +201,12 @@ class GatewayLease {
 
   /** @param {string} note */
   async proclaim(note) {
-    const body = { token: this.#term.hold.token, note };
+    const body = { token: this.#state.hold.token, note };
     try {
-      await this.#link.ask(pathOf("elections", this.key, "proclaim"), body, ANSWER);
+      await this.#context.send(pathOf("elections", this.key, "proclaim"), body, REQUEST_TIMEOUT);
     } catch (error) {
-      if (ours(error).status !== 410) throw error;
-      this.#link.renewals.lose(this.#term);
+      if (requestError(error).status !== 410) throw error;
+      this.#context.renewals.lose(this.#state);
       throw lost(this.key);
     }
   }
@@ -213,34 +214,34 @@ class GatewayLease {
   detach() {
     this.#stop();
     this.#forget();
-    return `${this.fence}:${this.#term.hold.token}`;
+    return `${this.fence}:${this.#state.hold.token}`;
   }
 
   /** @param {number | null} code */
-  lastWords(code) {
-    if (this.#kind === "jobs" && this.#term.isUsedUp) this.#outcome ??= { ok: false };
+  exitRequest(code) {
+    if (this.#kind === "jobs" && this.#state.reachedMaxHold) this.#outcome ??= { ok: false };
     if (code !== null) this.#outcome ??= { ok: code === 0, code };
     this.#stop();
-    return now() < this.#term.deadline ? this.#ending() : null;
+    return now() < this.#state.deadline ? this.#releaseRequest() : null;
   }
 
-  /** @param {number} patience @param {import("../way.js").Manner} [manner] */
-  #askToEnd(patience, manner) {
-    const { ask, endings } = this.#link;
-    return endings.inTurn(() => ask(...this.#ending(), patience, undefined, manner));
+  /** @param {number} timeout @param {import("../transport.js").SendOptions} [sendOptions] */
+  #sendRelease(timeout, sendOptions) {
+    const { send, releases } = this.#context;
+    return releases.runQueued(() => send(...this.#releaseRequest(), timeout, undefined, sendOptions));
   }
 
-  /** @returns {[string, Answer]} */
-  #ending() {
-    const grant = { token: this.#term.hold.token, fence: this.fence };
-    if (!this.#record) return ending(this.#kind, this.key, grant, this.#outcome);
+  /** @returns {[string, JsonObject]} */
+  #releaseRequest() {
+    const grant = { token: this.#state.hold.token, fence: this.fence };
+    if (!this.#record) return releaseRequest(this.#kind, this.key, grant, this.#outcome);
     return [pathOf("idempotency", this.key, "finish"), { ...grant, ...this.#record }];
   }
 
   #stop() {
-    this.#term.isLost = true;
-    this.#link.renewals.delete(this.#term);
+    this.#state.isLost = true;
+    this.#context.renewals.delete(this.#state);
   }
 }
 
-module.exports = { GatewayLease, TRUSTED, ending };
+module.exports = { GatewayLease, CLOCK_DRIFT_FACTOR, releaseRequest };

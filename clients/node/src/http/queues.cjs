@@ -8,9 +8,9 @@ let tickets = 0;
 /** Returns a sequence number that records arrival order. */
 const ticket = () => (tickets += 1);
 
-/** @template News The latest outcome, shared by a queue's callers. */
+/** @template Latest The latest outcome, shared by a queue's callers. */
 class Queues {
-  /** @type {Map<string, { places: Place<News>[], news?: News }>} */
+  /** @type {Map<string, { places: Place<Latest>[], latest?: Latest }>} */
   #all = new Map();
 
   /** @param {string} name */
@@ -29,14 +29,14 @@ class Queues {
   }
 }
 
-/** @template News */
+/** @template Latest */
 class Place {
   #isAdmitted = false;
   #wake = () => {};
   #close;
 
   /**
-   * @param {{ places: Place<News>[], news?: News }} queue
+   * @param {{ places: Place<Latest>[], latest?: Latest }} queue
    * @param {number} number @param {number} size @param {() => void} close
    */
   constructor(queue, number, size, close) {

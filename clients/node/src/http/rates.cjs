@@ -1,18 +1,18 @@
 // Rate limiting through gateways.
 "use strict";
 
-const { AWAY, Invalid, isCount, ours, problemOf } = require("../errors.cjs");
+const { OUTAGE_STATUSES, Invalid, isCount, requestError, problemOf } = require("../errors.cjs");
 const { pathOf } = require("./gateways.cjs");
 const { Queues, ticket } = require("./queues.cjs");
-const { Pause, now, sleep } = require("../time.cjs");
+const { Backoff, now, sleep } = require("../time.cjs");
 
-/** @typedef {import("../way.js").Answer} Answer */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
 
 /** With `away: "open"`, how long unreachable gateways are skipped. */
-const ALONE_FOR = 1_000;
+const FAIL_OPEN_PERIOD = 1_000;
 /** The longest long poll. */
-const POLL = 20_000;
-const ENDLESS = 1e12;
+const MAX_POLL = 20_000;
+const MAX_TOTAL_WAIT = 1e12;
 
 /** @type {[RegExp, number][]} */
 const UNITS = [
@@ -25,7 +25,7 @@ const UNITS = [
   [/^([uµ]s|[uµ]secs?|micros?|microseconds?)$/, 1e-3],
   [/^(ns|nsecs?|nanos?|nanoseconds?)$/, 1e-6],
 ];
-const PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
+const DURATION_PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
 
 /**
  * Parses a rate's period to milliseconds or NaN, for a fail-open limiter that has no gateway to do
@@ -35,8 +35,8 @@ const PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
 function lengthOf(period) {
   const text = (/^pt/i.test(period) ? period.slice(2).toLowerCase() : period)
     .replace(/^([^:]+):([^:]+):([^:]+)$/, "$1h$2m$3s");
-  let length = text.replace(PART, "") ? NaN : 0;
-  for (const [, count, name] of text.matchAll(PART)) {
+  let length = text.replace(DURATION_PART, "") ? NaN : 0;
+  for (const [, count, name] of text.matchAll(DURATION_PART)) {
     const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
     length += Number(count.replace(",", ".") || 1) * unit;
   }
@@ -44,7 +44,7 @@ function lengthOf(period) {
 }
 
 /** The local limiter (GCRA) that this process uses while the store is unreachable. */
-class Meter {
+class LocalLimiter {
   #each;
   #limit;
   /** When the burst is fully refilled. */
@@ -74,62 +74,62 @@ class Meter {
   }
 }
 
-class Rates {
-  #link;
-  /** @type {InstanceType<typeof Queues<{ refusal: Answer, due: number }>>} */
+class RateLimiter {
+  #context;
+  /** @type {InstanceType<typeof Queues<{ denial: JsonObject, due: number }>>} */
   #queues = new Queues();
-  /** @type {Map<string, Meter>} */
-  #meters = new Map();
-  #mostMeters = 1_000;
-  #aloneUntil = -Infinity;
+  /** @type {Map<string, LocalLimiter>} */
+  #fallbacks = new Map();
+  #pruneThreshold = 1_000;
+  #failOpenUntil = -Infinity;
   #pollsUntil = -Infinity;
 
-  /** @param {import("./leases.cjs").Link} link */
-  constructor(link) {
-    this.#link = link;
+  /** @param {import("./leases.cjs").Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /**
    * Callers send requests concurrently until one is denied. They then queue locally, and only the
    * first one waits at a gateway.
-   * @param {string} key @param {string} rate @param {import("../way.js").RateOptions} options
-   * @returns {Promise<Answer>}
+   * @param {string} key @param {string} rate @param {import("../transport.js").RateOptions} options
+   * @returns {Promise<JsonObject>}
    */
   async take(key, rate, { permits = 1, burst, wait = 0, signal, away }) {
-    const [until, number, pause] = [now() + wait, ticket(), new Pause(2_000)];
+    const [until, number, backoff] = [now() + wait, ticket(), new Backoff(2_000)];
     const name = JSON.stringify([key, rate, burst]);
-    const meter = away === "open" ? this.#meter(name, rate, burst) : null;
+    const fallback = away === "open" ? this.#fallback(name, rate, burst) : null;
     const join = () => this.#queues.join(name, number, permits);
     let place = wait > 0 && this.#queues.has(name) ? join() : null;
     let [due, room] = [0, 0];
     try {
       for (;;) {
-        if (place && !(await place.turn(until, signal)) && place.queue.news) {
-          const { refusal, due } = place.queue.news;
-          return { ...refusal, retry_after_ms: Math.max(1, Math.ceil(due - now())) };
+        if (place && !(await place.turn(until, signal)) && place.queue.latest) {
+          const { denial, due } = place.queue.latest;
+          return { ...denial, retry_after_ms: Math.max(1, Math.ceil(due - now())) };
         }
         while (now() < due) await sleep(due - now(), signal);
         let decision;
         try {
           const body = { rate, permits, burst };
           const waits = place !== null && now() >= this.#pollsUntil;
-          decision = await this.#ask(key, body, until, signal, meter, waits);
+          decision = await this.#send(key, body, until, signal, fallback, waits);
         } catch (thrown) {
-          const error = ours(thrown, signal);
-          if (!AWAY.includes(error.status) || now() >= until) throw error;
-          this.#link.gateways.outlasts(error);
-          due = Math.min(now() + pause.next(), until);
+          const error = requestError(thrown, signal);
+          if (!OUTAGE_STATUSES.includes(error.status) || now() >= until) throw error;
+          this.#context.gateways.noteOutage(error);
+          due = Math.min(now() + backoff.next(), until);
           place ??= join();
           continue;
         }
         if (decision.allowed) room = Number(decision.remaining) || 0;
         due = now() + decision.retry_after_ms;
         if (decision.allowed || due > until) return decision;
-        const news = { refusal: decision, due };
+        const latest = { denial: decision, due };
         // Start the long poll immediately, because only that holds a position at the gateway.
         if (place === null) due = 0;
         place ??= join();
-        place.queue.news = news;
+        place.queue.latest = latest;
       }
     } finally {
       place?.leave(room);
@@ -137,25 +137,25 @@ class Rates {
   }
 
   /**
-   * @param {string} key @param {Answer} body @param {number} until
-   * @param {AbortSignal | undefined} signal @param {Meter | null} meter @param {boolean} waits
-   * @returns {Promise<Answer>}
+   * @param {string} key @param {JsonObject} body @param {number} until
+   * @param {AbortSignal | undefined} signal @param {LocalLimiter | null} fallback @param {boolean} waits
+   * @returns {Promise<JsonObject>}
    */
-  async #ask(key, body, until, signal, meter, waits) {
+  async #send(key, body, until, signal, fallback, waits) {
     signal?.throwIfAborted();
-    if (meter && now() < this.#aloneUntil) return meter.take(body.permits);
-    const total = waits ? Math.ceil(Math.min(Math.max(0, until - now()), ENDLESS)) : 0;
+    if (fallback && now() < this.#failOpenUntil) return fallback.take(body.permits);
+    const total = waits ? Math.ceil(Math.min(Math.max(0, until - now()), MAX_TOTAL_WAIT)) : 0;
     // A fail-open limiter must detect an outage quickly.
-    const left = Math.min(total, meter ? ALONE_FOR : POLL);
+    const left = Math.min(total, fallback ? FAIL_OPEN_PERIOD : MAX_POLL);
     const sent = { ...body, wait_ms: left || undefined, total_wait_ms: total > left ? total : undefined };
-    const end = meter ? now() + left : until;
-    const patience = left + this.#link.gateways.patience(end - now() - left);
+    const end = fallback ? now() + left : until;
+    const timeout = left + this.#context.gateways.responseAllowance(end - now() - left);
     try {
       const path = pathOf("limits", key, "take");
-      const { answer } = await this.#link.ask(path, sent, patience, signal, { until: end });
+      const { answer } = await this.#context.send(path, sent, timeout, signal, { until: end });
       return { ...answer, allowed: true };
     } catch (thrown) {
-      const error = ours(thrown, signal);
+      const error = requestError(thrown, signal);
       const { decision } = error.answer;
       if (problemOf(error.answer) === "exceeded" && isCount(decision?.retry_after_ms)) {
         return { ...decision, allowed: false };
@@ -163,29 +163,29 @@ class Rates {
       // The gateway may be too old to support waiting, or have too many waiters.
       const isFull = error.status === 429 || problemOf(error.answer) === "overloaded";
       if (left && (isFull || error.message.includes("expected one of"))) {
-        this.#pollsUntil = now() + POLL;
-        return this.#ask(key, body, until, signal, meter, false);
+        this.#pollsUntil = now() + MAX_POLL;
+        return this.#send(key, body, until, signal, fallback, false);
       }
       // Do not fail open if the store rejects the gateway's credentials, as that will not recover.
-      const isAway = AWAY.includes(error.status) && problemOf(error.answer) !== "store-failed";
-      if (!meter || !isAway) throw error;
-      this.#link.gateways.outlasts(error);
-      this.#aloneUntil = now() + ALONE_FOR;
-      return meter.take(body.permits);
+      const isOutage = OUTAGE_STATUSES.includes(error.status) && problemOf(error.answer) !== "store-failed";
+      if (!fallback || !isOutage) throw error;
+      this.#context.gateways.noteOutage(error);
+      this.#failOpenUntil = now() + FAIL_OPEN_PERIOD;
+      return fallback.take(body.permits);
     }
   }
 
   /** @param {string} name @param {string} rate @param {number} [burst] */
-  #meter(name, rate, burst) {
-    if (this.#meters.size > this.#mostMeters) {
+  #fallback(name, rate, burst) {
+    if (this.#fallbacks.size > this.#pruneThreshold) {
       const time = now();
-      for (const [known, { fullAt }] of this.#meters) if (fullAt < time) this.#meters.delete(known);
-      this.#mostMeters = Math.max(1_000, 2 * this.#meters.size);
+      for (const [known, { fullAt }] of this.#fallbacks) if (fullAt < time) this.#fallbacks.delete(known);
+      this.#pruneThreshold = Math.max(1_000, 2 * this.#fallbacks.size);
     }
-    const meter = this.#meters.get(name) ?? new Meter(rate, burst);
-    this.#meters.set(name, meter);
-    return meter;
+    const fallback = this.#fallbacks.get(name) ?? new LocalLimiter(rate, burst);
+    this.#fallbacks.set(name, fallback);
+    return fallback;
   }
 }
 
-module.exports = { Rates };
+module.exports = { RateLimiter };

@@ -1,25 +1,25 @@
 // A single timer that renews all of a client's gateway holds and signals their loss.
 "use strict";
 
-const { errorOf, ours } = require("../errors.cjs");
-const { ANSWER } = require("./gateways.cjs");
-const { Pause, clearTimeout, now, setTimeout } = require("../time.cjs");
+const { errorOf, requestError } = require("../errors.cjs");
+const { REQUEST_TIMEOUT } = require("./gateways.cjs");
+const { Backoff, clearTimeout, now, setTimeout } = require("../time.cjs");
 
 /** The interval between clock checks, because timers do not count system suspend. */
-const LOOK = 1_000;
+const CLOCK_CHECK_INTERVAL = 1_000;
 /** Batch limits. A gateway accepts 256 KiB, and responds only after renewing the whole batch. */
-const [MOST_BYTES, MOST_HOLDS] = [200_000, 500];
+const [MAX_BATCH_BYTES, MAX_BATCH_HOLDS] = [200_000, 500];
 
 /** A hold's deadline and renewal schedule. */
-class Term {
+class RenewalState {
   /** The number of renewals in flight. */
-  asking = 0;
+  inFlight = 0;
   isLost = false;
   onLoss = () => {};
   /** When `maxHold` expires. */
   longest = Infinity;
   /** Called when the loss is signalled because of `maxHold`. */
-  onUsedUp = () => {};
+  onMaxHold = () => {};
 
   /**
    * @param {{ key: string, token: string, fence: number }} grant
@@ -31,7 +31,7 @@ class Term {
     this.fence = fence;
     this.ttl = ttl;
     this.deadline = deadline;
-    this.pause = new Pause(ttl / 20);
+    this.backoff = new Backoff(ttl / 20);
     this.due = now() + Math.min(ttl / 3, this.remaining() / 2);
   }
 
@@ -41,7 +41,7 @@ class Term {
   }
 
   /** Whether the hold reached `maxHold` before its lease expired. */
-  get isUsedUp() {
+  get reachedMaxHold() {
     return this.longest <= this.deadline && this.lostAt <= now();
   }
 
@@ -52,133 +52,133 @@ class Term {
 
 /**
  * Batches holds by TTL, because a gateway waits up to a third of the TTL for each hold.
- * @param {Term[]} terms
+ * @param {RenewalState[]} states
  */
-function* batches(terms) {
-  /** @type {Term[]} */
+function* batches(states) {
+  /** @type {RenewalState[]} */
   let batch = [];
   let bytes = 0;
-  for (const term of terms.sort((one, other) => one.ttl - other.ttl)) {
-    const isFull = bytes > MOST_BYTES || batch.length >= MOST_HOLDS;
-    if (isFull || (batch.length > 0 && batch[0].ttl !== term.ttl)) {
+  for (const state of states.sort((one, other) => one.ttl - other.ttl)) {
+    const isFull = bytes > MAX_BATCH_BYTES || batch.length >= MAX_BATCH_HOLDS;
+    if (isFull || (batch.length > 0 && batch[0].ttl !== state.ttl)) {
       yield batch;
       [batch, bytes] = [[], 0];
     }
-    batch.push(term);
-    bytes += Buffer.byteLength(JSON.stringify(term.hold));
+    batch.push(state);
+    bytes += Buffer.byteLength(JSON.stringify(state.hold));
   }
   if (batch.length > 0) yield batch;
 }
 
 class Renewals {
-  /** @type {Set<Term>} Also keeps them from being garbage collected. */
-  #terms = new Set();
+  /** @type {Set<RenewalState>} Also keeps them from being garbage collected. */
+  #states = new Set();
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
   #wakes = Infinity;
   #gateways;
-  #ask;
+  #send;
 
-  /** @param {import("../way.js").Gateways} gateways @param {import("../way.js").Ask} ask */
-  constructor(gateways, ask) {
+  /** @param {import("../transport.js").Gateways} gateways @param {import("../transport.js").Send} send */
+  constructor(gateways, send) {
     this.#gateways = gateways;
-    this.#ask = ask;
+    this.#send = send;
   }
 
-  /** @param {Term} term */
-  add(term) {
-    this.#terms.add(term);
+  /** @param {RenewalState} state */
+  add(state) {
+    this.#states.add(state);
     this.#gateways.inTurn()[0].keepConnection();
-    this.#plan(Math.min(term.due, term.lostAt));
+    this.#schedule(Math.min(state.due, state.lostAt));
   }
 
-  /** @param {Term} term */
-  delete(term) {
-    this.#terms.delete(term);
+  /** @param {RenewalState} state */
+  delete(state) {
+    this.#states.delete(state);
   }
 
-  /** @param {Term} term */
-  lose(term) {
-    term.isLost = true;
-    if (!this.#terms.delete(term)) return;
-    term.onLoss();
-    if (term.isUsedUp) term.onUsedUp();
+  /** @param {RenewalState} state */
+  lose(state) {
+    state.isLost = true;
+    if (!this.#states.delete(state)) return;
+    state.onLoss();
+    if (state.reachedMaxHold) state.onMaxHold();
   }
 
   /** @param {string} key @param {{ fence: number | null }[]} holders The broken holds. */
   loseBroken(key, holders) {
-    for (const term of this.#terms) {
-      if (term.hold.key === key && holders.some(({ fence }) => fence === term.fence)) this.lose(term);
+    for (const state of this.#states) {
+      if (state.hold.key === key && holders.some(({ fence }) => fence === state.fence)) this.lose(state);
     }
   }
 
   /** @param {number} moment */
-  #plan(moment) {
+  #schedule(moment) {
     const time = now();
-    const wakes = Math.min(moment, time + LOOK);
+    const wakes = Math.min(moment, time + CLOCK_CHECK_INTERVAL);
     if (wakes >= this.#wakes) return;
     clearTimeout(this.#timer);
     this.#wakes = wakes;
-    this.#timer = setTimeout(() => this.#look(), Math.max(1, wakes - time)).unref();
+    this.#timer = setTimeout(() => this.#check(), Math.max(1, wakes - time)).unref();
   }
 
   /** Signals losses and starts due renewals. It awaits nothing, as a gateway may never respond. */
-  #look() {
+  #check() {
     this.#wakes = Infinity;
     const time = now();
-    for (const term of this.#terms) if (term.lostAt <= time) this.lose(term);
-    const terms = [...this.#terms];
-    if (terms.some(({ due }) => due <= time)) {
+    for (const state of this.#states) if (state.lostAt <= time) this.lose(state);
+    const states = [...this.#states];
+    if (states.some(({ due }) => due <= time)) {
       // Include holds that are due soon.
-      for (const batch of batches(terms.filter(({ due, ttl }) => due - ttl / 12 <= time))) {
+      for (const batch of batches(states.filter(({ due, ttl }) => due - ttl / 12 <= time))) {
         void this.#renew(batch);
       }
     }
-    const next = terms.reduce((first, { due, lostAt }) => Math.min(first, due, lostAt), Infinity);
-    if (terms.length > 0) this.#plan(next);
+    const next = states.reduce((first, { due, lostAt }) => Math.min(first, due, lostAt), Infinity);
+    if (states.length > 0) this.#schedule(next);
   }
 
-  /** @param {Term[]} batch */
+  /** @param {RenewalState[]} batch */
   async #renew(batch) {
     const { ttl } = batch[0];
     // If a renewal is still pending, try the next gateway too. A late response is still used.
-    const manner = { isRenewal: true, skip: Math.max(...batch.map(({ asking }) => asking)) };
-    for (const term of batch) [term.asking, term.due] = [term.asking + 1, now() + ttl / 6];
+    const sendOptions = { isRenewal: true, skip: Math.max(...batch.map(({ inFlight }) => inFlight)) };
+    for (const state of batch) [state.inFlight, state.due] = [state.inFlight + 1, now() + ttl / 6];
     const body = { holds: batch.map(({ hold }) => hold) };
     try {
-      const patience = Math.min(ANSWER, ttl / 2);
-      const { sent, answer } = await this.#ask("renew", body, patience, undefined, manner);
-      batch.forEach((term, index) => this.#hear(term, sent, answer.holds[index]));
+      const timeout = Math.min(REQUEST_TIMEOUT, ttl / 2);
+      const { sent, answer } = await this.#send("renew", body, timeout, undefined, sendOptions);
+      batch.forEach((state, index) => this.#applyResult(state, sent, answer.holds[index]));
     } catch (error) {
-      this.#gateways.outlasts(ours(error));
-      for (const term of batch) this.#askAgain(term);
+      this.#gateways.noteOutage(requestError(error));
+      for (const state of batch) this.#scheduleRetry(state);
     } finally {
-      for (const term of batch) term.asking -= 1;
+      for (const state of batch) state.inFlight -= 1;
     }
   }
 
-  /** @param {Term} term @param {number} sent @param {import("../way.js").Answer} [result] */
-  #hear(term, sent, result) {
+  /** @param {RenewalState} state @param {number} sent @param {import("../transport.js").JsonObject} [result] */
+  #applyResult(state, sent, result) {
     if (result === undefined) return;
     const { problem } = result;
-    if (problem?.status === 410) return this.lose(term);
+    if (problem?.status === 410) return this.lose(state);
     if (problem) {
-      this.#gateways.outlasts(errorOf(problem.status, problem));
-      return this.#askAgain(term);
+      this.#gateways.noteOutage(errorOf(problem.status, problem));
+      return this.#scheduleRetry(state);
     }
     // A late renewal cannot revive a lost hold.
-    if (result.key !== term.hold.key || term.remaining() <= 0) return;
-    term.deadline = Math.max(term.deadline, sent + result.left_ms);
-    term.due = Math.max(term.due, sent + term.ttl / 3);
+    if (result.key !== state.hold.key || state.remaining() <= 0) return;
+    state.deadline = Math.max(state.deadline, sent + result.left_ms);
+    state.due = Math.max(state.due, sent + state.ttl / 3);
   }
 
-  /** @param {Term} term */
-  #askAgain(term) {
+  /** @param {RenewalState} state */
+  #scheduleRetry(state) {
     // Another request may have renewed it in the meantime.
-    if (term.remaining() > term.ttl * 0.7) return;
-    term.due = now() + term.pause.next();
-    this.#plan(term.due);
+    if (state.remaining() > state.ttl * 0.7) return;
+    state.due = now() + state.backoff.next();
+    this.#schedule(state.due);
   }
 }
 
-module.exports = { Renewals, Term };
+module.exports = { Renewals, RenewalState };

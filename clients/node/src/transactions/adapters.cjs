@@ -151,7 +151,7 @@ function connectionAdapter(given) {
     const scope = { connection, run, endWork: ignore };
     const begin = async () => {
       const answer = await own.begin();
-      if (IDENTIFY[dialect.name]) await statements.refusePool(scope, IDENTIFY[dialect.name]);
+      if (IDENTIFY[dialect.name]) await statements.rejectPool(scope, IDENTIFY[dialect.name]);
       if (isPostgresJs(connection)) Object.assign(scope, await guardReserved(connection, run, statements, checkHolds));
       return answer;
     };

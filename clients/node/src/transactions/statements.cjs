@@ -13,7 +13,7 @@ const POOL_ROLLBACKS = 16;
 const PROBLEMS = Object.fromEntries(SQL_PROBLEMS.map((problem) => [problem.name, problem]));
 
 /** @type {Record<string, typeof TransactionError>} */
-const KINDS = {
+const ERROR_CLASSES = {
   stale: Stale,
   conflict: Conflict,
   "commit-unknown": CommitUnknown,
@@ -83,7 +83,7 @@ class Statements {
     /** @type {Record<string, string>} */
     const words = { key: quoted(keys), id: quoted(this.#each.id), detail, dialect: this.#dialect.name };
     const { kind, code, message } = PROBLEMS[name];
-    const error = new KINDS[kind](message.replace(/\{(\w+)\}/g, (_, word) => words[word]), kind === "invalid" ? 422 : null);
+    const error = new ERROR_CLASSES[kind](message.replace(/\{(\w+)\}/g, (_, word) => words[word]), kind === "invalid" ? 422 : null);
     return Object.assign(error, { problem: code }, cause === undefined ? {} : { cause });
   }
 
@@ -126,7 +126,7 @@ class Statements {
    * pool.
    * @param {Session} session @param {string} identify
    */
-  async refusePool(session, identify) {
+  async rejectPool(session, identify) {
     const atOnce = (/** @type {number} */ length, /** @type {string} */ sql) =>
       Promise.allSettled(Array.from({ length }, async () => session.run(sql, [])));
     // A single connection may reject the second statement.

@@ -11,7 +11,7 @@ const { FIELDS } = require("../schema.cjs");
 const { traced } = require("../spans.cjs");
 const { now, sleep } = require("../time.cjs");
 const { warnOnce } = require("../warnings.cjs");
-const { finished, hasQuery, isStream } = require("../work.cjs");
+const { requireFinished, hasQuery, isStream } = require("../work.cjs");
 const { databaseOf } = require("./drivers.cjs");
 const { SQL_RULES } = require("./sql.cjs");
 const { Statements } = require("./statements.cjs");
@@ -20,14 +20,14 @@ const { types } = builtin("util");
 
 /** @typedef {import("./sessions.cjs").Session} Session */
 /** @typedef {import("./sessions.cjs").Scope} Scope */
-/** @typedef {import("../way.js").Lease} Lease */
-/** @typedef {import("../way.js").LockOptions} LockOptions */
+/** @typedef {import("../transport.js").Lease} Lease */
+/** @typedef {import("../transport.js").LockOptions} LockOptions */
 /** @typedef {InstanceType<typeof import("../held.cjs").Transaction>} Transaction */
 /** @typedef {(held: Transaction) => unknown} Work */
 /** @typedef {{ stored?: string, result?: unknown }} Outcome It has no `result` for a replay. */
 /**
  * @typedef {object} Locks The parts of a client that a transaction uses.
- * @property {(key: string) => Promise<void>} refuseNested
+ * @property {(key: string) => Promise<void>} rejectNested
  * @property {(keys: string[], options: LockOptions) => Promise<Lease[]>} acquire
  * @property {(event: string) => unknown} count Counts the id, if the call has one.
  * @property {(leases: Lease[], block: (held: Transaction) => Promise<Outcome>) => Promise<any>} hold
@@ -48,7 +48,7 @@ function unfinishedPart(result, rejectsQueries) {
     if (rejectsQueries) return "a lazy query";
     warnOnce("the work returned a lazy query, which is not part of the fenced transaction. Await it inside the work.");
   }
-  const parts = Array.isArray(result) ? result : [finished(result)];
+  const parts = Array.isArray(result) ? result : [requireFinished(result)];
   return parts.some((part) => isStream(part) || types.isPromise(part)) ? "a stream or a promise" : undefined;
 }
 
@@ -97,7 +97,7 @@ class TransactionCall {
   /** Whether an attempt has reached its commit, and may have taken effect. */
   #mayBeCommitted = false;
 
-  /** @param {string | undefined} id @param {import("../way.js").Transacting} options */
+  /** @param {string | undefined} id @param {import("../transport.js").TransactionRequest} options */
   constructor(id, options) {
     const { connection, keys, payload, keep = SQL_RULES.defaultKeepMs, serializer, onReplay, ...lockOptions } = options;
     this.#id = id;
@@ -169,7 +169,7 @@ class TransactionCall {
   }
 
   /** Rejects a nested transaction, which would commit alone or wait for the outer connection. */
-  async #refuseOuterTransaction() {
+  async #rejectOuterTransaction() {
     const { pool } = this.#database;
     const hasPool = (/** @type {{ held: object }} */ { held }) => pools.get(held) === pool;
     if (!pool || !blocks().some(hasPool)) return;
@@ -181,8 +181,8 @@ class TransactionCall {
   async #lock(locks) {
     const [id, options] = [this.#id, this.#lockOptions];
     const keys = this.#keys.filter((key) => key !== id);
-    for (const key of id === undefined ? keys : [id, ...keys]) await locks.refuseNested(key);
-    await this.#refuseOuterTransaction();
+    for (const key of id === undefined ? keys : [id, ...keys]) await locks.rejectNested(key);
+    await this.#rejectOuterTransaction();
     if (id === undefined) return locks.acquire(keys, options);
     const until = now() + (options.wait ?? Infinity);
     // The wait for the keys must not count against `maxHold`.

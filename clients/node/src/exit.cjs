@@ -8,12 +8,12 @@ const { builtin } = require("./host.cjs");
 const { Worker } = builtin("worker_threads");
 
 /** How long the exit waits for the next release. Any remaining claims expire after their TTL. */
-const FINISH = 3_000;
+const RELEASE_TIMEOUT = 3_000;
 /** How long the worker may take to start on a busy machine. */
-const START = 10_000;
+const WORKER_START_TIMEOUT = 10_000;
 
 /** The worker's source code, as a string so that bundlers leave it alone. */
-const SENDER = `
+const WORKER_SOURCE = `
 const { requests, done } = require("node:worker_threads").workerData;
 const reach = (state) => Atomics.store(done, 0, state) && Atomics.notify(done, 0);
 const send = ({ origin, body, ...options }, timeout) => new Promise((resolve) => {
@@ -25,9 +25,9 @@ const send = ({ origin, body, ...options }, timeout) => new Promise((resolve) =>
   request.on("error", () => resolve(false)).on("timeout", () => resolve(false)).end(body);
 });
 const work = async () => {
-  for (let ways; (ways = requests.pop()); ) {
-    for (const way of ways) {
-      if (!(await send(way, ${FINISH} / ways.length))) continue;
+  for (let candidates; (candidates = requests.pop()); ) {
+    for (const candidate of candidates) {
+      if (!(await send(candidate, ${RELEASE_TIMEOUT} / candidates.length))) continue;
       Atomics.add(done, 1, 1);
       break;
     }
@@ -38,8 +38,8 @@ reach(1);`;
 
 /**
  * @typedef {object} Claim
- * @property {import("./way.js").Gateways} gateways
- * @property {(code: number | null) => [string, import("./way.js").Answer] | null} lastWords The
+ * @property {import("./transport.js").Gateways} gateways
+ * @property {(code: number | null) => [string, import("./transport.js").JsonObject] | null} exitRequest The
  * path and the body of the request that releases it. A job run may get an exit code.
  */
 
@@ -47,12 +47,12 @@ reach(1);`;
 const claims = new Set();
 
 /** @param {number} code @param {unknown[]} ended */
-function sayFarewell(code, ended) {
+function releaseClaims(code, ended) {
   const requests = [...claims].flatMap((claim) => {
-    const words = claim.lastWords(ended.includes(claim) ? code : null);
-    if (words === null) return [];
+    const request = claim.exitRequest(ended.includes(claim) ? code : null);
+    if (request === null) return [];
     return [claim.gateways.inTurn().map((gateway) => {
-      const message = gateway.message(`v1/${words[0]}`, words[1]);
+      const message = gateway.message(`v1/${request[0]}`, request[1]);
       return { ...claim.gateways.tls, ...message, origin: gateway.url.origin };
     })];
   });
@@ -60,11 +60,11 @@ function sayFarewell(code, ended) {
   const done = new Int32Array(new SharedArrayBuffer(8)); // [state, number of releases]
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    new Worker(SENDER, { eval: true, workerData: { requests, done }, execArgv: [], env }).unref();
-    Atomics.wait(done, 0, 0, START);
+    new Worker(WORKER_SOURCE, { eval: true, workerData: { requests, done }, execArgv: [], env }).unref();
+    Atomics.wait(done, 0, 0, WORKER_START_TIMEOUT);
     for (let before = -1; before < done[1]; ) {
       before = done[1];
-      Atomics.wait(done, 0, 1, FINISH);
+      Atomics.wait(done, 0, 1, RELEASE_TIMEOUT);
     }
     const left = requests.length - done[1];
     if (left > 0) throw new Error(`${left} of the releases were not confirmed by a gateway`);
@@ -75,10 +75,10 @@ function sayFarewell(code, ended) {
 }
 
 /** Releases a claim at exit, unless the returned function is called first. */
-function endAtExit(/** @type {Claim} */ claim) {
-  atExit(sayFarewell);
+function releaseAtExit(/** @type {Claim} */ claim) {
+  atExit(releaseClaims);
   claims.add(claim);
   return () => void claims.delete(claim);
 }
 
-module.exports = { claims, endAtExit };
+module.exports = { claims, releaseAtExit };

@@ -1,5 +1,4 @@
-// The interface of the two transports ("ways"): gateways (`http.cjs`) and the engine
-// (`native.cjs`).
+// The interface of the two transports: gateways (`http.cjs`) and the engine (`native.cjs`).
 
 import type {
   CredentialsCallback, FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions,
@@ -20,7 +19,7 @@ export interface StoreOptions {
 }
 
 /** Lock options, as passed to a transport. */
-export interface Claiming extends LockOptions {
+export interface LockRequest extends LockOptions {
   /**
    * Returns the holds that cannot be released before this call returns. It reads the stack trace,
    * so call it only if the key is busy, after an `await`, in a function that the caller awaits.
@@ -29,26 +28,26 @@ export interface Claiming extends LockOptions {
 }
 
 /** Job options, as passed to a transport. */
-export interface Beginning extends JobOptions {
+export interface JobRequest extends JobOptions {
   migration?: true;
 }
 
 /** Idempotency options, as passed to a transport. */
-export interface Once extends Omit<IdempotencyOptions, "payload"> {
+export interface IdempotencyRequest extends Omit<IdempotencyOptions, "payload"> {
   fingerprint?: string;
 }
 
 /** The options of a transaction, with or without an id. */
-export interface Transacting extends IdempotencyOptions {
+export interface TransactionRequest extends IdempotencyOptions {
   connection?: unknown;
   keys?: string | readonly string[];
 }
 
 /** A JSON response from a gateway or the native engine. */
-export type Answer = Record<string, any>;
+export type JsonObject = Record<string, any>;
 
 /** Immediate results skip the promise, because `AsyncLocalStorage` makes promises slow. */
-type Soon<T> = T | Promise<T>;
+type MaybePromise<T> = T | Promise<T>;
 
 /** The outcome of a job run. Without `ok`, the job stays due. */
 export interface Outcome {
@@ -64,61 +63,61 @@ export interface Lease {
   readonly fence: number;
   /** Returns the milliseconds until the loss, or 0 once the hold is lost or released. */
   remaining(): number;
-  /** Calls `tell` on loss. Only one listener is supported. `left` is at most `remaining()`. */
-  watch(tell: () => void, left: number): void;
+  /** Calls `notify` on loss. Only one listener is supported. `left` is at most `remaining()`. */
+  watch(notify: () => void, left: number): void;
   /** Returns whether the lock was still held. */
-  release(): Soon<boolean>;
+  release(): MaybePromise<boolean>;
   end(outcome: Outcome): Promise<void>;
-  /** Records an idempotency key's work as done. Takes the same options as `Way.idempotent`. */
-  finish(result: string | undefined, options: Once): Promise<void>;
+  /** Records an idempotency key's work as done. Takes the same options as `Transport.idempotent`. */
+  finish(result: string | undefined, options: IdempotencyRequest): Promise<void>;
   proclaim(note: string): Promise<void>;
   detach(): string;
 }
 
-export interface Way {
+export interface Transport {
   /** Transports with the same name share their locks. The name may contain a password. */
   readonly name: string;
-  acquire(key: string, options: Claiming): Soon<Lease>;
-  acquireAll(keys: string[], options: Claiming): Promise<Lease[]>;
+  acquire(key: string, options: LockRequest): MaybePromise<Lease>;
+  acquireAll(keys: string[], options: LockRequest): Promise<Lease[]>;
   acquireAny(keys: string[], options: LockOptions): Promise<Lease>;
   /** A result without a `lease` means that the work is already done. */
-  idempotent(key: string, options: Once): Promise<{ lease?: Lease; result?: string | null }>;
-  rebalance(key: string, fields: Answer, signal?: AbortSignal): Promise<Answer>;
+  idempotent(key: string, options: IdempotencyRequest): Promise<{ lease?: Lease; result?: string | null }>;
+  rebalance(key: string, fields: JsonObject, signal?: AbortSignal): Promise<JsonObject>;
   freeze(key: string, options: FreezeOptions): Promise<any[]>;
   unfreeze(key: string): Promise<boolean>;
-  campaign(key: string, note: string, options: Claiming): Promise<Lease>;
+  campaign(key: string, note: string, options: LockRequest): Promise<Lease>;
   adopt(key: string, token: string): Promise<Lease>;
   /** A result without a `lease` says why the job was not started. */
-  begin(key: string, options: Beginning): Promise<Answer & { lease?: Lease }>;
-  take(key: string, rate: string, options: RateOptions): Promise<Answer>;
+  begin(key: string, options: JobRequest): Promise<JsonObject & { lease?: Lease }>;
+  take(key: string, rate: string, options: RateOptions): Promise<JsonObject>;
   leader(key: string): Promise<any>;
   jobs(prefix: string): Promise<any[]>;
-  inspect(key: string): Promise<Answer>;
-  history(key: string, at?: number, since?: number): Promise<Answer>;
+  inspect(key: string): Promise<JsonObject>;
+  history(key: string, at?: number, since?: number): Promise<JsonObject>;
   breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;
   /** Counts a metric event for an id that is stored in the application's database. */
   count?(key: string, event: string): void;
   /** Aborts pending lock and permit waits with `closedDuringWait`. Later calls still work. */
-  endWaits(): Soon<unknown>;
+  endWaits(): MaybePromise<unknown>;
   /** Releases lingering holds, or closes connections. */
-  close(): Soon<void>;
+  close(): MaybePromise<void>;
   follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;
 }
 
 /** `Client._ask`: sends a request to the gateways in turn. */
-export type Ask = (
+export type Send = (
   path: string,
-  body: Answer | null,
-  patience: number,
+  body: JsonObject | null,
+  timeout: number,
   signal?: AbortSignal,
-  manner?: Manner,
-) => Promise<{ sent: number; answer: Answer }>;
+  sendOptions?: SendOptions,
+) => Promise<{ sent: number; answer: JsonObject }>;
 
-export interface Manner {
+export interface SendOptions {
   /** When the caller's wait expires. After that, the response timeout applies. */
   until?: number;
   /** Receives a successful response that arrives after the request was abandoned. */
-  late?: (answer: Answer) => void;
+  late?: (answer: JsonObject) => void;
   /** Called before the request is resent, and may change its body. */
   again?: () => void;
   /** Uses the connection that is reserved for renewals. */
@@ -129,10 +128,10 @@ export interface Manner {
 
 // A CommonJS module exports its classes only as values.
 export type Calls = InstanceType<typeof import("./addon.cjs").Calls>;
-export type Endings = InstanceType<typeof import("./http/endings.cjs").Endings>;
+export type ReleaseQueue = InstanceType<typeof import("./http/releases.cjs").ReleaseQueue>;
 export type Exchange = InstanceType<typeof import("./http/connections.cjs").Exchange>;
 export type Gateways = InstanceType<typeof import("./http/gateways.cjs").Gateways>;
-export type Holding = InstanceType<typeof import("./held.cjs").Holding>;
+export type BaseHold = InstanceType<typeof import("./held.cjs").BaseHold>;
 export type LeaseholdError = InstanceType<typeof import("./errors.cjs").LeaseholdError>;
 export type Partition = InstanceType<typeof import("./held.cjs").Partition>;
 export type Renewals = InstanceType<typeof import("./http/renewals.cjs").Renewals>;

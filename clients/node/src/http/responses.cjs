@@ -3,21 +3,21 @@
 
 const { isCount } = require("../errors.cjs");
 
-/** @typedef {import("../way.js").Answer} Answer */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
 
-const LONGEST_ANSWER = 64 * 1024 * 1024; // bytes
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024; // bytes
 
-/** @param {Answer | undefined} it */
+/** @param {JsonObject | undefined} it */
 function isGrant(it) {
   const isComplete = [it?.key, it?.token].every((text) => typeof text === "string");
   return isComplete && [it?.fence, it?.waited_ms, it?.left_ms].every(isCount);
 }
 
-/** @param {Answer | undefined} it */
+/** @param {JsonObject | undefined} it */
 const isRenewed = (it) => isCount(it?.left_ms) || isCount(it?.problem?.status);
 
 /** Whether a response has the fields that this path's callers read. */
-function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
+function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ answer) {
   const [kind, key, verb = kind] = path.split("?")[0].split("/");
   switch (verb) {
     case "acquire":
@@ -58,7 +58,7 @@ function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
 /**
  * @param {import("node:http").IncomingMessage} response
  * @param {string | null} path `null` accepts any response.
- * @returns {Promise<{ status: number, answer: Answer }>}
+ * @returns {Promise<{ status: number, answer: JsonObject }>}
  */
 async function read(response, path) {
   const parts = [];
@@ -66,7 +66,7 @@ async function read(response, path) {
   for await (const part of response) {
     parts.push(part);
     length += part.length;
-    if (length > LONGEST_ANSWER) throw new Error("the response is too large");
+    if (length > MAX_RESPONSE_BYTES) throw new Error("the response is too large");
   }
   let answer = null;
   try {
@@ -76,7 +76,7 @@ async function read(response, path) {
   }
   if (answer === null || typeof answer !== "object") answer = {};
   const status = response.statusCode ?? 0;
-  if ([200, 202].includes(status) && path !== null && !isAnswer(path, answer)) {
+  if ([200, 202].includes(status) && path !== null && !isValidResponse(path, answer)) {
     throw new Error("the response is not from a leasehold gateway");
   }
   return { status, answer };

@@ -2,24 +2,24 @@
 "use strict";
 
 const { Unavailable } = require("../errors.cjs");
-const { claims } = require("../farewell.cjs");
-const { PROMPT } = require("./gateways.cjs");
+const { claims } = require("../exit.cjs");
+const { RELEASE_RETRY_PERIOD } = require("./gateways.cjs");
 const { builtin } = require("../host.cjs");
-const { GatewayLease, TRUSTED } = require("./leases.cjs");
+const { GatewayLease, CLOCK_DRIFT_FACTOR } = require("./leases.cjs");
 const { now } = require("../time.cjs");
 
 const { isMainThread } = builtin("worker_threads");
 
-/** @typedef {import("../way.js").Answer} Answer */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
 
 /** Limits a job's retries for lost requests, so that the caller eventually gives up. */
 const MAX_EXTRA_RETRIES = 10;
 
-/** @type {Doubt | undefined} This process's latest call with `newest`. */
+/** @type {LostResponseTracker | undefined} This process's latest call with `newest`. */
 let newest;
 
 /** Tracks one call's lost responses. */
-class Doubt {
+class LostResponseTracker {
   /** Whether a response was lost. */
   isLost = false;
   /** Whether a lost request would have made a new claim. */
@@ -31,7 +31,7 @@ class Doubt {
   #maxRetries;
   #hasOwnName;
 
-  /** @param {string} key @param {Answer} body The fields of the call's requests. @param {{ owner?: string }} options */
+  /** @param {string} key @param {JsonObject} body The fields of the call's requests. @param {{ owner?: string }} options */
   constructor(key, body, { owner }) {
     // A whole fleet may share a custom name, and worker threads share the default one.
     this.#hasOwnName = owner === undefined && isMainThread;
@@ -43,22 +43,22 @@ class Doubt {
 
   /**
    * Sends a request, and records what its reply or its error shows.
-   * @template {{ answer: Answer }} Reply @param {() => Promise<Reply>} send
+   * @template {{ answer: JsonObject }} Reply @param {() => Promise<Reply>} send
    */
   async watch(send) {
-    const [asked, isClaim] = [now(), !this.#body.place];
+    const [startedAt, isClaim] = [now(), !this.#body.place];
     const reply = await send();
     const { isDoubtful = false, holder } = reply.answer;
     this.isLost ||= isDoubtful;
     this.#hasLostClaim ||= isDoubtful && isClaim && this.#hasOwnName;
     // Containers can share a name, so only a hold that began during the request counts.
-    const isNew = this.#hasOwnName && (holder?.age_ms ?? Infinity) * TRUSTED <= now() - asked;
+    const isNew = this.#hasOwnName && (holder?.age_ms ?? Infinity) * CLOCK_DRIFT_FACTOR <= now() - startedAt;
     if (isDoubtful || (isNew && this.#mayHold(reply.answer))) this.#takenAt = now();
     return reply;
   }
 
   /** Whether the holder has this client's name, and this process does not hold the key. */
-  #mayHold(/** @type {Answer} */ { holder }) {
+  #mayHold(/** @type {JsonObject} */ { holder }) {
     const { owner } = this.#body;
     return (holder?.owner ?? owner) === owner &&
       ![...claims].some((it) => it instanceof GatewayLease && it.key === this.#key && it.remaining() > 0);
@@ -66,25 +66,25 @@ class Doubt {
 
   /**
    * Extends a wait until any hold created by a lost request has expired.
-   * @param {Answer} answer @param {number} until
+   * @param {JsonObject} answer @param {number} until
    */
-  outlast(answer, until) {
-    const expires = this.#takenAt + this.#body.ttl_ms + PROMPT;
+  extendDeadline(answer, until) {
+    const expires = this.#takenAt + this.#body.ttl_ms + RELEASE_RETRY_PERIOD;
     return expires > until && this.#mayHold(answer) ? expires : until;
   }
 
   /**
    * Replaces a rejection that may wrongly claim that another client is doing the work.
-   * @param {Error} refusal @param {Answer} answer
+   * @param {Error} rejection @param {JsonObject} answer
    */
-  orElse(refusal, answer) {
-    if (!this.isLost || !this.#mayHold(answer)) return refusal;
+  unavailableIfLost(rejection, answer) {
+    if (!this.isLost || !this.#mayHold(answer)) return rejection;
     return new Unavailable(`a response was lost, so this request may hold the lock on ${this.#key} ` +
       "for up to one TTL. Retry, or use a longer `wait`.", null, { isDoubtful: true });
   }
 
   /** Whether the call may be superseded by a lost request that arrived after its retry. */
-  isOwnNewer(/** @type {Error} */ { message }) {
+  isSelfSuperseded(/** @type {Error} */ { message }) {
     return this.#hasLostClaim && newest === this && `${message} `.includes(`request from ${this.#body.owner} `);
   }
 
@@ -92,7 +92,7 @@ class Doubt {
    * Allows an extra retry if a lost `begin` may have been counted as a crash. The store cannot tell
    * them apart, and fails a job after four crashes.
    */
-  addsRetry(/** @type {Answer} */ { outcome, run }) {
+  allowExtraRetry(/** @type {JsonObject} */ { outcome, run }) {
     const body = this.#body;
     const isOwn = this.#takenAt > -Infinity && outcome === "failed" && run?.state === "died" &&
       run.owner === body.owner && run.failures > (body.retries ?? 0) && run.failures <= this.#maxRetries;
@@ -101,4 +101,4 @@ class Doubt {
   }
 }
 
-module.exports = { Doubt };
+module.exports = { LostResponseTracker };

@@ -3,24 +3,24 @@
 
 const { warn } = require("../warnings.cjs");
 
-/** @typedef {import("../way.js").Answer} Answer */
+/** @typedef {import("../transport.js").JsonObject} JsonObject */
 
 /** How long the first request waits without listing the enclosing holds. */
-const QUIET = 100;
+const FIRST_POLL_TIMEOUT = 100;
 /** The maximum number of holds that a gateway accepts. */
-const MOST = 128;
+const MAX_ENCLOSING_HOLDS = 128;
 
 /**
  * Lists the enclosing holds in one call's requests, and handles deadlock reports. The first request
  * omits them, so acquiring a free lock costs nothing extra.
  */
-class Nesting {
+class DeadlockDetection {
   #key;
   #within;
   #fails;
-  #isTold = false;
+  #hasWarned = false;
 
-  /** @param {string} key @param {import("../way.js").Claiming} options */
+  /** @param {string} key @param {import("../transport.js").LockRequest} options */
   constructor(key, { within, failOnDeadlock }) {
     this.#key = key;
     this.#within = within;
@@ -29,12 +29,12 @@ class Nesting {
 
   /** The maximum wait for the next request. */
   get longest() {
-    return this.#within ? QUIET : Infinity;
+    return this.#within ? FIRST_POLL_TIMEOUT : Infinity;
   }
 
   /** Call this after a response without a grant, from the function that awaited it. */
-  nameHolds(/** @type {Answer} */ body) {
-    const leases = this.#within?.().slice(-MOST) ?? [];
+  addHolds(/** @type {JsonObject} */ body) {
+    const leases = this.#within?.().slice(-MAX_ENCLOSING_HOLDS) ?? [];
     this.#within = undefined;
     if (leases.length === 0) return;
     body.within = leases.map(({ key, fence }) => ({ key, fence }));
@@ -43,7 +43,7 @@ class Nesting {
 
   /**
    * Whether an older gateway rejected the fields. If so, the wait continues without them.
-   * @param {import("../way.js").LeaseholdError} error @param {Answer} body
+   * @param {import("../transport.js").LeaseholdError} error @param {JsonObject} body
    */
   isUnknown(error, body) {
     if (error.status !== 422 || !body.within) return false;
@@ -52,14 +52,14 @@ class Nesting {
     return true;
   }
 
-  /** @param {Answer} answer @param {Answer} body */
-  hear({ deadlock }, body) {
-    if (!deadlock || this.#isTold) return;
-    this.#isTold = true;
+  /** @param {JsonObject} answer @param {JsonObject} body */
+  handleResponse({ deadlock }, body) {
+    if (!deadlock || this.#hasWarned) return;
+    this.#hasWarned = true;
     warn(`the wait for ${this.#key} is part of a deadlock: the holders of ` +
       `${JSON.stringify(deadlock)} are waiting for each other`);
     if (body.on_deadlock === "tell") body.on_deadlock = "wait";
   }
 }
 
-module.exports = { Nesting };
+module.exports = { DeadlockDetection };

@@ -19,7 +19,7 @@ class Entry {
  * table keeps all later items alive until a full garbage collection.
  * @template T
  */
-class Bag {
+class UnorderedList {
   /** @type {Entry<T>[]} */
   #entries = [];
 
@@ -43,10 +43,10 @@ class Bag {
     this.#entries[last.index] = last;
   }
 
-  /** Returns a copy, so the bag may change during iteration. */
+  /** Returns a copy, so the list may change during iteration. */
   items() {
     return this.#entries.map(({ item }) => item);
   }
 }
 
-module.exports = { Bag };
+module.exports = { UnorderedList };
