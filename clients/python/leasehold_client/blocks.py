@@ -6,15 +6,15 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from types import TracebackType
 from typing import Any, Generic, TypeVar, cast
 
+from .block_stack import caller
 from .claims import Claim
 from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled
 from .holds import Held
 from .introspection import statement_of, watched
-from .outer import caller
 from .shapes import KeyEvent
 from .steps import Cancel, Steps, raise_if, running_task
-from .way import Feed
+from .transport import Feed
 
 Entered = TypeVar("Entered", bound="Held | None")
 
@@ -33,7 +33,7 @@ class Block(Generic[Entered]):
     ) -> None:
         self._unused = [(take, arguments)]
         self._options = options
-        self._maker = running_task()
+        self._creator = running_task()
 
     def _begin(self) -> Steps[Entered]:
         # Single use: if two threads shared a block, the first to exit would release the other's
@@ -41,8 +41,8 @@ class Block(Generic[Entered]):
         try:
             take, arguments = self._unused.pop()
         except IndexError:
-            said = "this context manager was already used. Call the client's method again."
-            raise RuntimeError(said) from None
+            message = "this context manager was already used. Call the client's method again."
+            raise RuntimeError(message) from None
         return take(*arguments, **self._options)
 
     def __enter__(self) -> Entered:
@@ -70,13 +70,13 @@ class Block(Generic[Entered]):
             run(held._leave(error))
 
     async def __aenter__(self) -> Entered:
-        refuse_cancel(self._options)
+        reject_cancel(self._options)
         statement, task, claim = statement_of(self), need_asyncio(), Claim()
         try:
             held = await claim.take_async(self._begin(), task)
             if held is not None:
                 held._end_with(statement)
-                held._interrupt_on_loss(task, self._maker)
+                held._interrupt_on_loss(task, self._creator)
                 held._enter(task, self._options)
                 self._held = held
             return held
@@ -103,7 +103,7 @@ class Block(Generic[Entered]):
 Block.__name__ = "Block (use `with`, `async with`, @locked or @once)"
 
 
-def refuse_cancel(options: Any) -> None:
+def reject_cancel(options: Any) -> None:
     if options.get("cancel") is not None:
         raise TypeError("async calls do not support `cancel`. Cancel the task instead.")
 

@@ -1,4 +1,4 @@
-"""The steps behind each client method: validate the options, then call the transport (`Way`)."""
+"""The steps behind each client method: validate the options, then call the `Transport`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,15 @@ import threading
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-from .background import Errand, background
+from .background import BackgroundTask, background
+from .block_stack import (
+    Closer,
+    can_wait_for,
+    enclosing_holds,
+    open_blocks,
+    reject_nested_job,
+    reject_nested_lock,
+)
 from .errors import Invalid, NotAcquired, Unavailable, Unsupported
 from .generated.options import (
     acquire_all_fields,
@@ -20,26 +28,18 @@ from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn, without_turn
 from .mistakes.options import FORWARDERS, unknown_option
 from .native.credentials import CredentialsCallback
-from .outer import (
-    Closer,
-    can_wait_for,
-    holds_around,
-    open_blocks,
-    refuse_nested_job,
-    refuse_nesting,
-)
 from .process import this_process
 from .shapes import Decision, decision_of
 from .steps import Cancel, Pending, Steps, Wait, raise_if, running_task, started
 from .system import now, process_id
 from .telemetry.spans import traced
-from .way import Way
+from .transport import Transport
 from .wishes import (
     DEFAULT_TTL,
     ConfiguredUrl,
     Duration,
-    LockWish,
-    RateWish,
+    LockRequest,
+    RateRequest,
     Skip,
     StoreOptions,
     Terms,
@@ -54,9 +54,9 @@ from .wishes import (
 if TYPE_CHECKING:
     import ssl
 
-STOPPING = 3.0  # seconds that `close` waits for blocks to exit
+BLOCK_EXIT_TIMEOUT = 3.0  # seconds that `close` waits for blocks to exit
 #: Shared by requests without options, because building a named tuple is slow.
-PLAIN = LockWish()
+DEFAULT_REQUEST = LockRequest()
 
 
 class Calls:
@@ -99,18 +99,18 @@ class Calls:
         # `host:7600` is a gateway address with a missing scheme, not a store URL.
         is_url = bool(colon) and scheme[:1].isalpha() and not rest.partition("/")[0].isdigit()
         self._is_store = len(addresses) == 1 and is_url and scheme.lower() not in ("http", "https")
-        self._ways: dict[int, Way] = {}
+        self._transports: dict[int, Transport] = {}
         if self._is_store and (token is not None or tls is not None):
             raise ValueError(
                 "`token` and `tls` only apply to gateways. For a store, put credentials and TLS "
                 "settings in its URL."
             )
         if not self._is_store:
-            from .http.transport import GatewayWay, checked_tls
+            from .http.transport import GatewayTransport, checked_tls
 
             # Import now, because a finalizer that takes a lock cannot import modules.
             settings = (addresses, token, checked_tls(addresses, token, tls), timeout)
-            self._open_gateways: Callable[[], Way] = lambda: GatewayWay(*settings)
+            self._open_gateways: Callable[[], Transport] = lambda: GatewayTransport(*settings)
             if demand is not None:
                 raise Unsupported(
                     "`demand` is not supported with a gateway. Use `leasehold serve --demand`."
@@ -121,8 +121,8 @@ class Calls:
                     "unless it runs with `leasehold serve --no-history`."
                 )
             if linger:
-                said = "`linger` is not supported with a gateway. Remove it, or use a store URL."
-                raise Unsupported(said)
+                message = "`linger` is not supported with a gateway. Remove it, or use a store URL."
+                raise Unsupported(message)
             if credentials is not None or command is not None:
                 raise Unsupported(
                     "store credentials are not supported with a gateway. Pass them to `leasehold "
@@ -133,46 +133,50 @@ class Calls:
                     "`metric_keys` is not supported with a gateway. Use `leasehold serve "
                     "--metric-key`."
                 )
-        self.way()
+        self.transport()
 
-    def way(self) -> Way:
+    def transport(self) -> Transport:
         """Returns this process's transport. A forked child gets its own session and connections."""
-        way = self._ways.get(process_id()) or self._ways.setdefault(process_id(), self._open())
-        if way.has_ended:
+        transport = self._transports.get(process_id()) or self._transports.setdefault(
+            process_id(), self._open()
+        )
+        if transport.has_ended:
             # During exit, a finalizer may still take a lock, but a daemon thread must not.
             this_process().stop_if_ending()
-            way = self._ways[process_id()] = self._open()
-        return way
+            transport = self._transports[process_id()] = self._open()
+        return transport
 
-    def _open(self) -> Way:
-        way: Way
+    way = transport  # tests/site.py and its copy in the last release call this name
+
+    def _open(self) -> Transport:
+        transport: Transport
         if self._is_store:
-            from .engine import EngineWay
+            from .engine import EngineTransport
 
-            way = EngineWay(self.addresses[0], self.options, self.is_configured)
-            self.addresses = (way.opened.url_for_others(self.addresses[0]),)
+            transport = EngineTransport(self.addresses[0], self.options, self.is_configured)
+            self.addresses = (transport.opened.url_for_others(self.addresses[0]),)
         else:
-            way = self._open_gateways()
-        this_process().ways.add(way)
-        return way
+            transport = self._open_gateways()
+        this_process().transports.add(transport)
+        return transport
 
-    def ready(
-        self, key: str, wish: LockWish, wait: float | None, cancel: Cancel | None
-    ) -> tuple[Way, LockWish]:
-        """Validates a request, and adds the enclosing holds that wait for this call to `wish`."""
+    def prepare(
+        self, key: str, request: LockRequest, wait: float | None, cancel: Cancel | None
+    ) -> tuple[Transport, LockRequest]:
+        """Validates a request, and adds to it the enclosing holds that wait for this call."""
         check_call(key, wait)
         if cancel is not None:
             raise_if(cancel)
         process = this_process()
-        way = self._ways.get(process.id)
-        if way is None or process.ending_thread is not None:
-            way = self.way()
+        transport = self._transports.get(process.id)
+        if transport is None or process.ending_thread is not None:
+            transport = self.transport()
             process.stop_if_ending()
         if open_blocks():
             if wait is None or wait > 0:
-                refuse_nesting(way, key, wish)
-            wish = wish._replace(within=wish.within or holds_around(way))
-        return way, wish
+                reject_nested_lock(transport, key, request)
+            request = request._replace(within=request.within or enclosing_holds(transport))
+        return transport, request
 
     def terms(self, ttl: Duration, owner: str | None, max_hold: Any, detached: bool) -> Terms:
         if max_hold is not None:
@@ -203,11 +207,19 @@ class Calls:
         **options: Any,
     ) -> Steps[Held]:
         fields = acquire_fields(**options)
-        wish = LockWish(fields, bool(fail_on_deadlock)) if fields or fail_on_deadlock else PLAIN
+        request = (
+            LockRequest(fields, bool(fail_on_deadlock))
+            if fields or fail_on_deadlock
+            else DEFAULT_REQUEST
+        )
         seconds = None if wait is None else in_seconds("wait", wait)
-        way, wish = self.ready(key, wish, seconds, cancel)
+        transport, request = self.prepare(key, request, seconds, cancel)
         terms = self.terms(ttl, owner, max_hold, bool(detached))
-        held = Held(way, key, (yield from traced(key, way.acquire(key, wish, terms, seconds))))
+        held = Held(
+            transport,
+            key,
+            (yield from traced(key, transport.acquire(key, request, terms, seconds))),
+        )
         held._is_detached = detached
         return held
 
@@ -220,7 +232,7 @@ class Calls:
             return None
 
     def is_locked(self, key: str) -> Steps[bool]:
-        line = yield from self.about(key).inspect(key)
+        line = yield from self.transport_for(key).inspect(key)
         if not line["holders"] and (left := line.get("quarantine_ms")) is not None:
             raise Unavailable(
                 f"cannot tell whether {key!r} is locked, because the store may have lost data. "
@@ -234,22 +246,22 @@ class Calls:
         terms, fails = self._terms_from(options), bool(options.pop("fail_on_deadlock", False))
         if terms.detached:
             raise Invalid("`detached` needs a single key. Acquire each key separately.", 422)
-        wish = LockWish(acquire_all_fields(**options), fails)
+        request = LockRequest(acquire_all_fields(**options), fails)
         for key in named:
-            way, wish = self.ready(key, wish, wait, cancel)
-        grips = yield from traced(named, way.acquire_all(named, wish, terms, wait))
-        return HeldAll(way, named, grips)
+            transport, request = self.prepare(key, request, wait, cancel)
+        handles = yield from traced(named, transport.acquire_all(named, request, terms, wait))
+        return HeldAll(transport, named, handles)
 
     def acquire_any(self, keys: Iterable[str], **options: Any) -> Steps[Held]:
         named = listed_keys(keys)
         wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
         check_call(named[0], wait)
         # No nesting check: if an outer block holds one member, another may become free.
-        way, _ = self.ready(named[0], LockWish(), 0, cancel)
+        transport, _ = self.prepare(named[0], LockRequest(), 0, cancel)
         terms = self._terms_from(options)
-        claim = way.acquire_any(named, acquire_any_fields(**options), terms, wait)
-        grip = yield from traced(named, claim)
-        held = Held(way, grip.key, grip)
+        claim = transport.acquire_any(named, acquire_any_fields(**options), terms, wait)
+        handle = yield from traced(named, claim)
+        held = Held(transport, handle.key, handle)
         held._is_detached = terms.detached
         return held
 
@@ -266,10 +278,14 @@ class Calls:
         fail_on_deadlock: bool = False,
         **options: Any,
     ) -> Steps[Leader]:
-        wish = LockWish(campaign_fields(note=note, **options), bool(fail_on_deadlock))
-        way, wish = self.ready(key, wish, seconds := in_seconds("wait", wait), cancel)
+        request = LockRequest(campaign_fields(note=note, **options), bool(fail_on_deadlock))
+        transport, request = self.prepare(key, request, seconds := in_seconds("wait", wait), cancel)
         terms = self.terms(ttl, owner, max_hold, False)
-        return Leader(way, key, (yield from traced(key, way.campaign(key, wish, terms, seconds))))
+        return Leader(
+            transport,
+            key,
+            (yield from traced(key, transport.campaign(key, request, terms, seconds))),
+        )
 
     def begin(
         self,
@@ -283,22 +299,24 @@ class Calls:
         on_skip: Callable[[Skip], object] | None = None,
         **options: Any,
     ) -> Steps[Turn | None]:
-        wish = begin_fields(**options)
+        fields = begin_fields(**options)
         if on_skip is not None and not callable(on_skip):
             raise TypeError(f"`on_skip` must be a function, not {type(on_skip).__name__}")
-        way, _ = self.ready(key, LockWish(), seconds := in_seconds("wait", wait), cancel)
-        refuse_nested_job(way, key)
+        transport, _ = self.prepare(key, LockRequest(), seconds := in_seconds("wait", wait), cancel)
+        reject_nested_job(transport, key)
         terms = self.terms(ttl, owner, max_hold, False)
-        wish.update({it: self._in_seconds(it[:-3], wish[it]) for it in wish if it.endswith("_ms")})
-        begun = yield from traced(key, way.begin(key, wish, terms, seconds))
+        fields.update(
+            {it: self._in_seconds(it[:-3], fields[it]) for it in fields if it.endswith("_ms")}
+        )
+        begun = yield from traced(key, transport.begin(key, fields, terms, seconds))
         if isinstance(begun, dict):
             without_turn(key, begun, on_skip)
             return None
-        return Turn(way, key, begun, cancel, "migration" in wish)
+        return Turn(transport, key, begun, cancel, "migration" in fields)
 
     def adopt(self, key: str, token: str) -> Steps[Held]:
-        way, _ = self.ready(key, LockWish(), 0, None)
-        held = Held(way, key, (yield from way.adopt(key, token)))
+        transport, _ = self.prepare(key, LockRequest(), 0, None)
+        held = Held(transport, key, (yield from transport.adopt(key, token)))
         held._is_detached = True
         return held
 
@@ -320,52 +338,52 @@ class Calls:
         raise_if(cancel)
         if away not in ("open", "closed"):
             raise ValueError('`away` must be "open" or "closed"')
-        wish = RateWish(rate, burst, permits, away == "open")
-        return decision_of((yield from self.way().take(key, wish, seconds)))
+        request = RateRequest(rate, burst, permits, away == "open")
+        return decision_of((yield from self.transport().take(key, request, seconds)))
 
-    def about(self, key: str) -> Way:
+    def transport_for(self, key: str) -> Transport:
         """Validates the key and returns the transport."""
         check_call(key)
-        return self.way()
+        return self.transport()
 
     def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
         check_times(at=at, since=since)
-        return self.about(key).history(key, at, since)
+        return self.transport_for(key).history(key, at, since)
 
     def freeze(self, key: str, reason: str, duration: Duration | None) -> Steps[Any]:
         check_times(duration=(seconds := in_seconds("duration", duration)))
-        return self.about(key).freeze(key, {"reason": reason, "for_ms": seconds})
+        return self.transport_for(key).freeze(key, {"reason": reason, "for_ms": seconds})
 
     def close(self, is_blocking: bool) -> Steps[None]:
         """A blocking caller runs the shutdown itself, because gevent's hub cannot start threads."""
-        way = self.way()
-        way.end_waits()  # first, or a waiter would acquire a key released below
-        holds = [it for it in list(this_process().holds.values()) if it._way is way]
+        transport = self.transport()
+        transport.end_waits()  # first, or a waiter would acquire a key released below
+        holds = [it for it in list(this_process().holds.values()) if it._transport is transport]
         closers: list[Closer] = []
-        rest = Errand(end_client(way, holds, closers), lasts=True)
+        closing = BackgroundTask(close_client(transport, holds, closers), shielded=True)
         try:
             for hold in holds:
                 hold._recall()
             if not is_blocking:
-                rest.abandon()
+                closing.abandon()
             loop = yield Pending()
             closers.append(Closer(threading.current_thread(), running_task(), loop))
             if is_blocking:
-                yield from end_client(way, holds, closers)
+                yield from close_client(transport, holds, closers)
             else:
-                yield rest
+                yield closing
         except BaseException:
-            rest.abandon()
+            closing.abandon()
             raise
-        yield from background().dismiss()
+        yield from background().stop_when_idle()
 
 
 FORWARDERS[Calls.try_acquire.__code__] = "try_lock"
 
 
-def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]:
+def close_client(transport: Transport, holds: list[Any], closers: list[Closer]) -> Steps[None]:
     """Revokes and releases the holds. `closers` is empty until a caller waits for the close."""
-    until = now() + STOPPING
+    until = now() + BLOCK_EXIT_TIMEOUT
     for hold in holds:
         hold._recall()
     for hold in holds:
@@ -373,4 +391,4 @@ def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]
             yield Wait(now() + 0.005)
     for releasing in [started(hold._release()) for hold in holds]:
         yield from releasing
-    yield from way.close()
+    yield from transport.close()

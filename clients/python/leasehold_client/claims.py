@@ -33,7 +33,7 @@ class Claim:
             if cancel is not None and cancel.is_set():
                 held.release()
                 raise Cancelled("the wait was cancelled")
-            self._refuse_after_close()
+            self._reject_after_close()
         return held
 
     async def take_async(self, steps: Steps[Taken], task: Any) -> Taken:
@@ -42,14 +42,14 @@ class Claim:
         self.held = held
         if held is not None:
             held._keep()
-            self._refuse_after_close()
+            self._reject_after_close()
         return held
 
-    def _refuse_after_close(self) -> None:
+    def _reject_after_close(self) -> None:
         """Catches a `close` that came too late for the transport to abort the wait. `close`
         increments its counter before listing the holds, and this check follows `_keep`, so one of
         the two always finds the hold, even across threads."""
-        if self.held._way.closings != self._pending.closings:
+        if self.held._transport.close_count != self._pending.close_count:
             raise closed_during_wait()
 
     def abandon(self, _statement: object = None) -> None:

@@ -6,7 +6,7 @@ import threading
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from .blocks import Block, Stream, refuse_cancel
+from .blocks import Block, Stream, reject_cancel
 from .calls import Calls
 from .claims import take_hold, take_hold_async
 from .drivers import eager, run, run_async
@@ -23,7 +23,7 @@ from .recipes.reentrant import ReentrantBlock
 from .shapes import Decision, History, JobStatus, Line, Party
 from .steps import Steps
 from .wishes import DEFAULT_TTL, ConfiguredUrl, Duration, RateOptions, Skip
-from .work import decorator, finished, for_migration, run_work, run_work_async
+from .work import decorator, for_migration, require_finished, run_work, run_work_async
 
 if TYPE_CHECKING:
     import ssl
@@ -210,11 +210,11 @@ class Client(Recipes):
 
         def call(key: str, work: Callable[[], Any]) -> Any:
             with self.lock(key, **passed):
-                return finished(key, work())
+                return require_finished(key, work())
 
         async def call_async(key: str, work: Callable[[], Any]) -> Any:
             async with self.lock(key, **passed):
-                return finished(key, await work(), True)
+                return require_finished(key, await work(), True)
 
         return decorator(key, call, call_async)
 
@@ -275,7 +275,7 @@ class Client(Recipes):
 
     async def acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held:
         """Async version of `acquire`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.acquire(key, **options))
 
     def try_acquire(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
@@ -285,7 +285,7 @@ class Client(Recipes):
 
     async def try_acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
         """Async version of `try_acquire`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.try_acquire(key, **options))
 
     def acquire_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> HeldAll:
@@ -296,7 +296,7 @@ class Client(Recipes):
         self, keys: Iterable[str], **options: Unpack[LockOptions]
     ) -> HeldAll:
         """Async version of `acquire_all`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.acquire_all(keys, **options))
 
     def adopt(self, key: str, token: str) -> Held:
@@ -317,11 +317,11 @@ class Client(Recipes):
 
     def inspect(self, key: str) -> Line:
         """Returns the key's current state, as a dict with `holders`, `waiters` and `record`."""
-        return cast("Line", run(self._calls.about(key).inspect(key)))
+        return cast("Line", run(self._calls.transport_for(key).inspect(key)))
 
     async def inspect_async(self, key: str) -> Line:
         """Async version of `inspect`."""
-        return cast("Line", await run_async(self._calls.about(key).inspect(key)))
+        return cast("Line", await run_async(self._calls.transport_for(key).inspect(key)))
 
     def history(self, key: str, *, at: float | None = None, since: float | None = None) -> History:
         """Returns the recent `holds` and `runs` of a lock, job or election, oldest first. `at`
@@ -337,20 +337,20 @@ class Client(Recipes):
     def break_lock(self, key: str, *, fence: int | None = None, reason: str = "") -> list[Party]:
         """Force-releases the hold with this fencing token, or all holds, and returns the holders.
         `reason` is recorded in the key's history."""
-        steps = self._calls.about(key).break_holds(key, fence, reason or "")
+        steps = self._calls.transport_for(key).break_holds(key, fence, reason or "")
         return cast("list[Party]", run(steps))
 
     async def break_lock_async(
         self, key: str, *, fence: int | None = None, reason: str = ""
     ) -> list[Party]:
         """Async version of `break_lock`."""
-        steps = self._calls.about(key).break_holds(key, fence, reason or "")
+        steps = self._calls.transport_for(key).break_holds(key, fence, reason or "")
         return cast("list[Party]", await run_async(steps))
 
     def events(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
         """Yields the current holders and waiters, then every change until `cancel` is set. Events
         are dicts with `event`, `owner`, `note` and `fence`. A reconnect restarts the stream."""
-        return Stream(lambda: self._calls.about(key).follow(key, False), cancel)
+        return Stream(lambda: self._calls.transport_for(key).follow(key, False), cancel)
 
     def lead(self, key: str, note: str = "", **options: Unpack[HoldOptions]) -> Block[Leader]:
         """Waits to be elected, then leads for the duration of a `with` block.
@@ -396,22 +396,22 @@ class Client(Recipes):
         self, key: str, note: str = "", **options: Unpack[HoldOptions]
     ) -> Leader:
         """Async version of `campaign`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.campaign(key, note, **options))
 
     def leader(self, key: str) -> Party | None:
         """Returns the leader as a dict with `fence` (its term), `owner` and `note`, or None."""
-        return cast("Party | None", run(self._calls.about(key).leader(key)))
+        return cast("Party | None", run(self._calls.transport_for(key).leader(key)))
 
     async def leader_async(self, key: str) -> Party | None:
         """Async version of `leader`."""
-        return cast("Party | None", await run_async(self._calls.about(key).leader(key)))
+        return cast("Party | None", await run_async(self._calls.transport_for(key).leader(key)))
 
     def observe(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
         """Yields the current leader, then every change until `cancel` is set. Events are dicts with
-        `event` (`leads`, `vacant`, `missed` or `trouble`) and a leader's `fence`, `owner` and
+        `event` (`leads`, `vacant`, `missed` or `failure`) and a leader's `fence`, `owner` and
         `note`."""
-        return Stream(lambda: self._calls.about(key).follow(key, True), cancel)
+        return Stream(lambda: self._calls.transport_for(key).follow(key, True), cancel)
 
     def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
         """Runs a `with` block as a job. Yields a `Turn`, or None if the caller should skip the
@@ -539,16 +539,18 @@ class Client(Recipes):
 
     async def begin_async(self, key: str, **options: Unpack[JobOptions]) -> Turn | None:
         """Async version of `begin`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.begin(key, **options))
 
     def jobs(self, prefix: str = "") -> list[JobStatus]:
         """Lists the jobs whose keys start with `prefix`, with last run, `health` and `runs`."""
-        return cast("list[JobStatus]", run(self._calls.about(prefix).jobs(prefix)))
+        return cast("list[JobStatus]", run(self._calls.transport_for(prefix).jobs(prefix)))
 
     async def jobs_async(self, prefix: str = "") -> list[JobStatus]:
         """Async version of `jobs`."""
-        return cast("list[JobStatus]", await run_async(self._calls.about(prefix).jobs(prefix)))
+        return cast(
+            "list[JobStatus]", await run_async(self._calls.transport_for(prefix).jobs(prefix))
+        )
 
     def take(
         self,
@@ -594,5 +596,5 @@ class Client(Recipes):
         self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
     ) -> Decision:
         """Async version of `decide`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await run_async(self._calls.decide(key, rate, permits, **options))

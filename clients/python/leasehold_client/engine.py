@@ -15,9 +15,9 @@ from collections.abc import Callable, Coroutine, Iterable
 from typing import TYPE_CHECKING, Any
 
 from .errors import (
-    Answer,
     Error,
     Invalid,
+    JsonObject,
     Lost,
     NotAcquired,
     Unsupported,
@@ -29,26 +29,26 @@ from .errors import (
 )
 from .green import SPAWNERS, Hub, green_hub
 from .logs import log_writer
-from .native.credentials import Supplier
+from .native.credentials import CredentialsSupplier
 from .process import may_be_terminated, this_process
-from .steps import LOOK, PIECE, Cancel, Pending, Steps, call_soon, raise_if
+from .steps import CLOCK_CHECK_INTERVAL, PIECE, Cancel, Pending, Steps, call_soon, raise_if
 from .system import now, process_id
+from .transport import Feed, HoldHandle
 from .version import __version__
-from .way import Feed, Grip
-from .wishes import Fields, LockWish, RateWish, StoreOptions, Terms, in_millis
+from .wishes import Fields, LockRequest, RateRequest, StoreOptions, Terms, in_millis
 
 if TYPE_CHECKING:
     from leasehold_native import _native
 
-NUMBERS = itertools.count()
-CENTURY = 100 * 365 * 86_400  # seconds
+CALL_IDS = itertools.count()
+MAX_DURATION = 100 * 365 * 86_400  # seconds
 #: An event loop is considered busy once a single wakeup resumes this many calls. It then delegates
 #: acquires and releases to the engine's thread, which starts each iteration's calls as a batch.
 CROWD = 4
 #: The JSON requests that may return a hold.
-CLAIMING = ("acquire_any", "adopt", "begin")
+ACQUIRING_OPS = ("acquire_any", "adopt", "begin")
 #: Hooks that each engine calls before its first request. Empty while metrics are disabled.
-METRIC_STARTS: set[Callable[[], object]] = set()
+METRICS_HOOKS: set[Callable[[], object]] = set()
 
 
 def native_module() -> Any:
@@ -86,7 +86,7 @@ def native_module() -> Any:
         if leasehold_native.INTERPRETER and module not in RELAYS:
             RELAYS[module] = Relay()
         relay = RELAYS.get(module)
-        module.connect(id(sys), tell_line if relay is None else relay.put, is_verbose)
+        module.connect(id(sys), forward_log_line if relay is None else relay.put, is_verbose)
         process.last_words[module] = lambda: module.disconnect(id(sys))
         if relay is not None:
             process.last_words[relay] = relay.end
@@ -101,7 +101,7 @@ def default_store() -> str:
     return str(url)
 
 
-def tell(call: Callable[[], object]) -> None:
+def run_callback(call: Callable[[], object]) -> None:
     """Runs a callback from an engine thread, in a green thread if threading is patched."""
     spawn = SPAWNERS.get(process_id())
     if spawn is None:
@@ -110,8 +110,8 @@ def tell(call: Callable[[], object]) -> None:
         spawn(call)
 
 
-def tell_line(line: tuple[int, str]) -> None:
-    tell(lambda: logger().log(*line))
+def forward_log_line(line: tuple[int, str]) -> None:
+    run_callback(lambda: logger().log(*line))
 
 
 class Relay:
@@ -136,11 +136,11 @@ class Relay:
                 self._thread.start()
 
     def _serve(self) -> None:
-        while (news := self._queue.get()) is not None:
-            if callable(news):
-                news()
+        while (item := self._queue.get()) is not None:
+            if callable(item):
+                item()
             else:  # a handler may block
-                log_writer().add((news[0], news[1], (), None))
+                log_writer().add((item[0], item[1], (), None))
 
     def end(self) -> None:
         self.put(None)
@@ -152,7 +152,7 @@ class Relay:
 RELAYS: dict[Any, Relay] = {}
 
 
-class Ringing:
+class LoopWakeup:
     """An event loop's wakeup descriptor (bell), and the calls waiting in that loop."""
 
     def __init__(self, module: Any) -> None:
@@ -163,7 +163,7 @@ class Ringing:
         self.crowd = 0
         self._sends = False
 
-    def ring(self) -> None:
+    def dispatch(self) -> None:
         numbers = self.bell.take()
         if numbers is None:  # the bell belongs to the parent process
             self.stop()
@@ -197,9 +197,9 @@ class Ringing:
             with socket.fromfd(self.bell.fileno(), socket.AF_INET, socket.SOCK_STREAM) as reader:
                 reader.setblocking(False)
                 while await loop.sock_recv(reader, 64):
-                    self.ring()
+                    self.dispatch()
         # A firewall may reset any connection. The calls then poll again with a new bell.
-        RINGING.pop(loop, None)
+        LOOP_WAKEUPS.pop(loop, None)
         loop.call_later(PIECE, self._wake, self.waiting.keys())
 
 
@@ -207,42 +207,42 @@ def without_task(work: Coroutine[Any, Any, None]) -> None:
     """Runs a coroutine until its loop closes, without a task that the application could cancel or
     wait for."""
 
-    def go_on(awaited: Any) -> None:
+    def resume(awaited: Any) -> None:
         if not awaited.cancelled():
             without_task(work)
 
     with contextlib.suppress(StopIteration):
-        work.send(None).add_done_callback(go_on)
+        work.send(None).add_done_callback(resume)
 
 
-def ringing_of(loop: Any, module: Any) -> Ringing:
-    ringing = RINGING.get(loop, {}).get(module)
-    if ringing is None:
-        ringing = RINGING.setdefault(loop, {})[module] = Ringing(module)
+def wakeup_of(loop: Any, module: Any) -> LoopWakeup:
+    wakeup = LOOP_WAKEUPS.get(loop, {}).get(module)
+    if wakeup is None:
+        wakeup = LOOP_WAKEUPS.setdefault(loop, {})[module] = LoopWakeup(module)
         try:
-            loop.add_reader(ringing.bell.fileno(), ringing.ring)
+            loop.add_reader(wakeup.bell.fileno(), wakeup.dispatch)
         except NotImplementedError:
-            without_task(ringing.receive(loop))
-    return ringing
+            without_task(wakeup.receive(loop))
+    return wakeup
 
 
-#: For each asyncio loop or green hub, its `Ringing` for each copy of the extension module.
-RINGING: weakref.WeakKeyDictionary[Any, dict[Any, Ringing]] = weakref.WeakKeyDictionary()
+#: For each asyncio loop or green hub, its `LoopWakeup` for each copy of the extension module.
+LOOP_WAKEUPS: weakref.WeakKeyDictionary[Any, dict[Any, LoopWakeup]] = weakref.WeakKeyDictionary()
 
 
 class EngineCall(Pending):
     """A request to the engine, polled by the thread that waits for it."""
 
-    supplier: Supplier | None = None
+    supplier: CredentialsSupplier | None = None
 
-    def __init__(self, module: Any, call: _native.Call, ends_with: EngineWay | None) -> None:
+    def __init__(self, module: Any, call: _native.Call, ends_with: EngineTransport | None) -> None:
         self._module, self._call, self._ends_with = module, call, ends_with
         self._result: Any = None
         if ends_with is not None:
-            self.closings = ends_with.closings
+            self.close_count = ends_with.close_count
 
     def raise_if_closed(self) -> None:
-        if self._ends_with is not None and self._ends_with.closings != self.closings:
+        if self._ends_with is not None and self._ends_with.close_count != self.close_count:
             self.abandon()
             raise closed_during_wait() from None
 
@@ -254,76 +254,76 @@ class EngineCall(Pending):
             if type(hold) is self._module.Hold and self._module.works_in() == os.getpid():
                 hold.release().abandon()
 
-    def _poll(self, ringing: Ringing, number: int, delegates: bool = False) -> bool:
+    def _poll(self, wakeup: LoopWakeup, number: int, delegates: bool = False) -> bool:
         self.raise_if_closed()
-        self._result = self._call.poll(ringing.bell, number, delegates)
+        self._result = self._call.poll(wakeup.bell, number, delegates)
         return self._result is not ...
 
     def block(self, cancel: Cancel | None) -> Any:
         if (hub := green_hub()) is not None:
             return self._switch(hub, cancel)
-        piece = PIECE
+        interval = PIECE
         while True:
-            self._result = self._call.wait(piece)
+            self._result = self._call.wait(interval)
             if self._result is not ...:
                 return self._result
             raise_if(cancel)
             self.raise_if_closed()
             # Only the main thread handles signals, so the others (maybe thousands) poll less often.
             if cancel is None and threading.current_thread() is not threading.main_thread():
-                piece = LOOK
+                interval = CLOCK_CHECK_INTERVAL
 
     async def wait(self, loop: Any) -> Any:
-        ringing, number = ringing_of(loop, self._module), next(NUMBERS)
+        wakeup, number = wakeup_of(loop, self._module), next(CALL_IDS)
         if self.supplier is not None:
             self.supplier.loop = loop
-        is_busy = ringing.crowd >= CROWD
+        is_busy = wakeup.crowd >= CROWD
         if is_busy:
-            ringing.send_soon(loop)
+            wakeup.send_soon(loop)
         try:
-            while not self._poll(ringing, number, is_busy):
+            while not self._poll(wakeup, number, is_busy):
                 woken = loop.create_future()
-                ringing.waiting[number] = woken
+                wakeup.waiting[number] = woken
                 await woken
-                ringing = ringing_of(loop, self._module)
+                wakeup = wakeup_of(loop, self._module)
         finally:
-            ringing.waiting.pop(number, None)
+            wakeup.waiting.pop(number, None)
         # Only a release returns True. It may have unblocked the next task, and waking that task now
         # saves one loop iteration.
-        if self._result is True and ringing.waiting and ringing.crowd < CROWD:
-            ringing.ring()
+        if self._result is True and wakeup.waiting and wakeup.crowd < CROWD:
+            wakeup.dispatch()
         return self._result
 
     def _switch(self, hub: Hub, cancel: Cancel | None) -> Any:
         """Lets other green threads run during the wait."""
-        ringing, number = RINGING.get(hub.own, {}).get(self._module), next(NUMBERS)
-        if ringing is None:
-            ringing = RINGING.setdefault(hub.own, {})[self._module] = Ringing(self._module)
-            ringing.stop = hub.on_readable(ringing.bell.fileno(), ringing.ring)
+        wakeup, number = LOOP_WAKEUPS.get(hub.own, {}).get(self._module), next(CALL_IDS)
+        if wakeup is None:
+            wakeup = LOOP_WAKEUPS.setdefault(hub.own, {})[self._module] = LoopWakeup(self._module)
+            wakeup.stop = hub.on_readable(wakeup.bell.fileno(), wakeup.dispatch)
         try:
-            while not self._poll(ringing, number):
+            while not self._poll(wakeup, number):
                 woken = hub.future()
-                ringing.waiting[number] = woken
-                woken.wait(LOOK if cancel is None else PIECE)
+                wakeup.waiting[number] = woken
+                woken.wait(CLOCK_CHECK_INTERVAL if cancel is None else PIECE)
                 raise_if(cancel)
         finally:
-            ringing.waiting.pop(number, None)
+            wakeup.waiting.pop(number, None)
         return self._result
 
-    def look(self, wake: Callable[[], None]) -> Any:
-        unheard = RINGING.setdefault(EngineCall, {})
-        ringing = unheard.get(self._module) or unheard.setdefault(
-            self._module, Ringing(self._module)
+    def poll(self, wake: Callable[[], None]) -> Any:
+        wakeups = LOOP_WAKEUPS.setdefault(EngineCall, {})
+        wakeup = wakeups.get(self._module) or wakeups.setdefault(
+            self._module, LoopWakeup(self._module)
         )
-        ringing.ring()
-        self._poll(ringing, 0)
+        wakeup.dispatch()
+        self._poll(wakeup, 0)
         return self._result
 
     def due(self) -> float:
         return now() + 0.001
 
 
-def as_json(request: Answer) -> str:
+def as_json(request: JsonObject) -> str:
     """Leaves non-ASCII unescaped, so that the engine rejects surrogates as in non-JSON calls."""
     import json  # lazy, because plain locks do not need it
 
@@ -333,11 +333,13 @@ def as_json(request: Answer) -> str:
         raise bad_option(error) from None
 
 
-def for_engine(wish: LockWish) -> tuple[str | None, list[_native.Hold]]:
+def for_engine(request: LockRequest) -> tuple[str | None, list[_native.Hold]]:
     """Returns the request's fields as JSON, and the engine's objects for the enclosing holds."""
-    fields = {**wish.fields, "on_deadlock": "fail"} if wish.fail_on_deadlock else wish.fields
-    request = as_json(in_millis(fields, whole_ms)) if fields else None
-    return request, [grip._hold for _, grip in wish.within] if wish.within else []
+    fields = (
+        {**request.fields, "on_deadlock": "fail"} if request.fail_on_deadlock else request.fields
+    )
+    text = as_json(in_millis(fields, whole_ms)) if fields else None
+    return text, [handle._hold for _, handle in request.within] if request.within else []
 
 
 def bad_option(error: Exception) -> Invalid:
@@ -352,14 +354,14 @@ def whole_ms(time: float | None) -> int | None:
         seconds = math.fsum([time])  # unlike `float`, this rejects strings
     except (OverflowError, TypeError) as error:
         raise bad_option(error) from None
-    return round(min(max(0, seconds), CENTURY) * 1e9) // 10**6
+    return round(min(max(0, seconds), MAX_DURATION) * 1e9) // 10**6
 
 
-class EngineWay:
+class EngineTransport:
     """The transport for a store that this process has opened directly."""
 
     has_ended = False
-    closings = 0
+    close_count = 0
 
     def __init__(self, url: str, options: StoreOptions, is_configured: bool) -> None:
         self.module = native_module()
@@ -382,7 +384,7 @@ class EngineWay:
         engine: _native.Engine | None = self._engines.get("open")
         if engine is None:
             demand, history, *times, _, command, keys = self._options
-            more: Answer = {"credentials_command": command, "metric_keys": keys}
+            more: JsonObject = {"credentials_command": command, "metric_keys": keys}
             more.update(credentials=self.credentials is not None, configured=self._is_configured)
             opened = self.module.Engine(self._url, demand, history, *times, **more)
             engine = self._engines.setdefault("open", opened)
@@ -395,11 +397,11 @@ class EngineWay:
         engines = self._engines
         engine: _native.Engine | None = engines.get("working")
         if engine is None:
-            for start in list(METRIC_STARTS):
+            for start in list(METRICS_HOOKS):
                 start()
             engine = self.opened
             if self.credentials is not None:
-                engines.setdefault("supplier", Supplier(self, engine)).start()
+                engines.setdefault("supplier", CredentialsSupplier(self, engine)).start()
             engines["working"] = engine
         return engine
 
@@ -428,100 +430,106 @@ class EngineWay:
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
             # Only the engine knows which of the keys is held.
             raise NotAcquired(f"{error}{held_by(error.answer)}", 409, error.answer) from None
-        return EngineGrip(self, result) if type(result) is self.module.Hold else result
+        return EngineHandle(self, result) if type(result) is self.module.Hold else result
 
-    def _ask(self, op: str, key: Any, wait: float | None = None, **fields: Any) -> Steps[Any]:
+    def _request(self, op: str, key: Any, wait: float | None = None, **fields: Any) -> Steps[Any]:
         """Sends a request in the JSON format of `leasehold pipe`. `key` may be a list of keys."""
 
         def make(key: Any, wait: float | None) -> _native.Call:
             request = {"op": op, "keys" if isinstance(key, list) else "key": key, "wait_ms": wait}
             return self.engine.ask(as_json(in_millis({**request, **fields}, whole_ms)))
 
-        return self.call(make, key, wait, waits=op in CLAIMING)
+        return self.call(make, key, wait, waits=op in ACQUIRING_OPS)
 
     def _claim(
-        self, op: str, key: Any, wish: Fields, terms: Terms, wait: float | None
+        self, op: str, key: Any, fields: Fields, terms: Terms, wait: float | None
     ) -> Steps[Any]:
         times = {"ttl_ms": terms.ttl, "max_hold_ms": terms.max_hold}
-        return self._ask(op, key, wait, owner=terms.owner, detached=terms.detached, **times, **wish)
+        return self._request(
+            op, key, wait, owner=terms.owner, detached=terms.detached, **times, **fields
+        )
 
-    def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.acquire, key, for_engine(wish), terms, wait, waits=True)
+    def acquire(
+        self, key: str, request: LockRequest, terms: Terms, wait: float | None
+    ) -> Steps[HoldHandle]:
+        return self.call(self.engine.acquire, key, for_engine(request), terms, wait, waits=True)
 
     def acquire_all(
-        self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
-    ) -> Steps[list[Grip]]:
+        self, keys: list[str], request: LockRequest, terms: Terms, wait: float | None
+    ) -> Steps[list[HoldHandle]]:
         make = self.engine.acquire_all
-        holds = yield from self.call(make, keys, for_engine(wish), terms, wait, waits=True)
-        return [EngineGrip(self, hold) for hold in holds]
+        holds = yield from self.call(make, keys, for_engine(request), terms, wait, waits=True)
+        return [EngineHandle(self, hold) for hold in holds]
 
-    def campaign(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.campaign, key, for_engine(wish), terms, wait, waits=True)
+    def campaign(
+        self, key: str, request: LockRequest, terms: Terms, wait: float | None
+    ) -> Steps[HoldHandle]:
+        return self.call(self.engine.campaign, key, for_engine(request), terms, wait, waits=True)
 
     def begin(
-        self, key: str, wish: Fields, terms: Terms, wait: float | None
-    ) -> Steps[Grip | Answer]:
-        return self._claim("begin", key, wish, terms, wait)
+        self, key: str, fields: Fields, terms: Terms, wait: float | None
+    ) -> Steps[HoldHandle | JsonObject]:
+        return self._claim("begin", key, fields, terms, wait)
 
     def acquire_any(
-        self, keys: list[str], wish: Fields, terms: Terms, wait: float | None
-    ) -> Steps[Grip]:
-        return self._claim("acquire_any", keys, wish, terms, wait)
+        self, keys: list[str], fields: Fields, terms: Terms, wait: float | None
+    ) -> Steps[HoldHandle]:
+        return self._claim("acquire_any", keys, fields, terms, wait)
 
     def idempotent(
-        self, key: str, wish: Fields, terms: Terms, wait: float | None
-    ) -> Steps[Grip | Answer]:
-        keep, fingerprint = whole_ms(wish["keep_ms"]), wish["fingerprint"]
+        self, key: str, fields: Fields, terms: Terms, wait: float | None
+    ) -> Steps[HoldHandle | JsonObject]:
+        keep, fingerprint = whole_ms(fields["keep_ms"]), fields["fingerprint"]
         return self.call(self.engine.idempotent, key, keep, fingerprint, terms, wait, waits=True)
 
-    def adopt(self, key: str, token: str) -> Steps[Grip]:
-        return self._ask("adopt", key, token=token)
+    def adopt(self, key: str, token: str) -> Steps[HoldHandle]:
+        return self._request("adopt", key, token=token)
 
-    def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
-        return self.call(self.engine.take, key, wish, wait, waits=wait != 0)
+    def take(self, key: str, request: RateRequest, wait: float | None) -> Steps[JsonObject]:
+        return self.call(self.engine.take, key, request, wait, waits=wait != 0)
 
     def leader(self, key: str) -> Steps[Any]:
-        return self._ask("leader", key)
+        return self._request("leader", key)
 
     def jobs(self, prefix: str) -> Steps[Any]:
-        return self._ask("jobs", "", prefix=prefix)
+        return self._request("jobs", "", prefix=prefix)
 
     def inspect(self, key: str) -> Steps[Any]:
-        return self._ask("inspect", key)
+        return self._request("inspect", key)
 
     def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
-        return self._ask("history", key, at_unix_ms=at, since_unix_ms=since)
+        return self._request("history", key, at_unix_ms=at, since_unix_ms=since)
 
     def break_holds(self, key: str, fence: int | None, reason: str) -> Steps[Any]:
         fence = int(fence) if isinstance(fence, bool) else fence
-        return self._ask("break", key, fence=fence, reason=reason)
+        return self._request("break", key, fence=fence, reason=reason)
 
-    def rebalance(self, key: str, wish: Fields) -> Steps[Any]:
-        return self._ask("rebalance", key, **wish)
+    def rebalance(self, key: str, fields: Fields) -> Steps[Any]:
+        return self._request("rebalance", key, **fields)
 
-    def freeze(self, key: str, wish: Fields) -> Steps[Any]:
-        return (yield from self._ask("freeze", key, **wish))["holders"]
+    def freeze(self, key: str, fields: Fields) -> Steps[Any]:
+        return (yield from self._request("freeze", key, **fields))["holders"]
 
     def unfreeze(self, key: str) -> Steps[bool]:
-        return self._ask("unfreeze", key)
+        return self._request("unfreeze", key)
 
     def count(self, key: str, event: str) -> None:
-        if METRIC_STARTS:
+        if METRICS_HOOKS:
             with contextlib.suppress(Error):
                 self.engine.ask(as_json({"op": "count", "key": key, "event": event})).wait(0.0)
 
-    def follow(self, key: str, is_office: bool) -> Feed:
-        return EngineFeed(self, self.engine.follow(key, is_office))
+    def follow(self, key: str, is_election: bool) -> Feed:
+        return EngineFeed(self, self.engine.follow(key, is_election))
 
     def end_waits(self) -> None:
         """Aborts all waits. Threads notice at their next poll, or when `close` closes their
         session. Tasks do not poll periodically, so they are all woken."""
-        self.closings += 1
-        for reference in RINGING.keyrefs():  # a copy, because other threads may add loops
+        self.close_count += 1
+        for reference in LOOP_WAKEUPS.keyrefs():  # a copy, because other threads may add loops
             loop = reference()
             if hasattr(loop, "call_soon_threadsafe"):
-                if (ringing := RINGING.get(loop, {}).get(self.module)) is not None:
-                    call_soon(loop, ringing.wake_all)
+                if (wakeup := LOOP_WAKEUPS.get(loop, {}).get(self.module)) is not None:
+                    call_soon(loop, wakeup.wake_all)
 
     def refuse_claims(self) -> None:
         self.has_ended = True
@@ -539,18 +547,18 @@ class EngineWay:
 
 
 class EngineFeed:
-    def __init__(self, way: EngineWay, events: _native.Events) -> None:
-        self._way, self._events = way, events
+    def __init__(self, transport: EngineTransport, events: _native.Events) -> None:
+        self._transport, self._events = transport, events
 
-    def next(self) -> Steps[Answer]:
-        return self._way.call(self._events.next)
+    def next(self) -> Steps[JsonObject]:
+        return self._transport.call(self._events.next)
 
 
-class EngineGrip:
+class EngineHandle:
     _is_watched = False
 
-    def __init__(self, way: EngineWay, hold: _native.Hold) -> None:
-        self._way, self._hold, self.fence = way, hold, hold.fence
+    def __init__(self, transport: EngineTransport, hold: _native.Hold) -> None:
+        self._transport, self._hold, self.fence = transport, hold, hold.fence
 
     @property
     def key(self) -> str:
@@ -562,11 +570,13 @@ class EngineGrip:
     def watch(self, on_loss: Callable[[], object]) -> None:
         if not self._is_watched:
             self._is_watched = True
-            relay = self._way.relay
-            self._hold.watch(functools.partial(tell if relay is None else relay.put, on_loss))
+            relay = self._transport.relay
+            self._hold.watch(
+                functools.partial(run_callback if relay is None else relay.put, on_loss)
+            )
 
     def release(self) -> Steps[bool]:
-        return self._way.call(self._hold.release)
+        return self._transport.call(self._hold.release)
 
     def end(self, ok: bool, code: int | None, reason: str | None) -> Steps[None]:
         return self._record(self._hold.end, ok, code, reason)
@@ -576,7 +586,7 @@ class EngineGrip:
 
     def _record(self, make: Callable[..., _native.Call], *outcome: object) -> Steps[None]:
         try:
-            yield from self._way.call(make, *outcome)
+            yield from self._transport.call(make, *outcome)
         except Invalid:
             yield from self.release()
             raise
@@ -584,7 +594,7 @@ class EngineGrip:
             raise Lost(str(error), error.status, error.answer) from None
 
     def proclaim(self, note: str) -> Steps[None]:
-        return self._way.call(self._hold.proclaim, note)
+        return self._transport.call(self._hold.proclaim, note)
 
     def detach(self) -> Steps[str]:
-        return self._way.call(self._hold.detach)
+        return self._transport.call(self._hold.detach)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     import logging
 
-Answer = dict[str, Any]
+JsonObject = dict[str, Any]
 
 
 def logger() -> logging.Logger:
@@ -25,13 +25,13 @@ class Error(Exception):
     problem: str | None = None
 
     def __init__(
-        self, message: str, status: int | None = None, answer: Answer | None = None
+        self, message: str, status: int | None = None, answer: JsonObject | None = None
     ) -> None:
         super().__init__(message)
         #: The response's HTTP status, or None if there was no response.
         self.status = status
         #: The problem details, in the gateway's format.
-        self.answer: Answer = answer or {}
+        self.answer: JsonObject = answer or {}
 
     def _is(self, problem: str) -> bool:
         return str(self.answer.get("type")).endswith("#" + problem)
@@ -138,7 +138,7 @@ class Disagrees(Error):
     """Other clients use the key with a different number of slots."""
 
 
-KINDS: dict[str, type[Error]] = {
+ERROR_CLASSES: dict[str, type[Error]] = {
     "held": NotAcquired,
     "deadlock": Deadlock,
     "nested": Nested,
@@ -159,46 +159,46 @@ KINDS: dict[str, type[Error]] = {
     "unauthenticated": Denied,
     "forbidden": Denied,
 }
-AWAY = (500, 502, 503, 504)  # the gateway, its store or a proxy is unavailable
+OUTAGE_STATUSES = (500, 502, 503, 504)  # the gateway, its store or a proxy is unavailable
 
 
-def refuse_inner_no_result(key: str, error: BaseException | None) -> None:
+def reject_inner_no_result(key: str, error: BaseException | None) -> None:
     """Replaces a nested call's NoResult, which the caller would read as its own work being done."""
     if isinstance(error, NoResult):
-        said = f"the work for {key!r} is not done, because a nested call raised NoResult"
-        raise Invalid(f"{said}. Catch NoResult inside the work.", 422) from error
+        message = f"the work for {key!r} is not done, because a nested call raised NoResult"
+        raise Invalid(f"{message}. Catch NoResult inside the work.", 422) from error
 
 
-def error_of(answer: Answer, status: int | None = None) -> Error:
+def error_of(response: JsonObject, status: int | None = None) -> Error:
     """Builds the exception for a problem response."""
-    status = status or answer["status"]
-    other = Unavailable if status in AWAY else Error
-    kind = KINDS.get(str(answer.get("type")).rpartition("#")[2], other)
-    if kind is Invalid and answer.get("reason") == "no-result":
+    status = status or response["status"]
+    other = Unavailable if status in OUTAGE_STATUSES else Error
+    kind = ERROR_CLASSES.get(str(response.get("type")).rpartition("#")[2], other)
+    if kind is Invalid and response.get("reason") == "no-result":
         kind = NoResult
-    return kind(answer.get("detail") or f"gateway returned HTTP {status}", status, answer)
+    return kind(response.get("detail") or f"gateway returned HTTP {status}", status, response)
 
 
 def closed_during_wait() -> Invalid:
     return Invalid("the client was closed during the wait, so no lock was acquired", 422)
 
 
-def holder_in(answer: Answer) -> Answer:
-    holder = answer.get("holder")
+def holder_in(response: JsonObject) -> JsonObject:
+    holder = response.get("holder")
     return holder if isinstance(holder, dict) else {}
 
 
-def held_by(answer: Answer, what: str = "it") -> str:
+def held_by(response: JsonObject, what: str = "it") -> str:
     """Returns a message suffix that names the holder, if the store knows it."""
-    by, note = holder_in(answer).get("owner"), holder_in(answer).get("note")
+    by, note = holder_in(response).get("owner"), holder_in(response).get("note")
     return f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
 
 
-def not_acquired(key: str | list[str], wait: float | None, answer: Answer) -> NotAcquired:
+def not_acquired(key: str | list[str], wait: float | None, response: JsonObject) -> NotAcquired:
     """Builds the error for a lock or pool that was not acquired."""
-    by = held_by(answer, repr(key[0]) if isinstance(key, list) else "it")
+    by = held_by(response, repr(key[0]) if isinstance(key, list) else "it")
     within = f"was not granted within {wait:g} s" if wait and wait > 0 else "is not free"
     if isinstance(key, list):
         free = f"was free within {wait:g} s" if wait and wait > 0 else "is free"
-        return NotAcquired(f"none of the {len(key)} pool members {free}{by}", 409, answer)
-    return NotAcquired(f"the lock on {key!r} {within}{by}", 409, answer)
+        return NotAcquired(f"none of the {len(key)} pool members {free}{by}", 409, response)
+    return NotAcquired(f"the lock on {key!r} {within}{by}", 409, response)

@@ -9,16 +9,16 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Any, TypeVar, cast
 
+from .block_stack import caller, open_blocks, record_block
 from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled, Error, Invalid, Lost
 from .introspection import Statement, statement_of, watched
 from .logs import warn
-from .outer import caller, note_block, open_blocks
 from .process import this_process
 from .steps import Result, Steps, call_soon, running_task, started
 from .system import process_id
 from .transactions.for_django import warn_of_open_transaction
-from .way import Grip, Way, release_all
+from .transport import HoldHandle, Transport, release_all
 
 Hold = TypeVar("Hold", bound="Held")
 
@@ -30,7 +30,7 @@ class FenceAttribute:
         if held is None:
             return 0
         held._note_use()
-        return held._grip.fence
+        return held._handle.fence
 
 
 class Held:
@@ -52,7 +52,7 @@ class Held:
     #: Whether the hold was revoked because the client closed or the program is exiting.
     _is_recalled = False
     #: Whether the work may have noticed a loss, and therefore returned early.
-    _may_have_heard = False
+    _may_have_seen_loss = False
     #: Whether other code cancelled the block's task. The block may have caught the cancellation.
     _was_cancelled = False
     #: The thread or task that runs the hold's block.
@@ -67,14 +67,16 @@ class Held:
     _interruption: Interruption | None = None
     #: The open blocks of a reentrant hold. None for any other hold.
     _entries: list[Any] | None = None
+    # tests/options.py and its copy in the last release read this name.
+    _grip = property(lambda self: self._handle)
 
-    def __init__(self, way: Way, key: str, grip: Grip) -> None:
+    def __init__(self, transport: Transport, key: str, handle: HoldHandle) -> None:
         self.key: str = key
         keeper = self._keeper = this_process()
-        self._way, self._grip, self._process = way, grip, keeper.id
+        self._transport, self._handle, self._process = transport, handle, keeper.id
 
     def __repr__(self) -> str:
-        return f"<{type(self).__name__} {self.key!r}, fence {self._grip.fence}>"
+        return f"<{type(self).__name__} {self.key!r}, fence {self._handle.fence}>"
 
     def __reduce__(self) -> str:
         raise TypeError(
@@ -124,10 +126,10 @@ class Held:
         If an operator broke the lock or the store lost it, another client may acquire it up to one
         renewal interval (a third of the TTL) before this event is set.
         """
-        self._may_have_heard = True
+        self._may_have_seen_loss = True
         lost: threading.Event = self._lost or vars(self).setdefault("_lost", LossEvent(self))
         if not self._is_over():
-            self._grip.watch(self._lose)
+            self._handle.watch(self._lose)
         # The thread that sets the event may not have run since a pause, or not exist after a fork.
         if self._is_lost():
             lost.set()
@@ -138,9 +140,9 @@ class Held:
         already lost or released, and in a forked child."""
         self._note_use()
         if self._is_recalled:
-            self._may_have_heard = True
+            self._may_have_seen_loss = True
             return 0.0
-        return 0.0 if self._is_over() else self._grip.remaining()
+        return 0.0 if self._is_over() else self._handle.remaining()
 
     def check(self) -> None:
         """Raises Lost unless the lock is still held. It reads the clock and makes no request.
@@ -151,11 +153,11 @@ class Held:
         if process_id() != self._process:
             raise Lost(f"the lock on {self.key!r} belongs to the parent process")
         if self._is_recalled:
-            self._may_have_heard = True
+            self._may_have_seen_loss = True
             raise self._recall_error()
         if self._is_released:
             raise Lost(f"the lock on {self.key!r} was already released. Stop the work.")
-        if self._grip.remaining() <= 0.0:
+        if self._handle.remaining() <= 0.0:
             self._lose()
             raise Lost(f"the lock on {self.key!r} was lost. Stop the work.")
         if self._interruption is not None:
@@ -189,7 +191,7 @@ class Held:
         self.check()
         if not self._is_detached:
             raise Invalid(f"cannot detach {self.key!r}. Acquire it with `detached=True`.")
-        return run(self._end_by(self._grip.detach()))
+        return run(self._end_by(self._handle.detach()))
 
     def _is_over(self) -> bool:
         """Whether the hold was already released, or belongs to the parent of a fork."""
@@ -212,11 +214,11 @@ class Held:
     def _note_use(self) -> None:
         if self._is_unused:
             self._is_unused = False
-            self._keeper.holds[self._grip] = self
+            self._keeper.holds[self._handle] = self
 
     def _forget(self) -> None:
         self._is_released, self._statement, self._is_unused = True, None, False
-        self._keeper.holds.pop(self._grip, None)
+        self._keeper.holds.pop(self._handle, None)
 
     def _end_with(self, statement: Statement | None) -> None:
         if statement is not None and not self._is_released:
@@ -240,7 +242,7 @@ class Held:
         """Starts a release without waiting for it, unless the hold is already being finished."""
         if process_id() == self._process and not sys.is_finalizing():
             self._forget()
-            started(self._grip.release())
+            started(self._handle.release())
 
     def _lose(self) -> None:
         if not self._is_over():
@@ -266,7 +268,7 @@ class Held:
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
         """Enters a block. A later `close` will find it, and an earlier one makes this raise Lost.
         """
-        note_block(self, runner, options)
+        record_block(self, runner, options)
         if self._is_recalled:
             interruption, self._runner = self._interruption, None
             if interruption is not None:
@@ -274,14 +276,14 @@ class Held:
             self._keeper.stop_if_ending()
             raise self._recall_error()
 
-    def _interrupt_on_loss(self, task: Any, maker: Any) -> None:
-        self._interruption = Interruption(task, maker)
-        self._grip.watch(self._lose)
+    def _interrupt_on_loss(self, task: Any, creator: Any) -> None:
+        self._interruption = Interruption(task, creator)
+        self._handle.watch(self._lose)
 
     def _release(self) -> Steps[bool]:
         if self._is_over():
             return False
-        return (yield from self._end_by(self._grip.release())) and not self._is_recalled
+        return (yield from self._end_by(self._handle.release())) and not self._is_recalled
 
     def _leave(self, error: BaseException | None) -> Steps[None]:
         """Finishes the hold when its block exits."""
@@ -300,7 +302,7 @@ class Held:
     def _leave_task(self, error: BaseException | None) -> Steps[None]:
         """Finishes the hold when its `async with` block exits."""
         interruption, self._interruption = self._interruption, None
-        self._may_have_heard |= interruption is not None and interruption.has_cancelled
+        self._may_have_seen_loss |= interruption is not None and interruption.has_cancelled
         is_lost = interruption is not None and interruption.end(error)
         self._was_cancelled = interruption is not None and interruption.is_cancelled_by_others()
         yield from self._leave(error)
@@ -315,7 +317,7 @@ class Held:
             if error is None:
                 raise self._recall_error()
         elif not self._is_over():
-            if not (yield from self._end_by(self._grip.release())) and error is None:
+            if not (yield from self._end_by(self._handle.release())) and error is None:
                 raise Lost(f"the lock on {self.key!r} was lost before its block finished")
 
 
@@ -339,7 +341,7 @@ class UnusedHold:
     stays held, because an application may discard the result of `acquire` and keep working."""
 
     def __init__(self, held: Held) -> None:
-        self._way, self._grip, self._keeper = held._way, held._grip, held._keeper
+        self._transport, self._handle, self._keeper = held._transport, held._handle, held._keeper
         keys, process = getattr(held, "fences", (held.key,)), held._process
 
         def dropped(_reference: object) -> None:
@@ -363,8 +365,8 @@ class UnusedHold:
 
     def _release(self) -> Steps[bool]:
         held, self._held = self._held(), lambda: None  # cancels the warning
-        self._keeper.holds.pop(self._grip, None)
-        return (yield from self._grip.release() if held is None else held._release())
+        self._keeper.holds.pop(self._handle, None)
+        return (yield from self._handle.release() if held is None else held._release())
 
 
 class LossEvent(threading.Event):
@@ -388,11 +390,11 @@ class Interruption:
     that created the block and the tasks that called `check` are cancelled instead.
     """
 
-    def __init__(self, task: Any, maker: Any) -> None:
+    def __init__(self, task: Any, creator: Any) -> None:
         self.loop, self._task, self._before = task.get_loop(), task, cancels_of(task)
         self._users: weakref.WeakSet[Any] | None = None
         self._cancelled: dict[Any, int] | None = None
-        self.add(maker)
+        self.add(creator)
 
     @property
     def has_cancelled(self) -> bool:
@@ -438,29 +440,29 @@ class HeldAll(Held):
     """Several locks that are held together. If one is lost, all are treated as lost. `key` and
     `fence` refer to the first key."""
 
-    def __init__(self, way: Way, keys: list[str], grips: list[Grip]) -> None:
+    def __init__(self, transport: Transport, keys: list[str], handles: list[HoldHandle]) -> None:
         #: The fencing token of each key.
-        self.fences: dict[str, int] = {key: grips[at].fence for at, key in enumerate(keys)}
-        super().__init__(way, keys[0], Grips(grips))
+        self.fences: dict[str, int] = {key: handles[at].fence for at, key in enumerate(keys)}
+        super().__init__(transport, keys[0], CompositeHandle(handles))
 
 
-class Grips(Grip):
-    def __init__(self, grips: list[Grip]) -> None:
-        self._grips, self.fence = grips, grips[0].fence
+class CompositeHandle(HoldHandle):
+    def __init__(self, handles: list[HoldHandle]) -> None:
+        self._handles, self.fence = handles, handles[0].fence
 
     @property
     def key(self) -> str:
-        return self._grips[0].key
+        return self._handles[0].key
 
     def remaining(self) -> float:
-        return min(grip.remaining() for grip in self._grips)
+        return min(handle.remaining() for handle in self._handles)
 
     def watch(self, on_loss: Callable[[], object]) -> None:
-        for grip in self._grips:
-            grip.watch(on_loss)
+        for handle in self._handles:
+            handle.watch(on_loss)
 
     def release(self) -> Steps[bool]:
-        return release_all(self._grips)
+        return release_all(self._handles)
 
     def end(self, ok: bool, code: int | None, reason: str | None) -> Steps[None]:
         raise TypeError("a hold on several keys cannot finish a job")
@@ -482,9 +484,9 @@ class Leader(Held):
     def proclaim(self, note: str) -> None:
         """Updates the leader's note, which followers see at once. Raises Lost if not leading."""
         self.check()
-        run(self._grip.proclaim(note))
+        run(self._handle.proclaim(note))
 
     async def proclaim_async(self, note: str) -> None:
         """Async version of `proclaim`."""
         self.check()
-        await run_async(self._grip.proclaim(note))
+        await run_async(self._handle.proclaim(note))

@@ -9,16 +9,16 @@ import threading
 from types import TracebackType
 from typing import Any, cast
 
+from .block_stack import caller
 from .calls import Calls
 from .claims import Claim
 from .drivers import run
 from .errors import closed_during_wait
 from .holds import Held
 from .introspection import cancel_of_call, statement_of, watched
-from .outer import caller
-from .steps import LOOK, PIECE, Cancel, misses_signals, raise_if
+from .steps import CLOCK_CHECK_INTERVAL, PIECE, Cancel, misses_signals, raise_if
 from .system import now, process_id
-from .way import Way
+from .transport import Transport
 from .wishes import Duration, in_seconds
 
 
@@ -38,14 +38,19 @@ class MutexClaim(Claim):
         self._got: list[bool] = []
         self._unlock = map(operator.methodcaller("release"), itertools.compress([lock], self._got))
 
-    def lock(self, blocking: bool, timeout: float, way: Way, cancel: Cancel | None) -> bool:
+    def lock(
+        self, blocking: bool, timeout: float, transport: Transport, cancel: Cancel | None
+    ) -> bool:
         """Waits in short intervals, because the thread ahead may keep the lock after `close`."""
-        closings, piece = way.closings, PIECE if misses_signals() else LOOK
+        close_count, interval = (
+            transport.close_count,
+            PIECE if misses_signals() else CLOCK_CHECK_INTERVAL,
+        )
         left = math.inf if blocking and timeout == -1 else timeout
         until = now() + left
         while True:
-            is_locked = self._lock_once(blocking, min(left, piece))
-            if way.closings != closings:
+            is_locked = self._lock_once(blocking, min(left, interval))
+            if transport.close_count != close_count:
                 raise closed_during_wait()
             raise_if(cancel)
             if is_locked or (left := until - now()) <= 0.0:
@@ -163,7 +168,7 @@ class Mutex:
         self, claim: MutexClaim, blocking: bool, timeout: float, cancel: Cancel | None
     ) -> bool:
         begun = now()
-        if not claim.lock(blocking, timeout, self._calls.way(), cancel):
+        if not claim.lock(blocking, timeout, self._calls.transport(), cancel):
             return False
         wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
         steps = self._calls.try_acquire(self.key, wait=wait, **self._options)

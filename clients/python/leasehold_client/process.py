@@ -15,14 +15,14 @@ from .drivers import run
 from .logs import log_writer, warn
 from .steps import Steps
 from .system import process_id
-from .way import Grip, Way
+from .transport import HoldHandle, Transport
 
-FAREWELL = 3.0  # seconds that program exit waits for the next release to complete
+EXIT_RELEASE_TIMEOUT = 3.0  # seconds that program exit waits for the next release to complete
 
 
-class Kept(Protocol):
-    _way: Way
-    _grip: Grip
+class RegisteredHold(Protocol):
+    _transport: Transport
+    _handle: HoldHandle
 
     def _recall(self) -> None: ...
     def _release(self) -> Steps[bool]: ...
@@ -33,15 +33,15 @@ class Process:
 
     def __init__(self) -> None:
         self.id = process_id()
-        self.holds: dict[Grip, Kept] = {}
-        self.ways: weakref.WeakSet[Way] = weakref.WeakSet()
+        self.holds: dict[HoldHandle, RegisteredHold] = {}
+        self.transports: weakref.WeakSet[Transport] = weakref.WeakSet()
         self.last_words: dict[object, Callable[[], object]] = {}
         #: The thread that is releasing the holds at exit.
         self.ending_thread: int | None = None
         self.has_finalizer = False
 
-    def keep(self, hold: Kept) -> None:
-        self.holds[hold._grip] = hold
+    def keep(self, hold: RegisteredHold) -> None:
+        self.holds[hold._handle] = hold
         if not self.has_finalizer and "multiprocessing.util" in sys.modules:
             self.has_finalizer = True
             # A multiprocessing child does not run exit handlers.
@@ -61,31 +61,33 @@ class Process:
         else:
             self.end()
 
-    def is_left_behind(self) -> bool:
+    def is_daemon_at_exit(self) -> bool:
         """Whether the program is exiting and this is a daemon thread."""
         return self.ending_thread is not None and self.ending_thread != threading.get_ident()
 
     def stop_if_ending(self) -> None:
         """Silently stops a daemon thread, which must not start work while the program exits."""
-        if self.is_left_behind():
+        if self.is_daemon_at_exit():
             raise SystemExit
 
     def end(self) -> None:
         self.ending_thread = threading.get_ident()
         # Otherwise daemon threads would reacquire the released locks.
-        for way in list(self.ways):
-            way.refuse_claims()
+        for transport in list(self.transports):
+            transport.refuse_claims()
         for hold in list(self.holds.values()):
             hold._recall()
         finish_all([hold._release() for hold in list(self.holds.values())])
-        finish_all([way.close() for way in list(self.ways)])
+        finish_all([transport.close() for transport in list(self.transports)])
         # More grants may have arrived in the meantime.
-        if not finish_all([hold._release() for hold in list(self.holds.values())], FAREWELL / 3):
+        if not finish_all(
+            [hold._release() for hold in list(self.holds.values())], EXIT_RELEASE_TIMEOUT / 3
+        ):
             warn("exiting before all locks were released. They will expire after their TTL.")
         if self.id in BACKGROUNDS:
-            run(background().dismiss())  # a sub-interpreter cannot exit while a thread runs
-        for say in list(self.last_words.values()):
-            say()
+            run(background().stop_when_idle())  # a sub-interpreter cannot exit while a thread runs
+        for hook in list(self.last_words.values()):
+            hook()
         log_writer().finish(1.0)
 
 
@@ -99,10 +101,10 @@ def may_be_terminated() -> bool:
     return False
 
 
-def finish_all(many: list[Steps[Any]], patience: float = FAREWELL) -> bool:
+def finish_all(many: list[Steps[Any]], timeout: float = EXIT_RELEASE_TIMEOUT) -> bool:
     for steps in many:
-        background().add(steps, lasts=True)
-    return process_id() not in BACKGROUNDS or background().finish(patience)
+        background().add(steps, shielded=True)
+    return process_id() not in BACKGROUNDS or background().finish(timeout)
 
 
 PROCESSES: dict[int, Process] = {}

@@ -19,7 +19,9 @@ if TYPE_CHECKING:
     import socket
 
 PIECE = 0.05  # seconds between checks for `cancel` and signals
-LOOK = 1.0  # seconds between clock checks, because timers do not count system suspend
+CLOCK_CHECK_INTERVAL = (
+    1.0  # seconds between clock checks, because timers do not count system suspend
+)
 
 Result = TypeVar("Result")
 Steps = Generator["Pending", Any, Result]
@@ -59,8 +61,8 @@ class Pending:
 
     sock: socket.socket | None = None
     writes = False
-    #: For a wait that `close` aborts, the transport's `closings` count when the wait started.
-    closings = 0
+    #: For a wait that `close` aborts, the transport's `close_count` count when the wait started.
+    close_count = 0
 
     def block(self, cancel: Cancel | None) -> Any:
         return None
@@ -68,7 +70,7 @@ class Pending:
     async def wait(self, loop: Any) -> Any:
         return loop
 
-    def look(self, wake: Callable[[], None]) -> Any:
+    def poll(self, wake: Callable[[], None]) -> Any:
         """Returns the result, or `...` to keep waiting until `wake` is called or `due` passes."""
         return None
 
@@ -148,7 +150,7 @@ class Wait(Pending):
         fd = self.sock.fileno()
         return fd < 0 or bool(poll_sockets([(fd, self.writes)], seconds))
 
-    def look(self, wake: Callable[[], None]) -> Any:
+    def poll(self, wake: Callable[[], None]) -> Any:
         if self.signal is not None:
             self.signal.listeners.add(wake)
         return self.is_ready() or (False if now() >= self.until else ...)
@@ -158,10 +160,10 @@ class Wait(Pending):
         asleep.acquire()
         if self.signal is not None:
             self.signal.listeners.add(asleep.release)
-        piece = LOOK if cancel is None and not misses_signals() else PIECE
+        interval = CLOCK_CHECK_INTERVAL if cancel is None and not misses_signals() else PIECE
         while True:
             raise_if(cancel)
-            left = max(0.0, min(self.until - now(), piece))
+            left = max(0.0, min(self.until - now(), interval))
             if self.is_ready(left):
                 return True
             if left == 0.0:
@@ -209,7 +211,7 @@ def call_soon(loop: Any, call: Callable[[], object]) -> None:
         pass
 
 
-class Pause:
+class Backoff:
     """Exponential backoff with jitter, capped at `longest` seconds."""
 
     def __init__(self, longest: float) -> None:
@@ -218,8 +220,8 @@ class Pause:
     def next(self) -> float:
         import random
 
-        pause, self._next = self._next, min(self._next * 2, self._longest)
-        return pause * random.uniform(0.5, 1.0)
+        delay, self._next = self._next, min(self._next * 2, self._longest)
+        return delay * random.uniform(0.5, 1.0)
 
-    def rest(self, until: float = math.inf) -> Wait:
+    def sleep(self, until: float = math.inf) -> Wait:
         return Wait(min(until, now() + self.next()))

@@ -14,7 +14,7 @@ from typing import Any
 #: On Windows, Ctrl-C does not interrupt a lock wait, and `select` only accepts sockets.
 WINDOWS = sys.platform == "win32"
 MOST_SELECTED = 512  # sockets: CPython's FD_SETSIZE on Windows
-GLANCE = 0.002  # seconds between polls when there are more sockets than that
+SELECT_POLL_INTERVAL = 0.002  # seconds between polls when there are more sockets than that
 
 
 def clock_of_old_mac_build() -> Callable[[], float]:
@@ -91,7 +91,7 @@ def select_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
     if not wanted:
         time.sleep(seconds)
     if len(wanted) > MOST_SELECTED:
-        seconds = min(seconds, GLANCE)
+        seconds = min(seconds, SELECT_POLL_INTERVAL)
     ready: set[int] = set()
     try:
         for first in range(0, len(wanted), MOST_SELECTED):
@@ -103,7 +103,7 @@ def select_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
         if error.errno is None:  # raised by the application's signal handler
             raise
         # Another thread closed a socket. Report all as ready, so that its user finds out.
-        time.sleep(min(seconds, GLANCE))
+        time.sleep(min(seconds, SELECT_POLL_INTERVAL))
         return {fd for fd, _ in wanted}
     return ready
 

@@ -18,9 +18,9 @@ from .system import WINDOWS, now
 if TYPE_CHECKING:
     import ssl
 
-LONGEST = 64 << 20  # the maximum response size, in bytes
-FRESH = 30.0  # seconds that DNS results are cached
-GARBAGE = "the response is not from a leasehold gateway"
+MAX_RESPONSE_BYTES = 64 << 20  # the maximum response size, in bytes
+DNS_CACHE_TTL = 30.0  # seconds that DNS results are cached
+NOT_A_GATEWAY = "the response is not from a leasehold gateway"
 
 
 class NoAnswer(Exception):
@@ -45,39 +45,41 @@ class Host:
     def __init__(self, name: str, port: int) -> None:
         self.name, self.port = name, port
         self.found: list[Any] = []
-        self._trouble = "the DNS lookup did not finish in time"
-        self._asked: tuple[float, Signal] | None = None
+        self._last_error = "the DNS lookup did not finish in time"
+        self._lookup: tuple[float, Signal] | None = None
 
-    def _ask(self, done: Signal, flags: int = 0) -> None:
+    def _resolve(self, done: Signal, flags: int = 0) -> None:
         try:
             self.found = socket.getaddrinfo(self.name, self.port, 0, socket.SOCK_STREAM, 0, flags)
         except (socket.gaierror, UnicodeError) as error:
-            self._trouble = f"{type(error).__name__}: {error}"
+            self._last_error = f"{type(error).__name__}: {error}"
         finally:
             done.set()
 
     def addresses(self, until: float) -> Steps[list[Any]]:
-        asked = self._asked
-        if asked is None or (asked[1].is_set and (not self.found or now() > asked[0] + FRESH)):
-            self._asked = asked = (now(), Signal())
+        lookup = self._lookup
+        if lookup is None or (
+            lookup[1].is_set and (not self.found or now() > lookup[0] + DNS_CACHE_TTL)
+        ):
+            self._lookup = lookup = (now(), Signal())
             if ":" in self.name or self.name.replace(".", "").isdigit():
-                self._ask(asked[1], socket.AI_NUMERICHOST)
+                self._resolve(lookup[1], socket.AI_NUMERICHOST)
             else:
                 try:
-                    threading.Thread(target=self._ask, args=(asked[1],), daemon=True).start()
+                    threading.Thread(target=self._resolve, args=(lookup[1],), daemon=True).start()
                 except RuntimeError:  # the program is exiting
-                    self._ask(asked[1])
-        if not asked[1].is_set:
+                    self._resolve(lookup[1])
+        if not lookup[1].is_set:
             # Fall back to the cached addresses if DNS is slow.
-            yield Wait(min(until, now() + 0.1) if self.found else until, signal=asked[1])
+            yield Wait(min(until, now() + 0.1) if self.found else until, signal=lookup[1])
         if not self.found:
-            raise Unreachable(self._trouble)
+            raise Unreachable(self._last_error)
         return self.found
 
-    def doubt(self) -> None:
+    def invalidate(self) -> None:
         """Forces a new lookup, because the host may have moved."""
-        if self._asked is not None and self._asked[1].is_set:
-            self._asked = None
+        if self._lookup is not None and self._lookup[1].is_set:
+            self._lookup = None
 
 
 class Connection:
@@ -85,11 +87,11 @@ class Connection:
 
     def __init__(self, sock: socket.socket) -> None:
         self.sock, self.until, self.used = sock, 0.0, now()
-        self.is_reusable = self.has_hung_up = False
+        self.is_reusable = self.is_half_closed = False
         self._read = bytearray()
         self._left: int | None = None  # body bytes left. None reads until the connection closes
         self._is_chunked = False
-        self._taken: bytearray | None = None  # what `whole` has read so far
+        self._taken: bytearray | None = None  # what `read_response` has read so far
         CONNECTIONS.add(self)
 
     def close(self) -> None:
@@ -115,7 +117,7 @@ class Connection:
                 raise NoAnswer("timed out")
         return result
 
-    def shake_hands(self, tls: ssl.SSLContext, name: str) -> Steps[None]:
+    def handshake(self, tls: ssl.SSLContext, name: str) -> Steps[None]:
         wrap = tls.wrap_socket
         self.sock = self._try(
             lambda: wrap(self.sock, server_hostname=name, do_handshake_on_connect=False)
@@ -129,10 +131,10 @@ class Connection:
         except NoAnswer:
             return False
 
-    def hang_up(self) -> None:
+    def half_close(self) -> None:
         """Half-closes the connection, which aborts the gateway's wait. A response can still arrive.
         """
-        self.has_hung_up = True
+        self.is_half_closed = True
         with contextlib.suppress(OSError):
             socket.socket.shutdown(self.sock, socket.SHUT_WR)  # the TLS method would drop TLS
 
@@ -140,7 +142,7 @@ class Connection:
         while data:
             data = data[(yield from self._do(self.sock.send, data, writes=True)) :]
 
-    def has_answer(self) -> bool:
+    def has_response(self) -> bool:
         """Whether response data has arrived, as opposed to TLS protocol messages."""
         got = self._try(self.sock.recv, 65536)
         if not isinstance(got, Wait):
@@ -150,7 +152,7 @@ class Connection:
     def _more(self, may_end: bool = False) -> Steps[bool]:
         got = yield from self._do(self.sock.recv, 65536)
         self._read += got
-        if len(self._read) > LONGEST:
+        if len(self._read) > MAX_RESPONSE_BYTES:
             raise NoAnswer("the response has an invalid length")
         if not got and not may_end:
             raise NoAnswer("the connection was closed")
@@ -174,7 +176,7 @@ class Connection:
         while 100 <= status < 200:
             first, *lines = (yield from self._up_to(b"\r\n\r\n")).lower().split(b"\r\n")
             if not first.startswith(b"http/1."):
-                raise NoAnswer(GARBAGE)
+                raise NoAnswer(NOT_A_GATEWAY)
             status = whole_number(first[9:12], 10)
         fields = {name: rest.strip() for name, _, rest in (it.partition(b":") for it in lines)}
         self._is_chunked = b"chunked" in fields.get(b"transfer-encoding", b"")
@@ -184,7 +186,7 @@ class Connection:
         self.is_reusable = stays and (self._is_chunked or length is not None)
         return status
 
-    def piece(self) -> Steps[bytes]:
+    def read_chunk(self) -> Steps[bytes]:
         """Reads the next piece of the body, which is empty at the end."""
         if self._is_chunked:
             # Consume only whole chunks, so that a stream can resume after a cancellation.
@@ -201,31 +203,31 @@ class Connection:
         return taken
 
     def body(self) -> Steps[bytes]:
-        whole = bytearray()
-        while piece := (yield from self.piece()):
-            whole += piece
-            if len(whole) > LONGEST:
+        content = bytearray()
+        while chunk := (yield from self.read_chunk()):
+            content += chunk
+            if len(content) > MAX_RESPONSE_BYTES:
                 raise NoAnswer("the response has an invalid length")
-        self.is_reusable &= not self._read and not self.has_hung_up
-        return bytes(whole)
+        self.is_reusable &= not self._read and not self.is_half_closed
+        return bytes(content)
 
-    def whole(self) -> Steps[tuple[int, bytes]]:
+    def read_response(self) -> Steps[tuple[int, bytes]]:
         """Reads a response's status and body. It can be called again after an interruption."""
         self._read[:0], self._taken = self._taken or b"", bytearray()
-        answer = (yield from self.head()), (yield from self.body())
+        response = (yield from self.head()), (yield from self.body())
         self._taken = None
-        return answer
+        return response
 
 
 def whole_number(text: bytes, base: int) -> int:
     with contextlib.suppress(ValueError):
-        if 0 <= (number := int(text[:32], base)) <= LONGEST:
+        if 0 <= (number := int(text[:32], base)) <= MAX_RESPONSE_BYTES:
             return number
-    raise NoAnswer(GARBAGE)
+    raise NoAnswer(NOT_A_GATEWAY)
 
 
 def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Connection]:
-    addresses, trouble = (yield from host.addresses(until)), ""
+    addresses, failure = (yield from host.addresses(until)), ""
     for place, (family, kind, protocol, _, address) in enumerate(addresses):
         try:
             connection = Connection(socket.socket(family, kind, protocol))
@@ -234,7 +236,7 @@ def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Conne
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             code = sock.connect_ex(address)
         except OSError as error:
-            trouble = from_system(error)
+            failure = from_system(error)
             continue
         if code in (errno.EINPROGRESS, errno.EWOULDBLOCK):
             share = (until - now()) / (len(addresses) - place)
@@ -247,13 +249,13 @@ def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Conne
                 # The Windows C library has no messages for socket errors.
                 raise NoAnswer(errno.errorcode.get(code, code) if WINDOWS else os.strerror(code))
             if tls is not None:
-                yield from connection.shake_hands(tls, host.name)
+                yield from connection.handshake(tls, host.name)
             return connection
         except NoAnswer as error:
             connection.close()
-            trouble = str(error)
-    host.doubt()
-    raise Unreachable(trouble)
+            failure = str(error)
+    host.invalidate()
+    raise Unreachable(failure)
 
 
 CONNECTIONS: weakref.WeakSet[Connection] = weakref.WeakSet()

@@ -15,14 +15,14 @@ from .errors import Invalid
 
 #: A number of seconds, or a `timedelta`.
 Duration = Union[float, timedelta]
-#: A key and its hold's `Grip`.
-OuterHold = tuple[str, Any]
+#: A key and its hold's `HoldHandle`.
+EnclosingHold = tuple[str, Any]
 #: A request's fields. Those ending in `_ms` are in seconds until `in_millis` converts them.
 Fields = dict[str, Any]
 #: The default `ttl`, in seconds.
 DEFAULT_TTL = 30.0
 #: The maximum number of enclosing holds that a wait reports.
-MOST_OUTER = 64
+MAX_ENCLOSING_HOLDS = 64
 
 
 class TermOptions(TypedDict, total=False):
@@ -110,15 +110,15 @@ class Terms(NamedTuple):
     detached: bool
 
 
-class LockWish(NamedTuple):
+class LockRequest(NamedTuple):
     #: Never mutated, so the default can be shared.
     fields: Fields = {}
     fail_on_deadlock: bool = False
     #: The holds that the caller keeps while it waits.
-    within: tuple[OuterHold, ...] = ()
+    within: tuple[EnclosingHold, ...] = ()
 
 
-class RateWish(NamedTuple):
+class RateRequest(NamedTuple):
     rate: str
     burst: int | None
     permits: int
@@ -198,5 +198,5 @@ def check_times(**times: float | None) -> None:
             )
 
 
-def end_of(wait: float | None, start: float) -> float:
+def deadline_of(wait: float | None, start: float) -> float:
     return math.inf if wait is None else start + wait

@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Gene
 from types import CoroutineType, MemberDescriptorType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 
-from .blocks import Block, refuse_cancel
+from .blocks import Block, reject_cancel
 from .calls import Calls
 from .errors import JobFailed, JobMissed
 from .jobs.turns import Turn
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 #: Types that do their work when consumed, not when created.
 LAZY = (Generator, AsyncGenerator, map, filter, contextlib._GeneratorContextManagerBase)
 CONTAINERS: tuple[type, ...] = (dict, list, tuple, set, frozenset, deque, type({}.values()))
-MOST_PARTS = 1000
+MAX_PARTS = 1000
 NO_KEY = (
     "a decorator was used without a key, so the function never runs. Pass a key, as in "
     '@client.locked("key").'
@@ -52,9 +52,9 @@ def unfinished_parts(result: object) -> list[object]:
         for part in parts:
             if issubclass(type(part), CONTAINERS):
                 items = dict.values(part) if isinstance(part, dict) else part
-                parts += itertools.islice(items, MOST_PARTS - len(parts))
+                parts += itertools.islice(items, MAX_PARTS - len(parts))
             elif type(part) is SimpleNamespace or hasattr(type(part), "__dataclass_fields__"):
-                parts += itertools.islice(stored_fields(part), MOST_PARTS - len(parts))
+                parts += itertools.islice(stored_fields(part), MAX_PARTS - len(parts))
         return [it for it in parts if type(it) not in (str, int, dict, list) and is_unfinished(it)]
     except Exception:  # an application's `__iter__` or `done` must not fail finished work
         return []
@@ -79,7 +79,7 @@ def is_unfinished(part: Any) -> bool:
     return is_statement or issubclass(kind, LAZY)  # a SQLAlchemy statement that may write
 
 
-def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
+def lazy_result_error(key: str, done: object, was_awaited: bool) -> TypeError | None:
     """Returns an error if the result's work has not run yet, or else None."""
     if isinstance(done, Coroutine) or (not was_awaited and hasattr(done, "__await__")):
         advice = "Use `async def` or `async with`, and await it inside the work."
@@ -88,8 +88,8 @@ def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
     else:
         # An error would make the caller repeat work that may already have had its effect.
         if parts := unfinished_parts(done):
-            said = "the result for %r contains a %s, which may run after the lock is released. "
-            warn_once(said + "Finish it inside the work.", key, type(parts[0]).__name__)
+            message = "the result for %r contains a %s, which may run after the lock is released. "
+            warn_once(message + "Finish it inside the work.", key, type(parts[0]).__name__)
         return None
     return TypeError(
         f"the work for {key!r} returned a {type(done).__name__}, which would run after the lock is "
@@ -97,10 +97,10 @@ def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
     )
 
 
-def finished(key: str, done: Any, was_awaited: bool = False) -> Any:
+def require_finished(key: str, done: Any, was_awaited: bool = False) -> Any:
     """Returns the work's result, or raises TypeError if it would run after the release."""
-    if (refusal := refusal_of(key, done, was_awaited)) is not None:
-        raise refusal
+    if (lazy_error := lazy_result_error(key, done, was_awaited)) is not None:
+        raise lazy_error
     return done
 
 
@@ -116,9 +116,9 @@ def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: An
                 if turn is None:
                     return []
                 done = work(turn)
-                if (refusal := refusal_of(key, done, False)) is not None:
+                if (lazy_error := lazy_result_error(key, done, False)) is not None:
                     turn.release()  # nothing has run yet
-                    raise refusal
+                    raise lazy_error
                 return [done]
         except Exception as error:
             failure, left = after_failure(error, turn, failure, left)
@@ -127,7 +127,7 @@ def run_work(calls: Calls, key: str, work: Callable[[Turn], object], options: An
 async def run_work_async(
     calls: Calls, key: str, work: Callable[[Turn], Awaitable[object]], options: Any
 ) -> list[Any]:
-    refuse_cancel(options)
+    reject_cancel(options)
     failure: Exception | None = None
     left = options.get("retries") or 0
     while True:
@@ -138,9 +138,9 @@ async def run_work_async(
                     return []
                 begun = work(turn)
                 done = begun if isinstance(begun, LAZY) else await begun
-                if (refusal := refusal_of(key, done, True)) is not None:
+                if (lazy_error := lazy_result_error(key, done, True)) is not None:
                     await turn.release_async()
-                    raise refusal
+                    raise lazy_error
                 return [done]
         except Exception as error:
             failure, left = after_failure(error, turn, failure, left)

@@ -167,7 +167,7 @@ class IdempotencyMiddleware:
                 stored = rules.STORED_FORMAT
             except Exception as error:
                 if not runs:
-                    return refusal(error)
+                    return error_response(error)
                 warn("%s: %s", rules.NOT_RECORDED, error)
             finally:
                 recorder.ended.set()
@@ -217,7 +217,7 @@ def replay(stored: object, scope: Message) -> Response:
     return status, [*headers, (rules.REPLAYED_HEADER, "true")], body
 
 
-def refusal(error: Exception) -> Response:
+def error_response(error: Exception) -> Response:
     if isinstance(error, InProgress):
         return rules.IN_PROGRESS
     if isinstance(error, PayloadMismatch):

@@ -67,8 +67,8 @@ def open_client(url: str) -> Client:
     try:
         return Client(url, **getattr(settings, "LEASEHOLD_OPTIONS", {}))
     except TypeError as error:
-        said = "LEASEHOLD_OPTIONS must be a dict of `Client` options"
-        raise ImproperlyConfigured(f"{said}: {error}") from None
+        message = "LEASEHOLD_OPTIONS must be a dict of `Client` options"
+        raise ImproperlyConfigured(f"{message}: {error}") from None
 
 
 class CallsOfSettings:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ..errors import Answer, error_of
+from ..errors import JsonObject, error_of
 from ..logs import warn
-from ..steps import Pause, Steps
+from ..steps import Backoff, Steps
 from ..system import now
-from ..wire import LONGEST, Connection, NoAnswer
-from .answers import parsed
-from .gateways import ANSWER, Gateways
+from ..wire import MAX_RESPONSE_BYTES, Connection, NoAnswer
+from .gateways import REQUEST_TIMEOUT, Gateways
+from .responses import parsed
 
 
 class GatewayFeed:
@@ -18,16 +18,18 @@ class GatewayFeed:
         self._gateways, self._path, self._index = gateways.all, path, gateways.best
         self._connection: Connection | None = None
         self._text = b""
-        self._last: Answer | None = None
+        self._last: JsonObject | None = None
         self._is_first = True  # a new stream often repeats the last event
-        self._failures, self._pause = 0, Pause(2.0)
+        self._failures, self._backoff = 0, Backoff(2.0)
 
-    def next(self) -> Steps[Answer]:
+    def next(self) -> Steps[JsonObject]:
         while True:
             gateway = self._gateways[self._index % len(self._gateways)]
             try:
                 if self._connection is None:
-                    connection = yield from gateway.begin(self._path, None, now() + 2 * ANSWER)
+                    connection = yield from gateway.begin(
+                        self._path, None, now() + 2 * REQUEST_TIMEOUT
+                    )
                     yield from self._accept(connection)
                     self._connection, self._text, self._is_first = connection, b"", True
                 event = yield from self._read(self._connection)
@@ -36,12 +38,12 @@ class GatewayFeed:
                 if self._failures == len(self._gateways):
                     warn("the event stream from %s failed: %s", gateway.name, error)
                 self._connection, self._index = None, self._index + 1
-                yield self._pause.rest()
+                yield self._backoff.sleep()
                 continue
             is_known, self._is_first = self._is_first and event == self._last, False
             self._failures = 0
             if not is_known:
-                self._last, self._pause = event, Pause(2.0)
+                self._last, self._backoff = event, Backoff(2.0)
                 return event
 
     def _accept(self, connection: Connection) -> Steps[None]:
@@ -54,14 +56,14 @@ class GatewayFeed:
                 raise error
             raise NoAnswer(str(error))
 
-    def _read(self, connection: Connection) -> Steps[Answer]:
+    def _read(self, connection: Connection) -> Steps[JsonObject]:
         while True:
             while b"\n" in self._text:
                 line, _, self._text = self._text.partition(b"\n")
                 if line.startswith(b"data: ") and "event" in (event := parsed(line[6:])):
                     return event
-            connection.until = now() + 2 * ANSWER  # the gateway sends data every 15 s
-            piece = yield from connection.piece()
-            if not piece or len(self._text) > LONGEST:
+            connection.until = now() + 2 * REQUEST_TIMEOUT  # the gateway sends data every 15 s
+            piece = yield from connection.read_chunk()
+            if not piece or len(self._text) > MAX_RESPONSE_BYTES:
                 raise NoAnswer("the stream was closed, or an event was too long")
             self._text += piece

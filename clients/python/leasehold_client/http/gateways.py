@@ -9,35 +9,35 @@ import sys
 import urllib.parse
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ..background import Errand, background
-from ..errors import AWAY, Answer, Error, Unavailable, error_of
+from ..background import BackgroundTask, background
+from ..errors import OUTAGE_STATUSES, Error, JsonObject, Unavailable, error_of
 from ..logs import warn
 from ..process import this_process
 from ..steps import Abandoned, Steps, Wait
 from ..system import now
 from ..version import __version__
-from ..wire import GARBAGE, Connection, Host, NoAnswer, Unreachable, connect
-from .answers import has_fields, has_places, is_answer, parsed
+from ..wire import NOT_A_GATEWAY, Connection, Host, NoAnswer, Unreachable, connect
 from .pools import ACQUIRE_ANY, places_of, pool_request
 from .queues import Queues
+from .responses import has_fields, has_places, is_valid_response, parsed
 
 if TYPE_CHECKING:
     import ssl
 
-ANSWER = 15.0  # seconds allowed for a response, in addition to the wait
-PROMPT = 3.0  # seconds: the connect timeout, and the initial response timeout
-RESPONSE = 1.0  # seconds: the response timeout once a gateway has responded
-SLOWEST = 5  # response timeouts allowed for one request while the store serves others
-HANG_UP = 2.0  # seconds that program exit waits for the response to a withdrawn request
-LINGER = 30.0  # seconds that background cleanup continues after a withdrawn request
-MOST_LINGERING = 128  # connections that may wait for LINGER
-IDLE = 60.0  # seconds, because a gateway closes idle connections after 75
-MOST_BRIEF = 32  # concurrent requests without a wait. Each needs a file descriptor
-SETTLED = (409, 410, 422, 429, 501)  # final statuses: store decisions and caller errors
-PASSING = (302, 307, 404, 408, 421, 429)  # statuses from a proxy that can mean an outage
-NOTHING_DONE = ("#closing", "#overloaded")  # problems with no effect, except on a queue position
-CLAIMS = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
-AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
+REQUEST_TIMEOUT = 15.0  # seconds allowed for a response, in addition to the wait
+CONNECT_TIMEOUT = 3.0  # seconds: the connect timeout, and the initial response timeout
+RESPONSE_TIMEOUT = 1.0  # seconds: the response timeout once a gateway has responded
+MAX_RESPONSE_TIMEOUTS = 5  # response timeouts allowed for one request while the store serves others
+WITHDRAW_TIMEOUT = 2.0  # seconds that program exit waits for the response to a withdrawn request
+LATE_CLEANUP_TIMEOUT = 30.0  # seconds that background cleanup continues after a withdrawn request
+MAX_DRAINING = 128  # connections that may wait for LATE_CLEANUP_TIMEOUT
+IDLE_TIMEOUT = 60.0  # seconds, because a gateway closes idle connections after 75
+MAX_SHORT_REQUESTS = 32  # concurrent requests without a wait. Each needs a file descriptor
+FINAL_STATUSES = (409, 410, 422, 429, 501)  # store decisions and caller errors
+PROXY_OUTAGE_STATUSES = (302, 307, 404, 408, 421, 429)  # from a proxy, these can mean an outage
+NO_EFFECT_PROBLEMS = ("#closing", "#overloaded")  # no effect, except on a queue position
+ACQUIRE_SUFFIXES = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
+USER_AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
 
 
 def quoted(key: str) -> str:
@@ -55,21 +55,23 @@ class Gateway:
         self._tls = tls if url.scheme == "https" else None
         self._host = Host(url.hostname or "", url.port or (80 if self._tls is None else 443))
         host = self.name if self.name.isascii() else self.name.encode("idna").decode()
-        self._headers = f"Host: {host}\r\nUser-Agent: {AGENT}\r\n"
+        self._headers = f"Host: {host}\r\nUser-Agent: {USER_AGENT}\r\n"
         if token is not None:
             self._headers += f"Authorization: Bearer {token}\r\n"
         self._idle: list[Connection] = []
         #: Reserved for renewals, so that they need no new file descriptor or DNS lookup.
         self._reserved: list[Connection] = []
-        self._heard = -math.inf
+        self._responded_at = -math.inf
         #: When a response last proved that the store is responding too.
         self.served = -math.inf
-        self._timeout, self._lingering = timeout, 0
-        self._asking_store: Errand | None = None
+        self._timeout, self._draining = timeout, 0
+        self._store_probe: BackgroundTask | None = None
 
     @property
     def response_timeout(self) -> float:
-        return self._timeout or (RESPONSE if self._heard > -math.inf else PROMPT)
+        return self._timeout or (
+            RESPONSE_TIMEOUT if self._responded_at > -math.inf else CONNECT_TIMEOUT
+        )
 
     def reserve(self) -> None:
         if not self._reserved:
@@ -84,14 +86,14 @@ class Gateway:
             with contextlib.suppress(IndexError):
                 while True:
                     connection = kept.pop()
-                    if now() < connection.used + IDLE and connection.is_idle():
+                    if now() < connection.used + IDLE_TIMEOUT and connection.is_idle():
                         return connection
                     connection.close()
         # A powered-off machine does not refuse connections, so time out early and fail over.
-        return (yield from connect(self._host, self._tls, min(until, now() + PROMPT)))
+        return (yield from connect(self._host, self._tls, min(until, now() + CONNECT_TIMEOUT)))
 
     def begin(
-        self, path: str, body: Answer | None, until: float, renews: bool = False
+        self, path: str, body: JsonObject | None, until: float, renews: bool = False
     ) -> Steps[Connection]:
         """Sends a request, and returns the connection to read the response from."""
         head = f"{self._base}/{path} HTTP/1.1\r\n{self._headers}"
@@ -110,81 +112,83 @@ class Gateway:
     def exchange(
         self,
         path: str,
-        body: Answer | None,
-        patience: float,
+        body: JsonObject | None,
+        timeout: float,
         probe: Probe | None = None,
         until: float = math.inf,
-    ) -> Steps[tuple[int, Answer]]:
+    ) -> Steps[tuple[int, JsonObject]]:
         """Sends a request and reads the response. The response timeout applies after `until`."""
-        renews, last = path == "v1/renew", now() + patience
+        renews, last = path == "v1/renew", now() + timeout
         connected_by = min(last, max(until, now()) + self.response_timeout)
         connection = yield from self.begin(path, body, connected_by, renews)
         try:
             connection.until = last
-            yield from self._until_answered(connection, probe, until)
+            yield from self._await_response(connection, probe, until)
             connection.until = min(last, max(until, now()) + self.response_timeout)
-            status, said = yield from connection.whole()
+            status, content = yield from connection.read_response()
         except (Abandoned, NoAnswer) as error:
             # A queue token (`place`) gets the same grant at every gateway, so the caller handles
             # it.
-            if path.endswith(CLAIMS) and body and not body.get("place"):
-                connection.hang_up()
-                giving_back = background().add(self._give_back(connection, path), lasts=True)
+            if path.endswith(ACQUIRE_SUFFIXES) and body and not body.get("place"):
+                connection.half_close()
+                releasing = background().add(
+                    self._release_late_grant(connection, path), shielded=True
+                )
                 if isinstance(error, Abandoned):
-                    yield Wait(now() + HANG_UP, signal=giving_back.done)
+                    yield Wait(now() + WITHDRAW_TIMEOUT, signal=releasing.done)
             else:
                 connection.close()
             raise
-        self._heard = connection.used = now()
+        self._responded_at = connection.used = now()
         if status in (200, 202, 409) and path.startswith("v1/") and not renews:
             self.served = now()
         kept = self._reserved if renews and not self._reserved else self._idle
-        if connection.is_reusable and len(kept) < MOST_BRIEF:
+        if connection.is_reusable and len(kept) < MAX_SHORT_REQUESTS:
             kept.append(connection)
-        return status, parsed(said)
+        return status, parsed(content)
 
-    def _until_answered(
+    def _await_response(
         self, connection: Connection, probe: Probe | None, until: float
     ) -> Steps[None]:
         """Waits for the response, and probes to distinguish a long poll from a frozen gateway."""
         every = math.inf if probe is None else probe.limit / 2
-        sent, doubted = now(), -math.inf
+        sent, suspected = now(), -math.inf
         probe_at = sent + every
         while True:
             timeout, quiet = self.response_timeout, max(until, sent, self.served)
             # Time the remainder from the probe, because this process may have been paused.
-            look_at = quiet + timeout / 3 if doubted <= quiet else doubted + timeout * 2 / 3
-            if doubted > quiet:
-                look_at = min(look_at, now() + timeout / 3)
-            if (yield Wait(min(connection.until, probe_at, look_at), connection.sock)):
-                if connection.has_answer():
+            check_at = quiet + timeout / 3 if suspected <= quiet else suspected + timeout * 2 / 3
+            if suspected > quiet:
+                check_at = min(check_at, now() + timeout / 3)
+            if (yield Wait(min(connection.until, probe_at, check_at), connection.sock)):
+                if connection.has_response():
                     return
             elif now() >= connection.until:
                 raise NoAnswer("timed out")
             elif self.served > quiet:
                 continue
-            elif doubted > quiet and now() >= doubted + timeout * 2 / 3:
+            elif suspected > quiet and now() >= suspected + timeout * 2 / 3:
                 raise NoAnswer(f"timed out: the gateway or its store was silent for {timeout:g} s")
-            elif now() >= look_at:
-                doubted = doubted if doubted > quiet else now()
-                if self._asking_store is None or self._asking_store.done.is_set:
-                    self._asking_store = background().add(self._ask_store(timeout))
+            elif now() >= check_at:
+                suspected = suspected if suspected > quiet else now()
+                if self._store_probe is None or self._store_probe.done.is_set:
+                    self._store_probe = background().add(self._probe_store(timeout))
             elif probe is not None and now() >= probe_at:
-                is_needed = now() >= self._heard + every and now() + probe.limit < until
-                if is_needed and not (yield from self._lives("healthz", probe.limit)):
-                    if connection.has_answer():
+                is_needed = now() >= self._responded_at + every and now() + probe.limit < until
+                if is_needed and not (yield from self._is_healthy("healthz", probe.limit)):
+                    if connection.has_response():
                         return
                     raise NoAnswer("the gateway is still not responding")
                 every = min(every * 2, probe.limit * 2)
                 probe_at = now() + every
 
-    def _ask_store(self, limit: float) -> Steps[None]:
-        if (yield from self._lives("readyz", limit)):
+    def _probe_store(self, limit: float) -> Steps[None]:
+        if (yield from self._is_healthy("readyz", limit)):
             self.served = now()
 
-    def _lives(self, path: str, limit: float) -> Steps[bool]:
+    def _is_healthy(self, path: str, limit: float) -> Steps[bool]:
         try:
-            return (yield from self.exchange(path, None, limit))[0] not in AWAY
+            return (yield from self.exchange(path, None, limit))[0] not in OUTAGE_STATUSES
         except Unreachable as error:
             # The pending request may still succeed if descriptors ran out or the gateway is
             # shutting down.
@@ -192,33 +196,37 @@ class Gateway:
         except NoAnswer:
             return False
 
-    def _give_back(self, connection: Connection, path: str, limit: float = HANG_UP) -> Steps[None]:
+    def _release_late_grant(
+        self, connection: Connection, path: str, limit: float = WITHDRAW_TIMEOUT
+    ) -> Steps[None]:
         """Releases a late grant for an abandoned request, whose token no other code knows."""
         connection.until = now() + limit
-        self._lingering += 1
+        self._draining += 1
         try:
-            answer = parsed((yield from connection.whole())[1])
+            response = parsed((yield from connection.read_response())[1])
         except NoAnswer:
-            is_silent = limit == HANG_UP and now() >= connection.until
-            if is_silent and self._lingering <= MOST_LINGERING:
-                background().add(self._give_back(connection, path, LINGER))
+            is_silent = limit == WITHDRAW_TIMEOUT and now() >= connection.until
+            if is_silent and self._draining <= MAX_DRAINING:
+                background().add(self._release_late_grant(connection, path, LATE_CLEANUP_TIMEOUT))
             else:
                 connection.close()
             return
         finally:
-            self._lingering -= 1
+            self._draining -= 1
         connection.close()
-        for ends_by, body in ends_of(path, answer):
+        for release_path, body in release_requests(path, response):
             with contextlib.suppress(NoAnswer):
-                yield from self.exchange(ends_by, body, ANSWER)
+                yield from self.exchange(release_path, body, REQUEST_TIMEOUT)
 
 
-def ends_of(path: str, answer: Answer) -> list[tuple[str, Answer]]:
+def release_requests(path: str, response: JsonObject) -> list[tuple[str, JsonObject]]:
     """Returns the requests that release whatever the request to `path` acquired."""
     stem, _, verb = path.rpartition("/")
-    grant = answer.get("turn") or answer
-    if has_places(answer):
-        claims = places_of(None, [*answer["places"], *([answer] if "token" in answer else [])])
+    grant = response.get("turn") or response
+    if has_places(response):
+        claims = places_of(
+            None, [*response["places"], *([response] if "token" in response else [])]
+        )
     elif not has_fields(grant, key=str) or not (token := grant.get("token") or grant.get("place")):
         return []
     elif verb == "campaign":
@@ -248,68 +256,68 @@ class Gateways:
     ) -> None:
         self.all = [Gateway(address, token, tls, timeout) for address in addresses]
         self.best = 0  # the gateway that last served a request
-        self.response_timeout = timeout or RESPONSE
-        self._in_trouble = False
+        self.response_timeout = timeout or RESPONSE_TIMEOUT
+        self._in_outage = False
         #: First path segments that are known to reach a gateway.
         self._routes: set[str] = set()
-        self._brief = Queues(MOST_BRIEF)
+        self._short_requests = Queues(MAX_SHORT_REQUESTS)
         #: For each queue and gateway, when a request last timed out, and its error.
-        self._silences: dict[tuple[str, int], tuple[float, str]] = {}
+        self._timeouts: dict[tuple[str, int], tuple[float, str]] = {}
 
-    def patience(self, left: float) -> float:
+    def response_allowance(self, left: float) -> float:
         """Returns the time allowed for a response in addition to the long poll, given the seconds
         that will be `left` of the caller's wait."""
-        slowest = SLOWEST * self.response_timeout
-        return min(max(ANSWER, slowest), max(0.0, left) + slowest)
+        slowest = MAX_RESPONSE_TIMEOUTS * self.response_timeout
+        return min(max(REQUEST_TIMEOUT, slowest), max(0.0, left) + slowest)
 
     def ask(
         self,
         path: str,
-        body: Answer | None,
-        patience: float,
+        body: JsonObject | None,
+        timeout: float,
         probe: Probe | None = None,
         until: float = math.inf,
-    ) -> Steps[tuple[float, Answer]]:
+    ) -> Steps[tuple[float, JsonObject]]:
         """Tries each gateway in turn, and returns the send time and the response. The response is
         `doubtful` if a gateway may have executed the request but its response was lost."""
         if path == "renew" or (body and body.get("wait_ms")):
-            return self._ask(path, body, patience, probe, until, None)
+            return self._send_with_failover(path, body, timeout, probe, until, None)
         # Separate queues keep a single attempt from waiting behind slower requests or due jobs.
         if path.startswith("jobs/") and path.endswith("/begin"):
-            queue, latest = "jobs", now() + ANSWER
+            queue, latest = "jobs", now() + REQUEST_TIMEOUT
         else:
             queue, latest = ("tries", math.inf) if until <= now() else ("others", until)
-        asking = self._ask(path, body, patience, probe, until, (queue, now()))
-        return self._brief.in_turn(queue, latest, asking)
+        sending = self._send_with_failover(path, body, timeout, probe, until, (queue, now()))
+        return self._short_requests.run_queued(queue, latest, sending)
 
     def _exchange(
         self, index: int, queued: tuple[str, float] | None, *request: Any
-    ) -> Steps[tuple[int, Answer]]:
+    ) -> Steps[tuple[int, JsonObject]]:
         """Fails queued requests after one of them times out, so that each need not time out too."""
         gateway, sent = self.all[index], now()
         queue, since = queued or ("", math.inf)
-        found, why = self._silences.get((queue, index), (-math.inf, ""))
+        found, why = self._timeouts.get((queue, index), (-math.inf, ""))
         if found > max(since, gateway.served):
             raise Unreachable(why)
         try:
             return (yield from gateway.exchange(*request))
         except NoAnswer as error:
             if gateway.served < sent and ("timed out" in str(error) or "still" in str(error)):
-                self._silences[queue, index] = (now(), str(error))
+                self._timeouts[queue, index] = (now(), str(error))
             raise
 
-    def _ask(
+    def _send_with_failover(
         self,
         path: str,
-        body: Answer | None,
-        patience: float,
+        body: JsonObject | None,
+        timeout: float,
         probe: Probe | None,
         until: float,
         queued: tuple[str, float] | None,
-    ) -> Steps[tuple[float, Answer]]:
+    ) -> Steps[tuple[float, JsonObject]]:
         first, doubtful, begun, route = self.best, False, now(), path.partition("/")[0]
         wait = body.get("wait_ms", 0) / 1000 if body else 0.0
-        refusal: Error | None = None
+        rejection: Error | None = None
         for turn in range(len(self.all)):
             index = (first + turn) % len(self.all)
             gateway, sent = self.all[index], now()
@@ -318,54 +326,58 @@ class Gateways:
                 body["wait_ms"] = round((wait - waited) * 1000)  # minus the time already waited
             own = probe or (Probe() if len(self.all) > 1 else None)
             try:
-                request = (f"v1/{path}", body, patience - waited, own, until)
-                status, answer = yield from self._exchange(index, queued, *request)
-                if status in (200, 202) and not is_answer(path, answer):
-                    raise NoAnswer(GARBAGE)
+                request = (f"v1/{path}", body, timeout - waited, own, until)
+                status, response = yield from self._exchange(index, queued, *request)
+                if status in (200, 202) and not is_valid_response(path, response):
+                    raise NoAnswer(NOT_A_GATEWAY)
             except NoAnswer as error:
                 doubtful = doubtful or not isinstance(error, Unreachable)
                 if doubtful:
                     self._routes.add(route)
-                said = f"no response from {gateway.name}: {error}"
-                trouble: Error = Unavailable(said, answer={"doubtful": doubtful})
+                message = f"no response from {gateway.name}: {error}"
+                failure: Error = Unavailable(message, answer={"doubtful": doubtful})
                 continue
-            is_known = str(answer.get("type")).endswith(NOTHING_DONE)
+            is_known = str(response.get("type")).endswith(NO_EFFECT_PROBLEMS)
             doubtful = doubtful or (status >= 500 and status != 501 and not is_known)
-            is_of_gateway = status in (200, 202) or "#" in str(answer.get("type"))
+            is_of_gateway = status in (200, 202) or "#" in str(response.get("type"))
             if is_of_gateway or doubtful:
                 self._routes.add(route)
-            if not is_of_gateway and route in self._routes and (status in PASSING or status > 504):
+            if (
+                not is_of_gateway
+                and route in self._routes
+                and (status in PROXY_OUTAGE_STATUSES or status > 504)
+            ):
                 # Traefik, for example, returns 404 while the gateway's container restarts.
-                status, answer = 502, {"detail": f"a proxy returned HTTP {status}"}
-            answer["doubtful"] = doubtful
+                status, response = 502, {"detail": f"a proxy returned HTTP {status}"}
+            response["doubtful"] = doubtful
             if status in (200, 202, 409):
                 self.best = index
             if status in (200, 202):
-                self._in_trouble &= path == "renew"  # a batch's status says nothing about its holds
-                return sent, answer
-            trouble = error_of(answer, status or 500)
-            if status in SETTLED:
-                raise trouble
-            if status not in AWAY:
-                refusal = trouble  # this gateway may lack a token or path that others have
-            place = answer.pop("place", None)  # it is a secret, and callers log the error
+                self._in_outage &= path == "renew"  # a batch's status says nothing about its holds
+                return sent, response
+            failure = error_of(response, status or 500)
+            if status in FINAL_STATUSES:
+                raise failure
+            if status not in OUTAGE_STATUSES:
+                rejection = failure  # this gateway may lack a token or path that others have
+            place = response.pop("place", None)  # it is a secret, and callers log the error
             if place is not None and body is not None:
                 body["place"] = place  # keep the queue position at the next gateway
-        raise refusal or trouble
+        raise rejection or failure
 
-    def tidy_up(self, steps: Steps[Any], error: BaseException) -> Steps[None]:
+    def clean_up(self, steps: Steps[Any], error: BaseException) -> Steps[None]:
         """Cleans up after a failed acquisition. Unless the gateways are unavailable, this waits for
         the cleanup, so that the caller finds the keys free."""
-        errand = background().add(steps, lasts=True)
+        task = background().add(steps, shielded=True)
         if not isinstance(error, Unavailable):
-            yield Wait(now() + self.response_timeout, signal=errand.done)
+            yield Wait(now() + self.response_timeout, signal=task.done)
 
-    def outlast(self, error: Error | None) -> None:
+    def note_outage(self, error: Error | None) -> None:
         """Logs one warning per outage before a retry, so that a mistyped address does not cause a
         silent wait. None marks the outage as over."""
         if error is None:
-            self._in_trouble = False
-        elif error.status not in (409, 410, 429) and not self._in_trouble:
-            self._in_trouble = True
+            self._in_outage = False
+        elif error.status not in (409, 410, 429) and not self._in_outage:
+            self._in_outage = True
             if this_process().ending_thread is None:
                 warn("the lock service cannot be reached: %s", error)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..errors import Answer
+from ..errors import JsonObject
 
 ACQUIRE_ANY = "acquire-any"
 
 
-def pool_request(claim: Answer) -> Answer:
+def pool_request(claim: JsonObject) -> JsonObject:
     """Converts a request's fields to the gateway's pool format."""
     lock = {name: value for name, value in claim.items() if name not in ("keys", "place")}
     return {"keys": claim["keys"], "lock": lock, "places": claim.get("place", [])}

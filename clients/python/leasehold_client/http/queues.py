@@ -16,7 +16,7 @@ class Queues:
     def is_busy(self, name: object) -> bool:
         return name in self._running
 
-    def in_turn(self, name: object, until: float, steps: Steps[Result]) -> Steps[Result]:
+    def run_queued(self, name: object, until: float, steps: Steps[Result]) -> Steps[Result]:
         """Runs the steps when they are admitted, or at `until` at the latest."""
         turn = Signal()
         if self._running.get(name, 0) < self._turns:

@@ -8,58 +8,69 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-from ..background import Errand, background
-from ..errors import Answer, Error, Invalid, Lost, error_of
+from ..background import BackgroundTask, background
+from ..errors import Error, Invalid, JsonObject, Lost, error_of
 from ..logs import warn
-from ..steps import LOOK, Pause, Pending, Signal, Steps, Wait
+from ..steps import CLOCK_CHECK_INTERVAL, Backoff, Pending, Signal, Steps, Wait
 from ..system import now
 from ..wishes import Terms
-from .answers import has_fields
-from .gateways import ANSWER, SETTLED, Gateways, Probe, quoted
+from .gateways import FINAL_STATUSES, REQUEST_TIMEOUT, Gateways, Probe, quoted
+from .responses import has_fields
 
-RENEW_AT_LEAST = 50.0  # seconds between renewals at most, to keep the connection open
-TRUSTED = 0.9  # the fraction of a duration that has certainly elapsed, if another clock measured it
-BATCH = 200_000  # bytes per renewal request. A gateway accepts 256 KiB
+MAX_RENEWAL_INTERVAL = 50.0  # seconds between renewals at most, to keep the connection open
+CLOCK_DRIFT_FACTOR = (
+    0.9  # the fraction of a duration that has certainly elapsed, if another clock measured it
+)
+MAX_BATCH_BYTES = 200_000  # bytes per renewal request. A gateway accepts 256 KiB
 
 
 class Lease:
-    """A hold at a gateway. `ends_by` is its release path, with `{}` for the key."""
+    """A hold at a gateway. `release_path` is its release path, with `{}` for the key."""
 
     def __init__(
-        self, renewals: Renewals, grant: Answer, sent: float, terms: Terms, ends_by: str
+        self, renewals: Renewals, grant: JsonObject, sent: float, terms: Terms, release_path: str
     ) -> None:
         self.key: str = grant["key"]
         self.fence: int = grant["fence"]
         self.token: str = grant["token"]
-        self.ttl, self.pause = terms.ttl, Pause(terms.ttl / 20)
+        self.ttl, self.backoff = terms.ttl, Backoff(terms.ttl / 20)
         waited, left = grant["waited_ms"] / 1000, grant["left_ms"] / 1000
         # The gateway's clock measured the wait and may run fast, so the drift margin applies to it.
-        self.deadline: float = min(sent + waited * TRUSTED, now()) + left
+        self.deadline: float = min(sent + waited * CLOCK_DRIFT_FACTOR, now()) + left
         self._confirm_by: float = now() + min(left, self.ttl) if waited > self.ttl else -math.inf
         self.cap = math.inf if terms.max_hold is None else now() + terms.max_hold
         self.is_lost = False
-        self.renew_at = now() + min(self.ttl / 3, self._left() / 2, RENEW_AT_LEAST)
-        self._renewals, self._gateways, self._ends_by = renewals, renewals.gateways, ends_by
+        self.renew_at = now() + min(self.ttl / 3, self._left() / 2, MAX_RENEWAL_INTERVAL)
+        self._renewals, self._gateways, self._release_path = (
+            renewals,
+            renewals.gateways,
+            release_path,
+        )
         self._on_loss: Callable[[], object] = int
         #: For an idempotency key, the fields that `finish` must send again.
-        self.repeated: Answer = {}
+        self.repeated: JsonObject = {}
         #: The first request to finish this hold, with `ok` for a job run.
-        self._ends: dict[str, tuple[bool | None, Errand | None]] = {}
+        self._ends: dict[str, tuple[bool | None, BackgroundTask | None]] = {}
 
     def confirm(self) -> Steps[None]:
         """Renews a grant before its first use, if the margin for a long wait has shortened it."""
         path, body = f"locks/{quoted(self.key)}/renew", {"token": self.token}
         while self._confirm_by > now():
             try:
-                sent, answer = yield from self._gateways.ask(path, body, min(ANSWER, self.ttl / 2))
+                sent, response = yield from self._gateways.ask(
+                    path, body, min(REQUEST_TIMEOUT, self.ttl / 2)
+                )
             except Error as error:
                 if error.status == 410:
                     self.is_lost = True
                     return
-                self._gateways.outlast(error)
-                yield self.pause.rest()
+                self._gateways.note_outage(error)
+                yield self.backoff.sleep()
             else:
-                self.deadline, self.renew_at = sent + answer["left_ms"] / 1000, sent + self.ttl / 3
+                self.deadline, self.renew_at = (
+                    sent + response["left_ms"] / 1000,
+                    sent + self.ttl / 3,
+                )
                 return
 
     def is_usable(self) -> bool:
@@ -76,7 +87,7 @@ class Lease:
         return 0.0 if self.is_lost else left
 
     def remaining(self) -> float:
-        background().stand_in()
+        background().run_inline()
         return self.left()
 
     def watch(self, on_loss: Callable[[], object]) -> None:
@@ -89,15 +100,15 @@ class Lease:
         self._renewals.leases.discard(self)
         self._on_loss()
 
-    def is_used_up(self) -> bool:
+    def reached_max_hold(self) -> bool:
         return self.cap - self.ttl / 20 <= now() and self.cap <= self.deadline
 
     def _end_once(self, ok: bool | None, steps: Steps[Any]) -> Steps[Any]:
-        first, errand = self._ends.setdefault("first", (ok, Errand(steps, lasts=True)))
-        if errand is not None and first is ok:
-            return (yield errand)
+        first, task = self._ends.setdefault("first", (ok, BackgroundTask(steps, shielded=True)))
+        if task is not None and first is ok:
+            return (yield task)
         with contextlib.suppress(Error):
-            yield errand or Pending()
+            yield task or Pending()
         if ok is not None:
             raise Lost(f"this run of job {self.key!r} has already ended")
         return False
@@ -108,13 +119,15 @@ class Lease:
     def _release(self) -> Steps[bool]:
         ours = self.left() > 0.0
         try:
-            if self._ends_by.startswith("jobs"):
+            if self._release_path.startswith("jobs"):
                 yield from self._record(None, None, 5.0)
                 return ours
-            answer = yield from self._insist({}, 2.0, min(self.deadline, now() + 5.0))
+            response = yield from self._finish_with_retries(
+                {}, 2.0, min(self.deadline, now() + 5.0)
+            )
         except Error as error:
             return ours and error.status != 410  # the lease expires by itself
-        return ours and (answer["held"] or answer["doubtful"])
+        return ours and (response["held"] or response["doubtful"])
 
     def end(self, ok: bool, code: int | None, reason: str | None) -> Steps[None]:
         return self._end_once(ok, self._record(ok, code, self.ttl, reason))
@@ -122,26 +135,26 @@ class Lease:
     def _record(
         self, ok: bool | None, code: int | None, longest: float, reason: str | None = None
     ) -> Steps[None]:
-        body: Answer = {"fence": self.fence, "ok": ok, "code": code}
-        if is_used_up := self.is_used_up():
+        body: JsonObject = {"fence": self.fence, "ok": ok, "code": code}
+        if reached_max_hold := self.reached_max_hold():
             body.update(ok=False, code=None, reached_max_hold=True)
         elif reason:
             body["failure_reason"] = reason
-        left = min(self.deadline - now(), 5.0) if is_used_up else self.left()
-        patience, until = min(ANSWER, longest), now() + min(left, longest)
+        left = min(self.deadline - now(), 5.0) if reached_max_hold else self.left()
+        timeout, until = min(REQUEST_TIMEOUT, longest), now() + min(left, longest)
         try:
             try:
-                yield from self._insist(body, patience, until)
+                yield from self._finish_with_retries(body, timeout, until)
             except Invalid:
                 # Older gateways reject these fields: 0.2.0 the first, and 0.2.2 the second.
                 if not (body.pop("reached_max_hold", False) or body.pop("failure_reason", None)):
                     raise
-                yield from self._insist(body, patience, until)
+                yield from self._finish_with_retries(body, timeout, until)
         except Error as error:
-            if error.status in SETTLED and error.status != 410:
+            if error.status in FINAL_STATUSES and error.status != 410:
                 raise
             raise Lost(str(error), error.status, error.answer) from None
-        if is_used_up and ok:
+        if reached_max_hold and ok:
             raise Lost(f"the job {self.key!r} failed because it exceeded `max_hold`")
 
     def finish(self, result: str | None) -> Steps[None]:
@@ -149,45 +162,53 @@ class Lease:
 
     def _store(self, result: str | None) -> Steps[None]:
         body = {**self.repeated, "fence": self.fence, "result": result}
-        patience, until = min(ANSWER, self.ttl), now() + self.left()
+        timeout, until = min(REQUEST_TIMEOUT, self.ttl), now() + self.left()
         try:
-            yield from self._insist(body, patience, until, "idempotency/{}/finish")
+            yield from self._finish_with_retries(body, timeout, until, "idempotency/{}/finish")
         except Invalid:  # the work is recorded without its result
             raise
         except Error as error:  # another caller may repeat the work
             raise Lost(str(error), error.status, error.answer) from None
 
-    def _insist(self, body: Answer, patience: float, until: float, by: str = "") -> Steps[Answer]:
+    def _finish_with_retries(
+        self, body: JsonObject, timeout: float, until: float, by: str = ""
+    ) -> Steps[JsonObject]:
         """Finishes the hold, with retries. Renewals continue, as thousands may finish at once."""
-        path, pause, doubtful = (by or self._ends_by).format(quoted(self.key)), Pause(0.5), False
+        path, backoff, doubtful = (
+            (by or self._release_path).format(quoted(self.key)),
+            Backoff(0.5),
+            False,
+        )
         self._renewals.ending.add(self)
         try:
             while True:
                 try:
-                    asking = self._gateways.ask(path, {"token": self.token, **body}, patience)
-                    answer = (yield from asking)[1]
+                    sending = self._gateways.ask(path, {"token": self.token, **body}, timeout)
+                    response = (yield from sending)[1]
                 except Error as error:
-                    if error.status in SETTLED:
+                    if error.status in FINAL_STATUSES:
                         raise
                     if now() >= until:
                         self._renewals.note_unreleased(self, error, None if body else path)
                         raise
-                    self._gateways.outlast(error)
+                    self._gateways.note_outage(error)
                     doubtful = doubtful or error.answer["doubtful"]
-                    yield pause.rest()
+                    yield backoff.sleep()
                     continue
-                return {**answer, "doubtful": doubtful or answer["doubtful"]}
+                return {**response, "doubtful": doubtful or response["doubtful"]}
         finally:
             self._renewals.leases.discard(self)
             self._renewals.ending.discard(self)
 
     def proclaim(self, note: str) -> Steps[None]:
-        yield Errand(self._proclaim(note))
+        yield BackgroundTask(self._proclaim(note))
 
     def _proclaim(self, note: str) -> Steps[None]:
         body = {"token": self.token, "note": note}
         try:
-            yield from self._gateways.ask(f"elections/{quoted(self.key)}/proclaim", body, ANSWER)
+            yield from self._gateways.ask(
+                f"elections/{quoted(self.key)}/proclaim", body, REQUEST_TIMEOUT
+            )
         except Lost:
             self.lose()
             raise
@@ -215,12 +236,12 @@ class Renewals:
         self.ending: set[Lease] = set()
         #: The deadlines of holds whose release no gateway has confirmed, and the last error.
         self._unreleased: list[float] = []
-        self._trouble = ""
+        self._last_error = ""
         #: Releases being retried, each with its path. These are not in `_unreleased`.
-        self._repeats: deque[tuple[Lease, str]] = deque()
-        self._repeating: Errand | None = None
+        self._retries: deque[tuple[Lease, str]] = deque()
+        self._retry_task: BackgroundTask | None = None
         self._changed: Signal | None = None  # None while `_watch` is not running
-        self._next_look = math.inf
+        self._next_check = math.inf
         self._renewing: set[float] = set()
 
     def add(self, lease: Lease) -> None:
@@ -229,73 +250,73 @@ class Renewals:
         if self._changed is None:
             self._changed = Signal()
             background().add(self._watch())
-        elif min(lease.renew_at, now() + lease.left()) < self._next_look:
+        elif min(lease.renew_at, now() + lease.left()) < self._next_check:
             self._changed.set()
 
     def note_unreleased(self, lease: Lease, error: Error, path: str | None) -> None:
         """Records a failed release, and retries it if `path` is set. Outcomes are not retried,
         because the caller has already received `Lost`."""
-        self._trouble = str(error)
+        self._last_error = str(error)
         if path is None:
             if len(self._unreleased) % 1024 == 1023:
                 self._unreleased = [it for it in self._unreleased if it > now()]
             self._unreleased.append(lease.deadline)
         elif lease.deadline > now():
-            self._repeats.append((lease, path))
-            if len(self._repeats) == 1:
+            self._retries.append((lease, path))
+            if len(self._retries) == 1:
                 warn(
                     "the release of %r failed at the gateway or its store. Retrying until the "
                     "TTL expires or the client is closed: %s",
                     lease.key,
                     error,
                 )
-                self._repeating = background().add(self._repeat_releases(self._repeats))
+                self._retry_task = background().add(self._retry_releases(self._retries))
 
-    def _repeat_releases(self, repeats: deque[tuple[Lease, str]]) -> Steps[None]:
+    def _retry_releases(self, retries: deque[tuple[Lease, str]]) -> Steps[None]:
         """Sends one request at a time, because thousands of holds may be left."""
-        pause = Pause(2.0)
-        while repeats:
-            lease, path = repeats[0]
+        backoff = Backoff(2.0)
+        while retries:
+            lease, path = retries[0]
             try:
                 if lease.deadline > now():
                     yield from self.gateways.ask(path, {"token": lease.token}, 2.0)
             except Error as error:
-                if error.status not in SETTLED:
-                    repeats.rotate(-1)
-                    yield pause.rest()
+                if error.status not in FINAL_STATUSES:
+                    retries.rotate(-1)
+                    yield backoff.sleep()
                     continue
-            repeats.popleft()
+            retries.popleft()
 
     def finish(self) -> Steps[None]:
         """Waits for releases in progress, and warns about holds that were not released."""
         while self.ending:
             yield Wait(now() + 0.005)
-        if self._repeating is not None:
-            self._repeating.abandon()
-        self._unreleased += [lease.deadline for lease, _ in self._repeats]
-        self._repeats, self._repeating = deque(), None
+        if self._retry_task is not None:
+            self._retry_task.abandon()
+        self._unreleased += [lease.deadline for lease, _ in self._retries]
+        self._retries, self._retry_task = deque(), None
         left, self._unreleased = sum(it > now() for it in self._unreleased), []
         if left:
-            said = "%d of the holds could not be released and will expire after their TTL: %s"
-            warn(said, left, self._trouble)
+            message = "%d of the holds could not be released and will expire after their TTL: %s"
+            warn(message, left, self._last_error)
         if self._changed is not None:
             self._changed.set()
 
     def _watch(self) -> Steps[None]:
         while leases := list(self.leases):
             self._changed = changed = Signal()
-            self._next_look = self._look(leases)
-            yield Wait(self._next_look, signal=changed)
-        self._changed, self._next_look = None, math.inf
+            self._next_check = self._check_leases(leases)
+            yield Wait(self._next_check, signal=changed)
+        self._changed, self._next_check = None, math.inf
 
-    def _look(self, leases: list[Lease]) -> float:
+    def _check_leases(self, leases: list[Lease]) -> float:
         """Reports losses and starts due renewals. Returns the time of the next check."""
         moment = now()
-        following, due = moment + LOOK, set()
+        following, due = moment + CLOCK_CHECK_INTERVAL, set()
         for lease in leases:
             if (left := lease.left()) <= 0.0:
                 lease.lose()
-                if lease.is_used_up():
+                if lease.reached_max_hold():
                     background().add(lease.free_at_cap())
                 continue
             following = min(following, moment + left)
@@ -305,7 +326,7 @@ class Renewals:
                 due.add(lease.ttl)
         for ttl in due:
             # Include holds that are due soon.
-            soon = moment + min(ttl / 3, RENEW_AT_LEAST) / 2
+            soon = moment + min(ttl / 3, MAX_RENEWAL_INTERVAL) / 2
             some = [it for it in leases if it.ttl == ttl and it.renew_at <= soon and not it.is_lost]
             self._renewing.add(ttl)
             background().add(self._renew(ttl, sorted(some, key=lambda it: it.deadline)))
@@ -314,7 +335,7 @@ class Renewals:
     def _renew(self, ttl: float, leases: list[Lease]) -> Steps[None]:
         while leases:
             size = count = 0
-            while count < len(leases) and size < BATCH:
+            while count < len(leases) and size < MAX_BATCH_BYTES:
                 size += 6 * len(leases[count].key.encode()) + len(leases[count].token) + 30
                 count += 1
             yield from self._renew_batch(ttl, leases[:count])
@@ -328,25 +349,27 @@ class Renewals:
         results: list[object] = []
         body = {"holds": [{"key": lease.key, "token": lease.token} for lease in leases]}
         probe = Probe(min(2.0, ttl / 9)) if len(gateways.all) > 1 else None
-        trouble: Error | None = None
+        failure: Error | None = None
         try:
-            sent, answer = yield from gateways.ask("renew", body, min(ANSWER, ttl * 0.36), probe)
-            results = answer["holds"] if len(answer["holds"]) == len(leases) else []
+            sent, response = yield from gateways.ask(
+                "renew", body, min(REQUEST_TIMEOUT, ttl * 0.36), probe
+            )
+            results = response["holds"] if len(response["holds"]) == len(leases) else []
         except Error as error:
-            trouble = error
+            failure = error
         for at, lease in enumerate(leases):
             given = results[at] if results else None
-            result: Answer = given if isinstance(given, dict) else {}
+            result: JsonObject = given if isinstance(given, dict) else {}
             problem = result.get("problem") if has_fields(result.get("problem"), status=int) else {}
             if has_fields(result, left_ms=int) and result.get("key") == lease.key:
                 if lease.left() > 0.0:  # a late renewal cannot revive a lost hold
                     lease.deadline = max(lease.deadline, sent + result["left_ms"] / 1000)
-                lease.renew_at = sent + min(ttl / 3, RENEW_AT_LEAST)
+                lease.renew_at = sent + min(ttl / 3, MAX_RENEWAL_INTERVAL)
             elif problem and problem["status"] == 410:
                 lease.lose()
             else:
-                lease.renew_at = now() + lease.pause.next()
-                trouble = trouble or error_of(problem or {"status": 502})
-        if trouble is not None and results:  # another gateway may reach the store
+                lease.renew_at = now() + lease.backoff.next()
+                failure = failure or error_of(problem or {"status": 502})
+        if failure is not None and results:  # another gateway may reach the store
             gateways.best = (gateways.best + 1) % len(gateways.all)
-        gateways.outlast(trouble)
+        gateways.note_outage(failure)

@@ -12,7 +12,7 @@ import signal
 
 from ..system import WINDOWS, poll_sockets, process_id
 
-ARRIVAL = 0.05  # seconds: on Windows, the wakeup byte travels over TCP
+WAKEUP_DELAY = 0.05  # seconds: on Windows, the wakeup byte travels over TCP
 #: Each process's wakeup pipe. It is never closed, because a library may restore its descriptor.
 WAKEUPS: dict[int, tuple[int, int]] = {}
 
@@ -67,4 +67,4 @@ class SignalWatch:
                 return False
         except (OSError, ValueError):  # the block is exiting on another thread
             return False
-        return not poll_sockets([(pipe[0], False)], ARRIVAL if WINDOWS and is_exit else 0.0)
+        return not poll_sockets([(pipe[0], False)], WAKEUP_DELAY if WINDOWS and is_exit else 0.0)

@@ -9,18 +9,18 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
+from ..block_stack import caller
 from ..drivers import eager, run
-from ..errors import KINDS, Answer, Cancelled, Error, Lost
+from ..errors import ERROR_CLASSES, Cancelled, Error, JsonObject, Lost
 from ..holds import Held
-from ..outer import caller
 from ..steps import Cancel, Steps
 from ..system import WINDOWS, process_id
-from ..way import Grip, Way
+from ..transport import HoldHandle, Transport
 from ..wishes import Skip
 from .signals import SignalWatch
 
 #: How many characters of a failure's reason are sent. The engine stores fewer.
-LONGEST_REASON = 4000
+MAX_REASON_LENGTH = 4000
 
 
 class Turn(Held):
@@ -33,12 +33,17 @@ class Turn(Held):
     _signals: SignalWatch | None = None
 
     def __init__(
-        self, way: Way, key: str, grip: Grip, cancel: Cancel | None, is_migration: bool
+        self,
+        transport: Transport,
+        key: str,
+        handle: HoldHandle,
+        cancel: Cancel | None,
+        is_migration: bool,
     ) -> None:
         self._cancel, self._is_migration = cancel, is_migration
         # `close` waits for a run to finish, even one without a block.
         self._runner = weakref.ref(caller())
-        super().__init__(way, key, grip)
+        super().__init__(transport, key, handle)
 
     def succeed(self) -> None:
         """Records the run as successful. Raises Lost if another client may also run the job."""
@@ -110,7 +115,7 @@ class Turn(Held):
 
     def _returned(self, is_cancelled: bool) -> Steps[None]:
         """Records success, unless the work may have returned early after a loss or cancellation."""
-        if self._grip.remaining() <= 0.0 or (self._is_recalled and self._may_have_heard):
+        if self._handle.remaining() <= 0.0 or (self._is_recalled and self._may_have_seen_loss):
             yield from super()._finish(None)
         elif is_cancelled:
             yield from self._release()
@@ -131,7 +136,7 @@ class Turn(Held):
             raise self._recall_error() if self._is_recalled else ended
         try:
             self._reported = ok
-            yield from self._end_by(self._grip.end(ok, code, reason))
+            yield from self._end_by(self._handle.end(ok, code, reason))
         except Error:
             self._reported = None
             raise
@@ -153,7 +158,7 @@ def describe(failure: object) -> str | None:
         failure = inner[0]
     parts = [type(failure).__name__] if isinstance(failure, BaseException) else []
     with contextlib.suppress(Exception):  # `__str__` may be broken
-        parts.append(str(failure)[:LONGEST_REASON])
+        parts.append(str(failure)[:MAX_REASON_LENGTH])
     return ": ".join(parts).encode(errors="replace").decode()
 
 
@@ -170,14 +175,16 @@ def exit_code_of(error: BaseException) -> int | None:
     return error.code & 0xFF
 
 
-def without_turn(key: str, answer: Answer, on_skip: Callable[[Skip], object] | None) -> None:
+def without_turn(key: str, response: JsonObject, on_skip: Callable[[Skip], object] | None) -> None:
     """Handles a `begin` response without a turn, by raising its error or calling `on_skip`."""
     # A 0.2.0 gateway sends only the outcome.
-    outcome = answer["outcome"]
-    message = str(answer.get("message") or f"the job {key!r} did not run: {outcome}")
+    outcome = response["outcome"]
+    message = str(response.get("message") or f"the job {key!r} did not run: {outcome}")
     usual = "skip" if outcome in ("ran", "running", "too_soon", "paused") else "error"
-    if answer.get("action", usual) != "skip":
-        raise KINDS.get(str(answer.get("error", f"job-{outcome}")), Error)(message, answer=answer)
+    if response.get("action", usual) != "skip":
+        raise ERROR_CLASSES.get(str(response.get("error", f"job-{outcome}")), Error)(
+            message, answer=response
+        )
     if on_skip is not None:
-        reason: Any = answer.get("reason", "done" if outcome == "ran" else outcome)
+        reason: Any = response.get("reason", "done" if outcome == "ran" else outcome)
         on_skip(Skip(reason, message))

@@ -19,7 +19,7 @@ METHODS: dict[str, FunctionType] = {}
 #: The code that passes `**options` on, and the name of the method that it belongs to.
 FORWARDERS: dict[CodeType, str] = {}
 #: Names from other libraries, an option that the call must support, and the advice.
-HABITS = [
+OPTION_HINTS = [
     ("timeout blocking_timeout acquire_timeout", "wait", "Use `wait` to limit the wait."),
     ("timeout blocking", "mutex", "Pass it to the mutex's `acquire`."),
     ("timeout", "ttl", "If you mean redis-py's `timeout`, the lock's expiry, use `ttl`."),
@@ -55,11 +55,13 @@ def unknown_option(call: str, unknown: Iterable[str]) -> TypeError:
                 call = outer
         frame = frame.f_back
     supported = supported_options(call)
-    advice = [said for of, it, said in HABITS if option in of.split() and it in (call, *supported)]
+    advice = [
+        text for of, it, text in OPTION_HINTS if option in of.split() and it in (call, *supported)
+    ]
     similar = [f"Did you mean `{it}`?" for it in difflib.get_close_matches(option, supported, 1)]
     name = "Client" if call == "__init__" else call
-    said = [f"{name}() got an unexpected keyword argument {option!r}.", *(advice or similar)]
-    return TypeError(f"{' '.join(said)} Supported options: {', '.join(supported)}")
+    text = [f"{name}() got an unexpected keyword argument {option!r}.", *(advice or similar)]
+    return TypeError(f"{' '.join(text)} Supported options: {', '.join(supported)}")
 
 
 def explained(method: FunctionType) -> Callable[..., Any]:

@@ -9,7 +9,7 @@ import weakref
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 
-from ..errors import Answer, Error
+from ..errors import Error, JsonObject
 from ..process import this_process
 from ..system import Bell, poll_sockets
 
@@ -42,7 +42,7 @@ class Credentials:
 CredentialsCallback = Callable[[], "str | Credentials | Awaitable[str | Credentials]"]
 
 
-def fetch_credentials(callback: CredentialsCallback, loop: Any) -> Answer:
+def fetch_credentials(callback: CredentialsCallback, loop: Any) -> JsonObject:
     """Calls the callback. An async one runs in the application's loop, whose objects it may use."""
     given: Any = callback()
     if isinstance(given, Awaitable):
@@ -57,33 +57,33 @@ def fetch_credentials(callback: CredentialsCallback, loop: Any) -> Answer:
         given = Credentials(given)
     if not isinstance(given, Credentials):
         raise TypeError(f"expected a password or `Credentials`, not {type(given).__name__}")
-    fields: Answer = {"password": given.password, "user": given.user}
+    fields: JsonObject = {"password": given.password, "user": given.user}
     if given.expires_at is not None:
         fields["expires_in_ms"] = round(min(max(0, given.expires_at - time.time()), 1e9) * 1000)
     return fields
 
 
-class Supplier:
+class CredentialsSupplier:
     """A thread that supplies credentials to one engine. It reaches the callback only through a weak
-    reference to `way`, because the callback may refer to its own client."""
+    reference to `transport`, because the callback may refer to its own client."""
 
     #: The event loop of the latest async call.
     loop: Any = None
 
-    def __init__(self, way: Any, engine: Any) -> None:
+    def __init__(self, transport: Any, engine: Any) -> None:
         import socket
 
         self._engine, self._process = engine, this_process()
-        self._wanted, self._stopped = way.module.Bell(), Bell(socket)
-        self._way, self._serving = weakref.ref(way), threading.Lock()
+        self._wanted, self._stopped = transport.module.Bell(), Bell(socket)
+        self._transport, self._serving = weakref.ref(transport), threading.Lock()
 
     def start(self) -> None:
         """Starts the thread. Racing or interrupted callers may start several, but only one serves.
         """
-        self._way = weakref.ref(self._way(), self.stop)
+        self._transport = weakref.ref(self._transport(), self.stop)
         threading.Thread(target=self._serve, name="leasehold-credentials", daemon=True).start()
 
-    def stop(self, _way: object = None) -> None:
+    def stop(self, _transport: object = None) -> None:
         self._engine = None
         if self._process is this_process():  # a forked child shares the bell
             self._stopped.ring()
@@ -100,10 +100,10 @@ class Supplier:
         with contextlib.suppress(Error):  # a green thread survives a fork
             while (ticket := self._next_ticket()) is not None:
                 try:
-                    name, answer = "leasehold-callback", self._answer
-                    threading.Thread(target=answer, args=(ticket,), name=name, daemon=True).start()
+                    name, respond = "leasehold-callback", self._respond
+                    threading.Thread(target=respond, args=(ticket,), name=name, daemon=True).start()
                 except RuntimeError:  # Python is exiting, and the last releases need credentials
-                    self._answer(ticket)
+                    self._respond(ticket)
         self._process.last_words.pop(self, None)
 
     def _next_ticket(self) -> Any:
@@ -117,15 +117,15 @@ class Supplier:
             self._wanted.take()
         return None
 
-    def _answer(self, ticket: int) -> None:
-        if (callback := getattr(self._way(), "credentials", None)) is not None:
+    def _respond(self, ticket: int) -> None:
+        if (callback := getattr(self._transport(), "credentials", None)) is not None:
             try:
                 self._send(ticket, fetch_credentials(callback, self.loop))
             except BaseException as error:
                 with contextlib.suppress(Error):
                     self._send(ticket, {"error": f"{type(error).__name__}: {error}"})
 
-    def _send(self, ticket: int, fields: Answer) -> None:
+    def _send(self, ticket: int, fields: JsonObject) -> None:
         import json
 
         if (engine := self._engine) is not None:

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from ..block_stack import reject_nested_id
 from ..calls import Calls
-from ..errors import Lost, NoResult, refuse_inner_no_result
+from ..errors import Lost, NoResult, reject_inner_no_result
 from ..holds import Held
 from ..logs import warn_once
 from ..mistakes.options import unknown_option
-from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
-from ..wishes import DEFAULT_TTL, Duration, LockWish, Serializer, check_times, in_seconds
+from ..wishes import DEFAULT_TTL, Duration, LockRequest, Serializer, check_times, in_seconds
 from .results import ResultCodec
 from .typed_values import compact_json
 
@@ -28,11 +28,11 @@ class Processing(Held):
     def _finish(self, error: BaseException | None) -> Steps[None]:
         if not self._returned:
             yield from super()._finish(error)
-            refuse_inner_no_result(self.key, error)
+            reject_inner_no_result(self.key, error)
             return
         # Work that has noticed a loss may have returned early.
-        has_heard = self._is_recalled and self._may_have_heard
-        if self._is_over() or has_heard or self._grip.remaining() <= 0.0:
+        has_seen_loss = self._is_recalled and self._may_have_seen_loss
+        if self._is_over() or has_seen_loss or self._handle.remaining() <= 0.0:
             yield from self._release()
             raise Lost(
                 f"the lock on {self.key!r} was lost or released before the work finished. The "
@@ -40,9 +40,9 @@ class Processing(Held):
             )
         text = self._codec.encode(self._returned[0])
         try:
-            yield from self._end_by(self._grip.finish(text if isinstance(text, str) else None))
-        except NoResult as refusal:  # the store has a smaller limit
-            refusal.value = self._returned[0]
+            yield from self._end_by(self._handle.finish(text if isinstance(text, str) else None))
+        except NoResult as rejection:  # the store has a smaller limit
+            rejection.value = self._returned[0]
             raise
         if isinstance(text, NoResult):
             raise text
@@ -58,8 +58,8 @@ def fingerprint_of(payload: object) -> str | None:
         try:
             text = payload if isinstance(payload, str) else compact_json(payload, True)
         except TypeError as error:
-            cure = "Pass bytes, a string or JSON-serializable data, ideally the raw message body."
-            raise TypeError(f"the payload cannot be hashed: {error}. {cure}") from None
+            advice = "Pass bytes, a string or JSON-serializable data, ideally the raw message body."
+            raise TypeError(f"the payload cannot be hashed: {error}. {advice}") from None
         if "{}" in text and hides_items(payload):
             warn_once("a dict in the payload was hashed as {}, without its items. Pass plain data.")
         payload = text.encode()
@@ -94,14 +94,14 @@ def begin_processing(
         raise unknown_option("run_idempotent", unknown)
     check_times(keep=(kept := in_seconds("keep", keep)))
     codec = ResultCodec(key, serializer, on_replay)
-    way, _ = calls.ready(key, LockWish(), seconds := in_seconds("wait", wait), cancel)
-    refuse_nested_id(way, key, seconds)
+    transport, _ = calls.prepare(key, LockRequest(), seconds := in_seconds("wait", wait), cancel)
+    reject_nested_id(transport, key, seconds)
     fields = {"keep_ms": kept, "fingerprint": fingerprint_of(payload)}
     terms = calls.terms(ttl, owner, max_hold, False)
-    begun = yield from traced(key, way.idempotent(key, fields, terms, seconds))
+    begun = yield from traced(key, transport.idempotent(key, fields, terms, seconds))
     if isinstance(begun, dict):
         on_done(codec.replay(begun["result"]))
         return None
-    held = Processing(way, key, begun)
+    held = Processing(transport, key, begun)
     held._codec, held._idempotency_key = codec, key
     return held

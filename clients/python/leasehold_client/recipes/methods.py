@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ..blocks import Block, refuse_cancel
+from ..blocks import Block, reject_cancel
 from ..calls import Calls
 from ..claims import take_hold, take_hold_async
 from ..drivers import run, run_async
@@ -20,7 +20,7 @@ from ..mistakes.options import explains_options
 from ..shapes import Party
 from ..transactions.block import IdempotentTransaction, TransactionBlock
 from ..wishes import DEFAULT_TTL, Duration, IdempotencyOptions, TransactionOptions
-from ..work import decorator, finished
+from ..work import decorator, require_finished
 from .idempotency import begin_processing
 from .partitions import Partition, PartitionWorker
 
@@ -83,13 +83,13 @@ class Recipes:
         is_function = isinstance(connection, (FunctionType, MethodType, functools.partial))
 
         def call_by(method: Any, key: str, work: functools.partial[Any]) -> Any:
-            def ask(function: Any) -> Any:
+            def evaluate(function: Any) -> Any:
                 return function(*work.args, **work.keywords)
 
-            given = {"payload": None if payload is None else ask(payload)}
+            given = {"payload": None if payload is None else evaluate(payload)}
             if connection is not None or named:
-                given["connection"] = ask(connection) if is_function else connection
-                given["keys"] = ask(named) if callable(named) else named
+                given["connection"] = evaluate(connection) if is_function else connection
+                given["keys"] = evaluate(named) if callable(named) else named
                 if given["connection"] is None:
                     raise TypeError(f"the transaction for {key!r} needs a `connection`, not None")
             return method(key, lambda _: work(), **given, **options)
@@ -132,13 +132,13 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(finished(key, work(locks)))
+                    fenced.record(require_finished(key, work(locks)))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         with Block(begin_processing, (self._calls, key, payload, stored.append), options) as held:
             if held is None:
                 return stored[0]
-            held._returned = (value := finished(key, work(held)),)
+            held._returned = (value := require_finished(key, work(held)),)
         return cast("Value", value)
 
     async def run_idempotent_async(
@@ -157,14 +157,14 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             async with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(finished(key, await work(locks), True))
+                    fenced.record(require_finished(key, await work(locks), True))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         block = Block(begin_processing, (self._calls, key, payload, stored.append), options)
         async with block as held:
             if held is None:
                 return stored[0]
-            held._returned = (value := finished(key, await work(held), True),)
+            held._returned = (value := require_finished(key, await work(held), True),)
         return cast("Value", value)
 
     def lock_any(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Block[Held]:
@@ -184,7 +184,7 @@ class Recipes:
 
     async def acquire_any_async(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Held:
         """Async version of `acquire_any`."""
-        refuse_cancel(options)
+        reject_cancel(options)
         return await take_hold_async(self._calls.acquire_any(keys, **options))
 
     def run_partitions(
@@ -251,11 +251,11 @@ class Recipes:
 
     def unfreeze(self, key: str) -> bool:
         """Lifts a freeze, and returns whether the key was frozen."""
-        return run(self._calls.about(key).unfreeze(key))
+        return run(self._calls.transport_for(key).unfreeze(key))
 
     async def unfreeze_async(self, key: str) -> bool:
         """Async version of `unfreeze`."""
-        return await run_async(self._calls.about(key).unfreeze(key))
+        return await run_async(self._calls.transport_for(key).unfreeze(key))
 
 
 def check_work(work: object) -> None:

@@ -14,17 +14,17 @@ from ..drivers import need_asyncio, run_async
 from ..errors import Error, Lost, Unavailable
 from ..holds import Held, LossEvent
 from ..logs import log_bug, warn
-from ..steps import Pause, Pending, Signal, Steps, Wait
+from ..steps import Backoff, Pending, Signal, Steps, Wait
 from ..system import now
 from ..wishes import Duration, Fields, check_call
-from ..work import finished
+from ..work import require_finished
 
 
 class Partition(Held):
     """A partition that this worker owns. Its lock is released when its work returns."""
 
     def __init__(self, held: Held, name: str) -> None:
-        super().__init__(held._way, held.key, held._grip)
+        super().__init__(held._transport, held.key, held._handle)
         #: The partition's name, without the group prefix.
         self.name = name
         #: Set when the work must stop. If `lost` is also set, stop immediately. Otherwise the
@@ -69,7 +69,7 @@ class Partition(Held):
         def serve() -> None:
             if self._ticket.acquire(blocking=False):
                 with self._reporting(), self:
-                    finished(self.key, work(self))
+                    require_finished(self.key, work(self))
 
         threading.Thread(target=serve, name=f"leasehold-partition-{self.name}").start()
 
@@ -78,7 +78,7 @@ class Partition(Held):
             if self._ticket.acquire(blocking=False):
                 with self._reporting():
                     async with self:
-                        finished(self.key, await work(self), True)
+                        require_finished(self.key, await work(self), True)
 
         self._task = need_asyncio().get_loop().create_task(serve())
 
@@ -101,29 +101,29 @@ class PartitionWorker:
         #: The membership hold on the group's key, and briefly also its replacement.
         self._joined: list[Held] = []
         self._running: list[Partition] = []
-        self._way = calls.way()
-        self._closings = self._way.closings
+        self._transport = calls.transport()
+        self._close_count = self._transport.close_count
 
     def keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
         """Rebalances until an exception is raised. The caller must then run `leave`."""
-        trouble: Pause | None = None
+        backoff: Backoff | None = None
         while True:
             try:
-                pause, trouble = (yield from self._rebalance(start)), None
+                delay, backoff = (yield from self._rebalance(start)), None
             except Error as error:
                 self._raise_if_closed()
                 if not isinstance(error, (Unavailable, Lost)) and error.status != 429:
                     raise
-                if trouble is None:
+                if backoff is None:
                     warn("failed to rebalance the group %r, retrying: %s", self._group, error)
-                trouble = trouble or Pause(2.0)
-                pause = trouble.next()
-            yield Wait(now() + pause)
+                backoff = backoff or Backoff(2.0)
+                delay = backoff.next()
+            yield Wait(now() + delay)
 
     def _raise_if_closed(self) -> None:
-        if self._way.closings != self._closings:
-            said = f"the worker left the group {self._group!r} because its client was closed"
-            raise Lost(said) from None
+        if self._transport.close_count != self._close_count:
+            message = f"the worker left the group {self._group!r} because its client was closed"
+            raise Lost(message) from None
         for joined in self._joined:
             if joined._is_recalled:
                 raise joined._recall_error()
@@ -136,7 +136,7 @@ class PartitionWorker:
         stopping = [it.name for it in self._running if it.name not in owned]
         joined = any(it.remaining() > 0.0 for it in self._joined)
         request = {**self._request, "owned": [*owned], "stopping": stopping, "joined": joined}
-        plan = yield from self._calls.way().rebalance(self._group, request)
+        plan = yield from self._calls.transport().rebalance(self._group, request)
         self._request["state"] = plan["state"]
         for name in owned.keys() & plan["release"]:
             owned[name]._revoke()
@@ -147,7 +147,7 @@ class PartitionWorker:
             if wanted > 0 and (held := (yield from self._try(f"{self._group}/{name}"))) is not None:
                 self._running.append(partition := Partition(held, name))
                 partition._keep()
-                partition._grip.watch(partition._lose)
+                partition._handle.watch(partition._lose)
                 # An interrupt abandons the last wait, which must not be running work's acquire.
                 yield Pending()
                 self._raise_if_closed()
@@ -177,7 +177,7 @@ class PartitionWorker:
         for held in unused:
             held._abandon()
         for held in unused:
-            yield from held._grip.release()
+            yield from held._handle.release()
         for partition in self._running:
             if partition not in unbegun:
                 yield from waiting_for(partition._ended)

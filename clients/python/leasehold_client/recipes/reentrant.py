@@ -8,7 +8,8 @@ import weakref
 from types import TracebackType
 from typing import Any, cast
 
-from ..blocks import Block, Entered, refuse_cancel
+from ..block_stack import BLOCK_STACK, InnerBlock, caller, open_blocks, push_block
+from ..blocks import Block, Entered, reject_cancel
 from ..calls import Calls
 from ..claims import Claim
 from ..drivers import eager, need_asyncio, run
@@ -16,7 +17,6 @@ from ..errors import Lost, Nested
 from ..generated.options import LockOptions
 from ..holds import Held
 from ..introspection import Statement, statement_of, watched
-from ..outer import OUTER, InnerBlock, caller, open_blocks, push_block
 from ..steps import Steps, raise_if
 from ..system import process_id
 
@@ -58,7 +58,7 @@ class Entry:
     _is_admitted = False
     #: Keeps alive the callback that fires if the `with` statement exits without `__exit__`.
     _statement: object = None
-    #: What this block added to `OUTER`, so that `current_hold` finds it.
+    #: What this block added to `BLOCK_STACK`, so that `current_hold` finds it.
     _noted: InnerBlock | None = None
 
     def __init__(self, is_async: bool) -> None:
@@ -77,7 +77,7 @@ class Entry:
         return False
 
     def open(
-        self, held: Held, statement: Statement | None, options: dict[str, Any], maker: Any
+        self, held: Held, statement: Statement | None, options: dict[str, Any], creator: Any
     ) -> None:
         if is_first := held._entries is None:
             self.held, self._is_admitted = held, True
@@ -86,7 +86,7 @@ class Entry:
         if not is_first:
             held.check()
         if self.is_async and held._interruption is None:
-            held._interrupt_on_loss(caller(), maker)
+            held._interrupt_on_loss(caller(), creator)
         if is_first:
             held._enter(caller(), options)
         elif not (blocks := open_blocks()) or blocks[-1][1] is not held:
@@ -141,9 +141,9 @@ class ReentrantBlock(Block[Entered]):
         forked child never matches, because it has a different transport."""
         if self._options.keys() - LockOptions.__annotations__:
             return None  # acquiring raises the TypeError
-        way, runner = self._calls.way(), entry.runner()
-        for owner, held, options in OUTER.get():
-            if options is None or held._entries is None or held._way is not way:
+        transport, runner = self._calls.transport(), entry.runner()
+        for owner, held, options in BLOCK_STACK.get():
+            if options is None or held._entries is None or held._transport is not transport:
                 continue
             if held.key == self._key and owner() is caller():
                 is_foreign = any(it.runner() is not runner for it in held._entries.copy())
@@ -183,14 +183,14 @@ class ReentrantBlock(Block[Entered]):
         run(self._close(error))
 
     async def __aenter__(self) -> Entered:
-        refuse_cancel(self._options)
+        reject_cancel(self._options)
         statement, task, claim, entry = statement_of(self), need_asyncio(), Claim(), Entry(True)
         try:
             steps = self._begin()
             held = self._own_hold(entry) or await claim.take_async(steps, task)
             if held is not None:
                 self._entry = entry
-                entry.open(held, statement, self._options, self._maker)
+                entry.open(held, statement, self._options, self._creator)
             return cast("Entered", held)
         except BaseException:
             entry.abandon()

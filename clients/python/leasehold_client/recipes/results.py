@@ -83,9 +83,9 @@ class ResultCodec:
                 raise
             return text  # the CLI can store any string
 
-    def _no_result(self, trouble: str) -> NoResult:
+    def _no_result(self, reason: str) -> NoResult:
         return NoResult(
-            f"the work for {self._key!r} is done and recorded, but its result {trouble}. "
+            f"the work for {self._key!r} is done and recorded, but its result {reason}. "
             "Acknowledge the message. To avoid this, return a small, simple value such as the id "
             "of the new record.",
             422,

@@ -7,8 +7,8 @@ import time
 import weakref
 from typing import Any
 
-from ..engine import METRIC_STARTS, native_module
-from ..errors import Answer, Unsupported
+from ..engine import METRICS_HOOKS, native_module
+from ..errors import JsonObject, Unsupported
 from ..system import WINDOWS
 from ..version import __version__
 from .snapshots import samples_of, snapshot
@@ -36,7 +36,7 @@ def enable_prometheus(registry: Any = None) -> None:
             )
         if not os.path.isdir(folder):
             raise ValueError(f"PROMETHEUS_MULTIPROC_DIR is not a directory. Create {folder!r}.")
-        METRIC_STARTS.add(start_publisher)
+        METRICS_HOOKS.add(start_publisher)
         if has_begun:
             start_publisher()
     if (registry := default if registry is None else registry) not in REGISTRIES:
@@ -93,7 +93,7 @@ def enable_opentelemetry(tracer_provider: Any = None) -> Any:
     return Producer()
 
 
-def metric_data(export: Any, figures: Answer, metric: Answer) -> Any:
+def metric_data(export: Any, figures: JsonObject, metric: JsonObject) -> Any:
     times = (figures["start_ms"] * 10**6, time.time_ns())
     cumulative, points = export.AggregationTemporality.CUMULATIVE, []
     if metric["type"] == "histogram":

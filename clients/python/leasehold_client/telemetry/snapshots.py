@@ -4,22 +4,22 @@ from __future__ import annotations
 
 import itertools
 
-from ..engine import METRIC_STARTS, native_module
-from ..errors import Answer
+from ..engine import METRICS_HOOKS, native_module
+from ..errors import JsonObject
 
 #: Prometheus samples, keyed by metric name, type, suffix and labels.
 Samples = dict[tuple[str, str, str, tuple[tuple[str, str], ...]], float]
 
 
-def snapshot() -> Answer:
+def snapshot() -> JsonObject:
     import json
 
-    figures: Answer = json.loads(native_module().metrics())
-    METRIC_STARTS.add(snapshot)  # a forked child may load another copy of the engine
+    figures: JsonObject = json.loads(native_module().metrics())
+    METRICS_HOOKS.add(snapshot)  # a forked child may load another copy of the engine
     return figures
 
 
-def samples_of(figures: Answer) -> Samples:
+def samples_of(figures: JsonObject) -> Samples:
     bounds = [*(str(float(it)) for it in figures["bounds"]), "+Inf"]
     samples: Samples = {}
     for metric in figures["metrics"]:

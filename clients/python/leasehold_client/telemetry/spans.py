@@ -40,8 +40,7 @@ def enable_tracing(tracer_provider: Any = None) -> None:
 
 
 def traced(keys: str | list[str], claim: Steps[Result]) -> Steps[Result]:
-    """Wraps `claim` in a span. It returns grips, or a response that explains why there is no work.
-    """
+    """Wraps `claim` in a span. It returns handles, or a response that says why there is no work."""
     return in_span([keys] if isinstance(keys, str) else keys, claim) if TRACER else claim
 
 
@@ -50,13 +49,13 @@ def in_span(keys: list[str], claim: Steps[Any]) -> Steps[Any]:
     span = TRACER[0].start_span("leasehold.wait", attributes={"leasehold.key": keys[0], **count})
     outcome = "given_up"  # remains if a driver closes a cancelled caller's steps
     try:
-        answer = yield from claim
-        if isinstance(answer, dict):
-            outcome = "refused" if answer.get("outcome") == "running" else "skipped"
+        result = yield from claim
+        if isinstance(result, dict):
+            outcome = "refused" if result.get("outcome") == "running" else "skipped"
         else:
-            outcome, grip = "granted", answer[0] if isinstance(answer, list) else answer
-            span.set_attribute("leasehold.fence", str(grip.fence))
-        return answer
+            outcome, handle = "granted", result[0] if isinstance(result, list) else result
+            span.set_attribute("leasehold.fence", str(handle.fence))
+        return result
     except Exception as error:
         if isinstance(error, (NotAcquired, Superseded)):
             outcome = "refused"

@@ -20,7 +20,7 @@ OTHER_DATABASE = (
 )
 
 
-class Refusal(Exception):
+class Rejection(Exception):
     """Raised by an adapter, with the name of the problem as its argument."""
 
 
@@ -40,7 +40,7 @@ class Adapter(abc.ABC):
     #: Whether `begin` has certainly left autocommit mode. Otherwise the database checks it.
     is_confirmed = True
     #: Framework-specific advice, by problem name.
-    cures: Mapping[str, str] = {}
+    advice: Mapping[str, str] = {}
     #: Called after the database commit, if `commit` then runs application code.
     on_commit: Callable[[], object] = int
 

@@ -7,14 +7,14 @@ import threading
 from collections.abc import Callable, Coroutine, Iterable
 from typing import Any
 
-from ..blocks import refuse_cancel
+from ..block_stack import caller, open_blocks
+from ..blocks import reject_cancel
 from ..calls import Calls
 from ..claims import Claim
 from ..drivers import need_asyncio, run, run_async
-from ..errors import Invalid, Lost, NoResult, PayloadMismatch, Stale, refuse_inner_no_result
+from ..errors import Invalid, Lost, NoResult, PayloadMismatch, Stale, reject_inner_no_result
 from ..generated.sql import SQL_RULES
 from ..introspection import statement_of, waits_for, watched
-from ..outer import caller, open_blocks
 from ..recipes.idempotency import fingerprint_of
 from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
@@ -36,12 +36,12 @@ class TransactionBlock:
         self._calls, self._connection, self._options = calls, connection, options
         self._keys = [keys] if isinstance(keys, str) else list(dict.fromkeys(keys))
         self._ids: list[str] = []
-        self._claim, self._maker, self._use = Claim(), running_task(), threading.Lock()
+        self._claim, self._creator, self._use = Claim(), running_task(), threading.Lock()
 
     def __enter__(self) -> Transaction:
         statement, locking = statement_of(self), self._prepare(False)
         try:
-            run_blocking(self._attempt.refuse_open())
+            run_blocking(self._attempt.reject_if_open())
             held = self._claim.take(locking, self._options.get("cancel"))
             held._statement = statement and statement(self._abandon)
             run_blocking(self._begin(held))
@@ -53,16 +53,16 @@ class TransactionBlock:
     @watched
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         run_blocking(self._end(error is None, error if self._reports_loss(error) else None))
-        refuse_inner_no_result(self._claim.held.key, error)
+        reject_inner_no_result(self._claim.held.key, error)
 
     async def __aenter__(self) -> Transaction:
-        refuse_cancel(self._options)
+        reject_cancel(self._options)
         task, locking = need_asyncio(), self._prepare(True)
         try:
-            await self._attempt.refuse_open()
+            await self._attempt.reject_if_open()
             held = await self._claim.take_async(locking, task)
             await self._begin(held)
-            held._interrupt_on_loss(task, self._maker)
+            held._interrupt_on_loss(task, self._creator)
             return held
         except BaseException:
             await uninterrupted(lambda: self._end(False))
@@ -71,7 +71,7 @@ class TransactionBlock:
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         is_lost = self._claim.held._interruption.end(error) or self._reports_loss(error)
         await uninterrupted(lambda: self._end(error is None, error if is_lost else None))
-        refuse_inner_no_result(self._claim.held.key, error)
+        reject_inner_no_result(self._claim.held.key, error)
 
     def _prepare(self, is_async: bool) -> Steps[Transaction]:
         if not self._use.acquire(blocking=False):
@@ -79,10 +79,10 @@ class TransactionBlock:
         listed_keys({*self._ids, *self._keys})
         self._attempt = Attempt(self._connection, is_async, self._ids, self._keys)
         self._attempt.adapter.on_commit = self._before_hooks
-        self._refuse_nesting()
+        self._reject_nesting()
         return lock_for_transaction(self._calls, self._ids, self._keys, **self._options)
 
-    def _refuse_nesting(self) -> None:
+    def _reject_nesting(self) -> None:
         """Rejects a nested transaction, which would commit alone or wait for the outer connection.
         """
         pool = self._attempt.adapter.pool
@@ -203,9 +203,9 @@ class IdempotentTransaction(TransactionBlock):
         try:
             await super()._begin(held)
         except PayloadMismatch:
-            held._way.count(held.key, "mismatch")
+            held._transport.count(held.key, "mismatch")
             raise
-        held._way.count(held.key, "first" if self.is_due else "replayed")
+        held._transport.count(held.key, "first" if self.is_due else "replayed")
 
     def _encode_result(self) -> None:
         stores_nul = self._attempt.adapter.dialect.stores_nul

@@ -35,7 +35,7 @@ class DbapiAdapter(Adapter):
         self.dialect, self._driver = dialect_named(DBAPI_DRIVERS[driver]), driver
         self.is_async = inspect.iscoroutinefunction(connection.commit)
         if driver == "sqlite3" and getattr(connection, "autocommit", None) is False:
-            self.cures = {"open": "In sqlite3, remove `autocommit=False`, which keeps one open"}
+            self.advice = {"open": "In sqlite3, remove `autocommit=False`, which keeps one open"}
 
     def is_open(self) -> bool | None:
         return driver_in_transaction(self.dialect.name, self.connection)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ..logs import warn_once
-from .adapter import OTHER_DATABASE, Adapter, Refusal, dialect_named
+from .adapter import OTHER_DATABASE, Adapter, Rejection, dialect_named
 from .for_dbapi import driver_in_transaction
 
 SQL_WRITE = re.compile(
@@ -112,7 +112,7 @@ def warn_of_open_transaction(key: str) -> None:
 
 
 class DjangoAdapter(Adapter):
-    cures = {
+    advice = {
         "open": "In Django, this call replaces `atomic` and requires autocommit. With "
         "ATOMIC_REQUESTS, decorate the view with `@transaction.non_atomic_requests`",
         "missing-table": 'In Django, add "leasehold_client.django" to INSTALLED_APPS and migrate',
@@ -200,7 +200,7 @@ class DjangoAdapter(Adapter):
 
     async def flush(self) -> None:
         if self.connection.get_rollback():  # `atomic` would roll back without an error
-            raise Refusal("aborted")
+            raise Rejection("aborted")
 
     async def commit(self) -> None:
         self._guards.close()
@@ -210,7 +210,7 @@ class DjangoAdapter(Adapter):
     async def close(self) -> None:
         self._guards.close()
         if self._atomic is not None:
-            self._atomic.__exit__(Refusal, Refusal(), None)
+            self._atomic.__exit__(Rejection, Rejection(), None)
 
     def driver_error(self, error: BaseException) -> BaseException:
         return error.__cause__ or error

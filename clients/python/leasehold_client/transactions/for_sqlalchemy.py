@@ -9,7 +9,7 @@ from typing import Any
 
 from ..errors import TransactionError
 from ..logs import warn_once
-from .adapter import OTHER_DATABASE, Adapter, Refusal, awaited, dialect_named
+from .adapter import OTHER_DATABASE, Adapter, Rejection, awaited, dialect_named
 
 LIBPQ_IN_ERROR = 3  # PQTRANS_INERROR
 SQLALCHEMY_COMMITS = ("commit", "commit_twophase")
@@ -25,7 +25,7 @@ def mark_rollback_only(connection: Any) -> None:
     """
     from sqlalchemy import event
 
-    def refuse(link: Any, *_: object) -> None:
+    def reject(link: Any, *_: object) -> None:
         link.connection.rollback()
         raise TransactionError("cannot commit after `mark_rollback_only`. Use it only in tests.")
 
@@ -37,7 +37,7 @@ def mark_rollback_only(connection: Any) -> None:
     if not hasattr(link, "exec_driver_sql"):
         raise TypeError("`mark_rollback_only` takes the Connection that the session is bound to")
     for name in SQLALCHEMY_COMMITS:
-        event.listen(link, name, refuse)
+        event.listen(link, name, reject)
     event.listen(link, "savepoint", begin_sqlite)
     ROLLBACK_ONLY.add(link)
 
@@ -52,7 +52,7 @@ def commit_in_work() -> TransactionError:
 
 
 class SqlalchemyAdapter(Adapter):
-    cures = {
+    advice = {
         "open": "SQLAlchemy starts a transaction at the first query. Either end it and pass the "
         "same session, or pass the sessionmaker and run every query of the work on "
         "`held.connection`, never on the old session. In a test's rollback fixture, call "
@@ -70,12 +70,15 @@ class SqlalchemyAdapter(Adapter):
         self._is_own = hasattr(given, "class_") or hasattr(given, "raw_connection")
         self._given = given = given() if callable(given) else given  # a session connects later
         # An async object's sync counterpart serves the checks that need no I/O.
-        twins = (getattr(given, f"sync_{it}", None) for it in ("session", "connection", "engine"))
-        self._twin: Any = next(filter(None, twins), given)
-        self.is_async, self._is_session = self._twin is not given, hasattr(given, "expire_all")
-        self._bind = self._twin.get_bind() if self._is_session else self._twin
+        proxies = (getattr(given, f"sync_{it}", None) for it in ("session", "connection", "engine"))
+        self._sync_proxy: Any = next(filter(None, proxies), given)
+        self.is_async, self._is_session = (
+            self._sync_proxy is not given,
+            hasattr(given, "expire_all"),
+        )
+        self._bind = self._sync_proxy.get_bind() if self._is_session else self._sync_proxy
         self.dialect = dialect_named(self._bind.dialect.name)
-        self._users = [it for it in (self._bind, self._twin) if hasattr(it, "in_transaction")]
+        self._users = [it for it in (self._bind, self._sync_proxy) if hasattr(it, "in_transaction")]
         pool = self.pool = self._bind.engine.pool
         is_shared = isinstance(pool, sqlalchemy.StaticPool)  # all callers get the same connection
         self.exclusive = pool if is_shared else next(iter(self._users), None)
@@ -86,7 +89,7 @@ class SqlalchemyAdapter(Adapter):
 
     async def begin(self) -> None:
         own = self.connection = self._given if self._users else await awaited(self._given.connect())
-        begin = own.begin_nested if self._twin in ROLLBACK_ONLY else own.begin
+        begin = own.begin_nested if self._sync_proxy in ROLLBACK_ONLY else own.begin
         self._transaction = await awaited(begin())
         if self._is_session:
             own.expire_all()  # its objects may have been loaded before the lock
@@ -96,7 +99,7 @@ class SqlalchemyAdapter(Adapter):
         self.is_confirmed = getattr(driver, "autocommit", None) is False
         if self.dialect.name == "sqlite":
             if getattr(driver, "autocommit", None) is True:  # its `commit` does nothing
-                raise Refusal("no-transaction")
+                raise Rejection("no-transaction")
             if not driver.in_transaction:  # sqlite3 would only begin at the first write
                 await self.execute(self.dialect.begin)
 
@@ -124,8 +127,8 @@ class SqlalchemyAdapter(Adapter):
 
         self._listen(self._sync_link, SQLALCHEMY_COMMITS, on_commit)
         if self._is_session:
-            self._listen(self._twin, ["before_commit"], before_commit)
-            self._listen(self._twin, ["after_begin"], after_begin)
+            self._listen(self._sync_proxy, ["before_commit"], before_commit)
+            self._listen(self._sync_proxy, ["after_begin"], after_begin)
 
     def _listen(self, target: Any, names: Sequence[str], listener: Callable[..., None]) -> None:
         from sqlalchemy import event
@@ -137,7 +140,7 @@ class SqlalchemyAdapter(Adapter):
     async def flush(self) -> None:
         if not self._transaction.is_active:
             has_failed = self._is_session and not self.connection.is_active
-            raise Refusal("aborted" if has_failed else "ended")
+            raise Rejection("aborted" if has_failed else "ended")
         if self._is_session:
             await awaited(self.connection.flush())
 
@@ -160,7 +163,7 @@ class SqlalchemyAdapter(Adapter):
         def on_send(*_: object) -> None:
             info = getattr(link.connection.driver_connection, "info", None)
             if getattr(info, "transaction_status", None) == LIBPQ_IN_ERROR:
-                raise Refusal("aborted")  # COMMIT would roll back without an error
+                raise Rejection("aborted")  # COMMIT would roll back without an error
             self.is_committed = None
 
         link, self.is_committed = self._sync_link, False
@@ -177,7 +180,7 @@ class SqlalchemyAdapter(Adapter):
         if self.connection is None:
             return
         try:
-            if self._transaction is not None and self._twin not in ROLLBACK_ONLY:
+            if self._transaction is not None and self._sync_proxy not in ROLLBACK_ONLY:
                 await awaited(self.connection.rollback())
             elif self._transaction is not None and self._transaction.is_active:
                 await awaited(self._transaction.rollback())

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..block_stack import reject_nested_id
 from ..calls import Calls
 from ..errors import InProgress, NotAcquired, held_by
 from ..generated.options import LockOptions, acquire_fields
 from ..generated.sql import SQL_RULES
 from ..holds import HeldAll
 from ..mistakes.options import unknown_option
-from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps, started
 from ..system import now
 from ..telemetry.spans import traced
-from ..way import Grip, release_all
-from ..wishes import DEFAULT_TTL, MOST_OUTER, Duration, LockWish, in_seconds
+from ..transport import HoldHandle, release_all
+from ..wishes import DEFAULT_TTL, MAX_ENCLOSING_HOLDS, Duration, LockRequest, in_seconds
 from .protocol import message_of
 
 
@@ -49,40 +49,42 @@ def lock_for_transaction(
     if unknown := options.keys() - LockOptions.__annotations__:
         raise unknown_option("transaction", unknown)
     allowed = SQL_RULES.options + (SQL_RULES.single_lock_options if len(ids + keys) == 1 else [])
-    if refused := options.keys() - allowed:
-        raise TypeError(message_of("bad-option", detail=min(refused)))
+    if rejected := options.keys() - allowed:
+        raise TypeError(message_of("bad-option", detail=min(rejected)))
     fields = acquire_fields(**options)
-    wish, seconds = LockWish(fields, bool(fail_on_deadlock)), in_seconds("wait", wait)
+    request, seconds = LockRequest(fields, bool(fail_on_deadlock)), in_seconds("wait", wait)
     for key in ids + keys:
-        way, wish = calls.ready(key, wish, seconds, cancel)
+        transport, request = calls.prepare(key, request, seconds, cancel)
     terms, begun = calls.terms(ttl, owner, max_hold, False), now()
-    grips: list[Grip] = []
+    handles: list[HoldHandle] = []
 
-    def claim(wish: LockWish, wait: float | None) -> Steps[list[Grip]]:
+    def claim(request: LockRequest, wait: float | None) -> Steps[list[HoldHandle]]:
         for key in ids:
-            refuse_nested_id(way, key, wait)
+            reject_nested_id(transport, key, wait)
             first = terms._replace(max_hold=None) if keys else terms  # the work starts later
-            grips.append((yield from way.acquire(key, wish, first, wait)))
-            wish = wish._replace(within=(*wish.within, (key, grips[0]))[-MOST_OUTER:])
+            handles.append((yield from transport.acquire(key, request, first, wait)))
+            request = request._replace(
+                within=(*request.within, (key, handles[0]))[-MAX_ENCLOSING_HOLDS:]
+            )
             wait = wait and max(0.0, round(begun + wait - now(), 3))
         if len(keys) == 1:
-            grips.append((yield from way.acquire(keys[0], wish, terms, wait)))
+            handles.append((yield from transport.acquire(keys[0], request, terms, wait)))
         elif keys:
-            grips.extend((yield from way.acquire_all(keys, wish, terms, wait)))
-        return grips
+            handles.extend((yield from transport.acquire_all(keys, request, terms, wait)))
+        return handles
 
     try:
-        yield from traced(ids + keys, claim(wish, seconds))
+        yield from traced(ids + keys, claim(request, seconds))
     except NotAcquired as error:
-        if ids and not grips and type(error) is NotAcquired:
-            way.count(ids[0], "in_progress")
-            said = f"the work for {ids[0]!r} is in progress{held_by(error.answer)}. Retry later."
-            raise InProgress(said, error.status, error.answer) from None
-        yield from release_all(grips)
+        if ids and not handles and type(error) is NotAcquired:
+            transport.count(ids[0], "in_progress")
+            message = f"the work for {ids[0]!r} is in progress{held_by(error.answer)}. Retry later."
+            raise InProgress(message, error.status, error.answer) from None
+        yield from release_all(handles)
         raise
     except BaseException:
-        started(release_all(grips))
+        started(release_all(handles))
         raise
-    held = Transaction(way, ids + keys, grips)
+    held = Transaction(transport, ids + keys, handles)
     held._idempotency_key = next(iter(ids), None)
     return held

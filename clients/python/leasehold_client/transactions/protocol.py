@@ -7,9 +7,9 @@ import os
 from collections.abc import Awaitable, Mapping, Sequence
 from typing import Any
 
-from ..errors import KINDS, Error, refuse_inner_no_result
+from ..errors import ERROR_CLASSES, Error, reject_inner_no_result
 from ..generated.sql import SQL_PROBLEMS
-from .adapter import Adapter, Refusal, packages_of
+from .adapter import Adapter, Rejection, packages_of
 from .for_dbapi import DBAPI_DRIVERS, DbapiAdapter
 from .for_django import DjangoAdapter
 from .for_sqlalchemy import SqlalchemyAdapter
@@ -69,8 +69,8 @@ class Attempt:
     def problem(self, name: str, key: str = "", detail: str = "") -> Error:
         _, kind, code, _ = PROBLEMS_BY_NAME[name]
         message = message_of(name, [key] if key else self._names, detail, self.adapter.dialect.name)
-        cure = self.adapter.cures.get(name)
-        error = KINDS[kind](f"{message}. {cure}" if cure else message)
+        advice = self.adapter.advice.get(name)
+        error = ERROR_CLASSES[kind](f"{message}. {advice}" if advice else message)
         error.problem = code
         return error
 
@@ -83,7 +83,7 @@ class Attempt:
             return self.problem("ended" if has_ended else "lost-unverified")
         return self.problem("lost")
 
-    async def refuse_open(self) -> None:
+    async def reject_if_open(self) -> None:
         own = self.adapter.exclusive
         is_taken = own is not None and CONNECTIONS_IN_USE.setdefault(id(own), self) is not self
         is_open = is_taken or self.adapter.is_open()
@@ -93,7 +93,7 @@ class Attempt:
             raise self.problem("open")
 
     async def begin(self) -> None:
-        await self.refuse_open()
+        await self.reject_if_open()
         self._has_begun = True
         await self.step("before", self.adapter.begin())
         self._subjects["unconfirmed"] = [] if self.adapter.is_confirmed else [""]
@@ -117,8 +117,8 @@ class Attempt:
                     return
 
     def _read(self, row: Any, key: str) -> None:
-        answer = next(iter(row.values() if isinstance(row, Mapping) else row or ()), "")
-        text = answer.decode() if isinstance(answer, (bytes, bytearray)) else str(answer)
+        value = next(iter(row.values() if isinstance(row, Mapping) else row or ()), "")
+        text = value.decode() if isinstance(value, (bytes, bytearray)) else str(value)
         word, _, detail = text.partition(" ")
         if word in ("done", "done-hex"):
             self.stored = (detail if word == "done" else bytes.fromhex(detail).decode(),)
@@ -131,14 +131,16 @@ class Attempt:
         """Awaits an adapter operation, and translates its errors."""
         try:
             return await running
-        except Refusal as refusal:
-            raise self.problem(str(refusal)) from None
+        except Rejection as rejection:
+            raise self.problem(str(rejection)) from None
         except Exception as error:
             if isinstance(error, Error):  # a hook made its own leasehold call
                 if self.adapter.is_committed:
-                    said = f"a hook failed after the transaction for {self._names[0]!r} committed"
-                    raise RuntimeError(f"{said}. Do not repeat the work.") from error
-                refuse_inner_no_result(self._names[0], error)
+                    message = (
+                        f"a hook failed after the transaction for {self._names[0]!r} committed"
+                    )
+                    raise RuntimeError(f"{message}. Do not repeat the work.") from error
+                reject_inner_no_result(self._names[0], error)
             if self.adapter.is_committed or (name := self._problem_of(phase, error)) is None:
                 raise
             raise self.problem(name, key) from error
@@ -153,9 +155,9 @@ class Attempt:
         for rule in dialect.errors:
             if rule.phase == phase and any(sign in described for sign in rule.signs):
                 return rule.problem
-        is_refused = any(sign in described for sign in dialect.refused_commits)
-        is_refused = is_refused or self.adapter.is_committed is False
-        return "commit-unknown" if phase == "commit" and not is_refused else None
+        is_rejected = any(sign in described for sign in dialect.refused_commits)
+        is_rejected = is_rejected or self.adapter.is_committed is False
+        return "commit-unknown" if phase == "commit" and not is_rejected else None
 
     async def close(self) -> None:
         """Rolls back unless the transaction has committed. Safe to call again."""

@@ -1,0 +1,49 @@
+"""Deadlock detection for gateway requests that wait while holding other locks."""
+
+from __future__ import annotations
+
+from ..errors import Error, JsonObject
+from ..logs import warn
+from ..wishes import LockRequest
+
+FIRST_POLL_TIMEOUT = 0.1  # seconds that the first request waits without listing the enclosing holds
+
+
+class DeadlockDetection:
+    """Lists the enclosing holds in one call's requests, and handles deadlock reports. The first
+    request omits them, so acquiring a free lock costs nothing extra."""
+
+    def __init__(self, key: str, request: LockRequest) -> None:
+        self._key, self._has_warned = key, False
+        self._fields: JsonObject = {}
+        if request.within:
+            self._fields["within"] = [
+                {"key": it, "fence": handle.fence} for it, handle in request.within
+            ]
+            self._fields["on_deadlock"] = "fail" if request.fail_on_deadlock else "tell"
+
+    @property
+    def is_due(self) -> bool:
+        """Whether there are enclosing holds that have not been sent yet."""
+        return bool(self._fields)
+
+    def add_holds(self, body: JsonObject) -> None:
+        body.update(self._fields)
+        self._fields = {}
+
+    def is_unknown(self, error: Error, body: JsonObject) -> bool:
+        """Whether an older gateway rejected the fields. If so, the wait continues without them."""
+        if error.status != 422 or body.pop("within", None) is None:
+            return False
+        if body.pop("on_deadlock") == "fail":
+            warn("the gateway does not support `fail_on_deadlock` for %r: %s", self._key, error)
+        return True
+
+    def handle_response(self, response: JsonObject, body: JsonObject) -> None:
+        if response.get("deadlock") is None or self._has_warned:
+            return
+        self._has_warned = True
+        message = "the wait for %r is part of a deadlock: the holders of %r wait for each other"
+        warn(message, self._key, response["deadlock"])
+        if body.get("on_deadlock") == "tell":
+            body["on_deadlock"] = "wait"
