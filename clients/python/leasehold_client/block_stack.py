@@ -11,8 +11,7 @@ from .errors import Nested, _NestedInProgress
 from .introspection import waits_for
 from .logs import warn_once
 from .steps import running_task
-from .transport import Transport
-from .wishes import MAX_ENCLOSING_HOLDS, EnclosingHold, LockRequest
+from .transport import MAX_ENCLOSING_HOLDS, EnclosingHold, LockRequest, Transport
 
 #: The thread or task that runs a block, its hold, and its options. The options are None if the hold
 #: was acquired before the block.

@@ -33,16 +33,13 @@ from .shapes import Decision, decision_of
 from .steps import Cancel, Pending, Steps, Wait, raise_if, running_task, started
 from .system import now, process_id
 from .telemetry.spans import traced
-from .transport import Transport
+from .transport import LockRequest, RateRequest, Terms, Transport
 from .wishes import (
     DEFAULT_TTL,
     ConfiguredUrl,
     Duration,
-    LockRequest,
-    RateRequest,
     Skip,
     StoreOptions,
-    Terms,
     check_call,
     check_times,
     in_seconds,

@@ -33,9 +33,9 @@ from .native.credentials import CredentialsSupplier
 from .process import may_be_terminated, this_process
 from .steps import CLOCK_CHECK_INTERVAL, PIECE, Cancel, Pending, Steps, call_soon, raise_if
 from .system import now, process_id
-from .transport import Feed, HoldHandle
+from .transport import Feed, HoldHandle, LockRequest, RateRequest, Terms
 from .version import __version__
-from .wishes import Fields, LockRequest, RateRequest, StoreOptions, Terms, in_millis
+from .wishes import Fields, StoreOptions, in_millis
 
 if TYPE_CHECKING:
     from leasehold_native import _native

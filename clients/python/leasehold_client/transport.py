@@ -1,13 +1,41 @@
-"""The interface of the two transports: gateways (`http/`) and the engine (`engine.py`)."""
+"""The interface of the two transports, gateways (`http/`) and the engine (`engine.py`), and the
+validated requests that they receive."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from .errors import JsonObject
 from .steps import Steps, started
-from .wishes import Fields, LockRequest, RateRequest, Terms
+from .wishes import Fields
+
+#: A key and its hold's `HoldHandle`.
+EnclosingHold = tuple[str, Any]
+#: The maximum number of enclosing holds that a wait reports.
+MAX_ENCLOSING_HOLDS = 64
+
+
+class Terms(NamedTuple):
+    ttl: float
+    owner: str | None
+    max_hold: float | None
+    detached: bool
+
+
+class LockRequest(NamedTuple):
+    #: Never mutated, so the default can be shared.
+    fields: Fields = {}
+    fail_on_deadlock: bool = False
+    #: The holds that the caller keeps while it waits.
+    within: tuple[EnclosingHold, ...] = ()
+
+
+class RateRequest(NamedTuple):
+    rate: str
+    burst: int | None
+    permits: int
+    is_open: bool
 
 
 class HoldHandle(Protocol):

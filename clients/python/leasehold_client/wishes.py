@@ -1,4 +1,4 @@
-"""Options that the client handles itself, and the validated requests that transports receive.
+"""Options that the client handles itself, and the validation of arguments.
 
 Options that only become request fields are in `generated/options.py`.
 """
@@ -15,14 +15,10 @@ from .errors import Invalid
 
 #: A number of seconds, or a `timedelta`.
 Duration = Union[float, timedelta]
-#: A key and its hold's `HoldHandle`.
-EnclosingHold = tuple[str, Any]
 #: A request's fields. Those ending in `_ms` are in seconds until `in_millis` converts them.
 Fields = dict[str, Any]
 #: The default `ttl`, in seconds.
 DEFAULT_TTL = 30.0
-#: The maximum number of enclosing holds that a wait reports.
-MAX_ENCLOSING_HOLDS = 64
 
 
 class TermOptions(TypedDict, total=False):
@@ -101,28 +97,6 @@ class StoreOptions(NamedTuple):
     credentials: Callable[[], Any] | None = None
     credentials_command: tuple[str, ...] | None = None
     metric_keys: tuple[str, ...] | None = None
-
-
-class Terms(NamedTuple):
-    ttl: float
-    owner: str | None
-    max_hold: float | None
-    detached: bool
-
-
-class LockRequest(NamedTuple):
-    #: Never mutated, so the default can be shared.
-    fields: Fields = {}
-    fail_on_deadlock: bool = False
-    #: The holds that the caller keeps while it waits.
-    within: tuple[EnclosingHold, ...] = ()
-
-
-class RateRequest(NamedTuple):
-    rate: str
-    burst: int | None
-    permits: int
-    is_open: bool
 
 
 def whole(number: Any) -> Any:

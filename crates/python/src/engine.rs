@@ -19,7 +19,7 @@ use crate::process::discard;
 use crate::releases::BackgroundReleases;
 use crate::values::{seconds, to_exception};
 
-/// Options arrive as the named tuples in `leasehold_client/wishes.py`, with durations in seconds.
+/// Options arrive as the named tuples in `leasehold_client/transport.py`, with times in seconds.
 type HoldTuple = (f64, Option<String>, Option<f64>, bool);
 type RateTuple = (String, Option<u32>, u32, bool);
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..errors import Error, JsonObject
 from ..logs import warn
-from ..wishes import LockRequest
+from ..transport import LockRequest
 
 FIRST_POLL_TIMEOUT = 0.1  # seconds that the first request waits without listing the enclosing holds
 

@@ -8,7 +8,7 @@ from ..errors import Error, JsonObject, Unavailable, holder_in
 from ..process import this_process
 from ..steps import Steps
 from ..system import now
-from ..wishes import Terms
+from ..transport import Terms
 from .gateways import CONNECT_TIMEOUT
 from .renewals import CLOCK_DRIFT_FACTOR, Renewals
 from .responses import has_fields

@@ -8,7 +8,8 @@ import re
 from ..errors import OUTAGE_STATUSES, Error, Invalid, JsonObject
 from ..steps import Backoff, Steps, Wait
 from ..system import now
-from ..wishes import RateRequest, deadline_of
+from ..transport import RateRequest
+from ..wishes import deadline_of
 from .gateways import Gateways, quoted
 from .queues import Queues
 from .responses import is_decision

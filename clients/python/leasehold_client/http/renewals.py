@@ -13,7 +13,7 @@ from ..errors import Error, Invalid, JsonObject, Lost, error_of
 from ..logs import warn
 from ..steps import CLOCK_CHECK_INTERVAL, Backoff, Pending, Signal, Steps, Wait
 from ..system import now
-from ..wishes import Terms
+from ..transport import Terms
 from .gateways import FINAL_STATUSES, REQUEST_TIMEOUT, Gateways, Probe, quoted
 from .responses import has_fields
 

@@ -25,16 +25,16 @@ from ..logs import warn
 from ..process import this_process
 from ..steps import Abandoned, Backoff, Steps, Wait
 from ..system import now
-from ..transport import Feed, HoldHandle, release_all
-from ..wishes import (
+from ..transport import (
     MAX_ENCLOSING_HOLDS,
-    Fields,
+    Feed,
+    HoldHandle,
     LockRequest,
     RateRequest,
     Terms,
-    deadline_of,
-    in_millis,
+    release_all,
 )
+from ..wishes import Fields, deadline_of, in_millis
 from .deadlocks import FIRST_POLL_TIMEOUT, DeadlockDetection
 from .feeds import GatewayFeed
 from .gateways import FINAL_STATUSES, LATE_CLEANUP_TIMEOUT, REQUEST_TIMEOUT, Gateways, quoted

@@ -13,7 +13,8 @@ from ..logs import warn_once
 from ..mistakes.options import unknown_option
 from ..steps import Cancel, Steps
 from ..telemetry.spans import traced
-from ..wishes import DEFAULT_TTL, Duration, LockRequest, Serializer, check_times, in_seconds
+from ..transport import LockRequest
+from ..wishes import DEFAULT_TTL, Duration, Serializer, check_times, in_seconds
 from .results import ResultCodec
 from .typed_values import compact_json
 

@@ -14,8 +14,8 @@ from ..mistakes.options import unknown_option
 from ..steps import Cancel, Steps, started
 from ..system import now
 from ..telemetry.spans import traced
-from ..transport import HoldHandle, release_all
-from ..wishes import DEFAULT_TTL, MAX_ENCLOSING_HOLDS, Duration, LockRequest, in_seconds
+from ..transport import MAX_ENCLOSING_HOLDS, HoldHandle, LockRequest, release_all
+from ..wishes import DEFAULT_TTL, Duration, in_seconds
 from .protocol import message_of
 
 
