@@ -175,7 +175,14 @@ class Client(Recipes):
     def try_lock(
         self, key: str, *, reentrant: bool = False, **options: Unpack[LockOptions]
     ) -> Block[Held | None]:
-        """Like `lock`, but yields None if the lock is busy. `wait` defaults to 0."""
+        """Holds a lock for a `with` block if it is free, and yields None if it is busy.
+
+            with client.try_lock("cache/refresh") as held:
+                if held:
+                    refresh(fence=held.fence)
+
+        Otherwise has the options and errors of `lock`, but `wait` defaults to 0.
+        """
         if reentrant:
             return ReentrantBlock(self._calls, self._calls.try_acquire, key, options)
         return Block(self._calls.try_acquire, (key,), options)
@@ -194,7 +201,13 @@ class Client(Recipes):
         return Mutex(self._calls, key, options)
 
     def lock_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> Block[HeldAll]:
-        """Holds all of these locks, or none, for a `with` block. Any key order is deadlock-free."""
+        """Holds all of these locks, or none, for a `with` block. Any key order is deadlock-free.
+
+            with client.lock_all(["accounts/1", "accounts/2"], wait=10) as held:
+                transfer(fences=held.fences)
+
+        Has the options and errors of `acquire_all`, and raises Lost on exit if any lock was lost.
+        """
         return Block(self._calls.acquire_all, (keys,), options)
 
     def locked(
@@ -204,7 +217,15 @@ class Client(Recipes):
         reentrant: bool = False,
         **options: Unpack[LockOptions],
     ) -> Callable[[Function], Function]:
-        """Decorates a function to run under `lock`. `key` may be a function of its arguments."""
+        """Decorates a function to run under `lock`. `key` may be a function of its arguments.
+
+            @client.locked(lambda invoice: f"invoices/{invoice}", wait=10)
+            def send_invoice(invoice):
+                send(invoice, fence=current_hold().fence)
+
+        Calls have the errors of `lock`. Raises TypeError if the function is or returns a generator,
+        or returns a coroutine, because that work would run after the release.
+        """
         # A subclass's `lock` may not accept `reentrant`.
         passed: Any = {**options, "reentrant": True} if reentrant else options
 
@@ -241,8 +262,17 @@ class Client(Recipes):
     ) -> Held:
         """Acquires a lock and returns a `Held`, which you must `release` or use in a `with` block.
 
+            held = client.acquire("invoices/42", wait=10)
+            try:
+                send(invoice, fence=held.fence)
+            finally:
+                held.release()
+
         Raises NotAcquired if the lock stays busy for `wait`, Unavailable if the store is
-        unreachable, and Nested if it would wait for an enclosing block. See also `LockOptions`.
+        unreachable, and Nested if it would wait for an enclosing block. Also raises Invalid for an
+        invalid key or option, Denied if access is denied, Disagrees if other clients use a
+        different number of `slots`, and Superseded if a request with `newest` or `sequence` is
+        overtaken. See `LockOptions` for the options that are not listed here:
 
             ttl       seconds the lock lasts after its last renewal: how long a crash blocks others
             wait      seconds to wait. 0 tries once, and None waits forever, even through outages
@@ -279,8 +309,8 @@ class Client(Recipes):
         return await take_hold_async(self._calls.acquire(key, **options))
 
     def try_acquire(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
-        """Like `acquire`, but returns None if the lock is busy. `wait` defaults to 0. Store
-        failures still raise an exception."""
+        """Acquires a lock, or returns None if it is busy. Otherwise has the options and errors of
+        `acquire`, but `wait` defaults to 0. Store failures still raise an exception."""
         return take_hold(self._calls.try_acquire(key, **options), options.get("cancel"))
 
     async def try_acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
@@ -289,7 +319,8 @@ class Client(Recipes):
         return await take_hold_async(self._calls.try_acquire(key, **options))
 
     def acquire_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> HeldAll:
-        """Acquires several locks, either all or none. See `acquire` for the options and errors."""
+        """Acquires several locks, either all or none. See `acquire` for the options and errors.
+        Also raises Invalid if `keys` is empty or has duplicates, or if `detached` is set."""
         return take_hold(self._calls.acquire_all(keys, **options), options.get("cancel"))
 
     async def acquire_all_async(
@@ -300,7 +331,12 @@ class Client(Recipes):
         return await take_hold_async(self._calls.acquire_all(keys, **options))
 
     def adopt(self, key: str, token: str) -> Held:
-        """Takes over a lock, using a token from `Held.detach`. Raises Lost if the hold is gone."""
+        """Takes over a lock, using a token from `Held.detach`. Raises Lost if the hold is gone.
+
+            token = client.acquire("exports/7", detached=True).detach()
+            with client.adopt("exports/7", token) as held:  # in another worker
+                export(fence=held.fence)
+        """
         return take_hold(self._calls.adopt(key, token), None)
 
     async def adopt_async(self, key: str, token: str) -> Held:
@@ -308,7 +344,8 @@ class Client(Recipes):
         return await take_hold_async(self._calls.adopt(key, token))
 
     def is_locked(self, key: str) -> bool:
-        """Returns whether the key is held. Use it only for display, as it may be outdated."""
+        """Returns whether the key is held. Use it only for display, as it may be outdated.
+        Raises Unavailable if the store is unreachable or may have lost its holders."""
         return run(self._calls.is_locked(key))
 
     async def is_locked_async(self, key: str) -> bool:
@@ -377,7 +414,11 @@ class Client(Recipes):
         # END options of campaign
     ) -> Leader:
         """Waits to be elected, and returns a `Leader` that you must release. `note` publishes the
-        leader's address. See `acquire` for the other options and the errors."""
+        leader's address. See `acquire` for the other options and the errors.
+
+            with client.campaign("scheduler", "10.0.0.7:8080") as leader:
+                serve(leader)
+        """
         steps = self._calls.campaign(
             key,
             note,
@@ -410,13 +451,26 @@ class Client(Recipes):
     def observe(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
         """Yields the current leader, then every change until `cancel` is set. Events are dicts with
         `event` (`leads`, `vacant`, `missed` or `failure`) and a leader's `fence`, `owner` and
-        `note`."""
+        `note`.
+
+            for event in client.observe("scheduler", cancel=stop):
+                if event["event"] == "leads":
+                    connect(event["note"])
+        """
         return Stream(lambda: self._calls.transport_for(key).follow(key, True), cancel)
 
     def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
         """Runs a `with` block as a job. Yields a `Turn`, or None if the caller should skip the
-        work. An exception fails the run. See `begin` for the options and errors. A block cannot run
-        twice, so use `run_job` for `retries`."""
+        work.
+
+            with client.job("report", every=3600) as turn:
+                if turn:
+                    write_report(turn)
+
+        An exception fails the run. See `begin` for the options and errors. Exiting also raises Lost
+        if the lock was lost, and Cancelled if `cancel` was set during the work. A block cannot run
+        twice, so use `run_job` for `retries`.
+        """
         return Block(self._calls.begin, (key,), options)
 
     def run_job(
@@ -466,7 +520,14 @@ class Client(Recipes):
 
     def once(self, key: str | Callable[..., str], **options: Unpack[JobOptions]) -> JobDecorator:
         """Decorates a function to run as in `run_job`. A skipped call returns None, even if another
-        client is still running the job. `key` may be a function of the call's arguments."""
+        client is still running the job. `key` may be a function of the call's arguments.
+
+            @client.once(lambda team: f"digests/{team}", cron="0 3 * * *")
+            def send_digest(team):
+                send(team, fence=current_hold().fence)
+
+        Calls have the errors of `run_job`. Raises TypeError for lazy work, as `locked` does.
+        """
 
         def call(key: str, work: Callable[[], Any]) -> Any:
             return next(iter(run_work(self._calls, key, lambda _: work(), options)), None)
@@ -502,6 +563,10 @@ class Client(Recipes):
         """Starts a job run and returns its `Turn`, or None if the job is done, running elsewhere,
         paused or too soon after its last run. If your code depends on a version being done, use
         `migrate`.
+
+            if turn := client.begin("report", every=3600):
+                with turn:  # records success, or failure after an exception
+                    write_report(turn)
 
         At most one run succeeds per period (`every` or `cron`) or `version`, as long as the store
         keeps the job's record. Raises JobFailed if the job failed and has no retries left,
@@ -589,7 +654,11 @@ class Client(Recipes):
     def decide(
         self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
     ) -> Decision:
-        """Like `take`, but returns a `Decision`, whose `retry_after` says when to retry."""
+        """Takes permits and returns a `Decision`. See `take` for the options and errors.
+
+            if not (decision := client.decide("api/search", "100/s")):
+                reject(retry_after=decision.retry_after)
+        """
         return run(self._calls.decide(key, rate, permits, **options), options.get("cancel"))
 
     async def decide_async(

@@ -240,7 +240,10 @@ class Recipes:
 
     def freeze(self, key: str, reason: str, *, duration: Duration | None = None) -> list[Party]:
         """Blocks new holders of the key for `duration` seconds (366 days by default). Waiters see
-        `reason`. Returns the current holders, which keep their locks."""
+        `reason`. Returns the current holders, which keep their locks.
+
+            client.freeze("deploys", "incident 42", duration=3600)
+        """
         return cast("list[Party]", run(self._calls.freeze(key, reason, duration)))
 
     async def freeze_async(
