@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// statusLimit is how long to wait for a child's exit status after its stdout closes.
-const statusLimit = time.Second
+// exitStatusTimeout is how long to wait for a child's exit status after its stdout closes.
+const exitStatusTimeout = time.Second
 
 // A child is a "leasehold pipe" process and the goroutine that forwards its log messages.
 type child struct {
@@ -28,12 +28,12 @@ type child struct {
 	logs   chan line
 	exited chan struct{} // closed once the process has exited
 	logged chan struct{} // closed once the last message has been logged
-	// unreleased explains why locks may have outlived the process. It is set before exited is closed.
-	unreleased error
+	// releaseErr explains why locks may have outlived the process. It is set before exited is closed.
+	releaseErr error
 }
 
 func startChild(cmd *exec.Cmd, logger *slog.Logger) (*child, error) {
-	cmd.Stderr, cmd.WaitDelay = new(excerpt), statusLimit/2
+	cmd.Stderr, cmd.WaitDelay = new(stderrPrefix), exitStatusTimeout/2
 	input, inputErr := cmd.StdinPipe()
 	output, outputErr := cmd.StdoutPipe()
 	if err := errors.Join(inputErr, outputErr); err != nil {
@@ -74,15 +74,15 @@ func (c *child) String() string {
 	return fmt.Sprintf("the child process %q (pid %d)", c.cmd.Args[0], c.cmd.Process.Pid)
 }
 
-// ending describes how the process exited. Call it only after Wait has returned.
-func (c *child) ending() string {
+// describeExit describes how the process exited. Call it only after Wait has returned.
+func (c *child) describeExit() string {
 	// The exit status is unavailable if the application ignores SIGCHLD or reaps all its children.
 	text := "exited with an unknown status (this application reaps its child processes)"
 	if state := c.cmd.ProcessState; state != nil {
 		text = "exited (" + state.String() + ")"
 	}
-	if said := fmt.Sprint(c.cmd.Stderr); said != "" {
-		text += fmt.Sprintf(": %q", said)
+	if stderr := fmt.Sprint(c.cmd.Stderr); stderr != "" {
+		text += fmt.Sprintf(": %q", stderr)
 	}
 	return text
 }
@@ -94,23 +94,23 @@ func (p *pipe) reap(end line) {
 		defer close(waited)
 		_ = p.cmd.Wait()
 	}()
-	limit := time.NewTimer(statusLimit)
-	defer limit.Stop()
+	timeout := time.NewTimer(exitStatusTimeout)
+	defer timeout.Stop()
 	select {
 	case <-waited:
-	case <-limit.C:
+	case <-timeout.C:
 	}
 	p.mu.Lock()
 	isExpected, how := p.err != nil, "closed its stdout"
 	if isDone(waited) {
-		how = p.ending()
+		how = p.describeExit()
 	} else if !isExpected {
 		p.kill() // closing stdin would release locks whose work may still be running
 	}
 	if isDone(p.opened) {
-		p.shut(fmt.Errorf("%w: %v %s. The next call starts a new one", ErrUnavailable, p.child, how))
+		p.shutdown(fmt.Errorf("%w: %v %s. The next call starts a new one", ErrUnavailable, p.child, how))
 	}
-	p.shut(programError(p.cmd.Args[0], fmt.Errorf(`"pipe" %s`, how)))
+	p.shutdown(programError(p.cmd.Args[0], fmt.Errorf(`"pipe" %s`, how)))
 	hadOpened := p.openErr == nil
 	p.mu.Unlock()
 
@@ -120,7 +120,7 @@ func (p *pipe) reap(end line) {
 	p.isReaped = true
 	p.ticker.Stop()
 	if !isExpected && hadOpened {
-		p.log("error", fmt.Sprintf("%v %s. Its locks stay held until they expire", p.child, p.ending()))
+		p.log("error", fmt.Sprintf("%v %s. Its locks stay held until they expire", p.child, p.describeExit()))
 	}
 	// If the child did not report whether it released its locks, infer that from how it exited.
 	hasReleased := isExpected && !p.isKilled && end.Busy == ""
@@ -128,9 +128,9 @@ func (p *pipe) reap(end line) {
 		hasReleased = state.Success()
 	}
 	if end.Closed != nil && !*end.Closed {
-		p.unreleased = fmt.Errorf("%w: %s", ErrUnavailable, end.Detail)
+		p.releaseErr = fmt.Errorf("%w: %s", ErrUnavailable, end.Detail)
 	} else if end.Closed == nil && !hasReleased {
-		p.unreleased = fmt.Errorf("%w: %v %s. Its locks may stay held until they expire", ErrUnavailable, p.child, p.ending())
+		p.releaseErr = fmt.Errorf("%w: %v %s. Its locks may stay held until they expire", ErrUnavailable, p.child, p.describeExit())
 	}
 }
 
@@ -141,18 +141,18 @@ func (p *pipe) kill() {
 	_ = p.output.Close() // the command may be a wrapper whose own child keeps the pipe open
 }
 
-// An excerpt captures the start of the child's stderr.
-type excerpt []byte
+// A stderrPrefix captures the start of the child's stderr.
+type stderrPrefix []byte
 
-func (e *excerpt) Write(text []byte) (int, error) {
+func (e *stderrPrefix) Write(text []byte) (int, error) {
 	*e = append(*e, text[:min(len(text), 300-len(*e))]...)
 	return len(text), nil
 }
 
-func (e *excerpt) String() string { return strings.TrimSpace(string(*e)) }
+func (e *stderrPrefix) String() string { return strings.TrimSpace(string(*e)) }
 
-// packaged is set by the embedded package, and does not change after initialization.
-var packaged struct {
+// embeddedProgram is set by the embedded package, and does not change after initialization.
+var embeddedProgram struct {
 	isImported bool
 	launch     func(start func(*exec.Cmd) error) error
 }
@@ -164,7 +164,7 @@ var packaged struct {
 // To start a child process, the client calls launch, which passes candidate commands to start until
 // one succeeds. launch is nil if the package has no executable for this platform.
 func RegisterProgram(launch func(start func(*exec.Cmd) error) error) {
-	packaged.isImported, packaged.launch = true, launch
+	embeddedProgram.isImported, embeddedProgram.launch = true, launch
 }
 
 // defaultCommand returns the command to run, or nil to use the embedded executable.
@@ -172,19 +172,19 @@ func defaultCommand() []string {
 	if program := os.Getenv("LEASEHOLD_PROGRAM"); program != "" {
 		return []string{program}
 	}
-	if packaged.launch != nil {
+	if embeddedProgram.launch != nil {
 		return nil
 	}
 	return []string{"leasehold"}
 }
 
 func programError(program string, cause error) error {
-	if packaged.launch != nil {
+	if embeddedProgram.launch != nil {
 		return fmt.Errorf("%w %q: %w. Point Config.Command or LEASEHOLD_PROGRAM at leasehold 0.2.0 or later, "+
 			"or leave both unset to use the embedded executable", ErrProgram, program, cause)
 	}
 	advice := fmt.Sprintf("Add the import _ %q to embed the executable, or", embeddedPath())
-	if packaged.isImported {
+	if embeddedProgram.isImported {
 		advice = fmt.Sprintf("This build of %s has no executable for %s/%s, so", embeddedPath(), runtime.GOOS, runtime.GOARCH)
 	}
 	return fmt.Errorf("%w %q: %w. %s install leasehold 0.2.0 or later (from a checkout: "+

@@ -54,8 +54,8 @@ import (
 	"time"
 )
 
-// mostChildren limits how many child processes a client runs on a machine that stalls repeatedly.
-const mostChildren = 4
+// maxChildren limits how many child processes a client runs on a machine that stalls repeatedly.
+const maxChildren = 4
 
 // Config configures a [Client]. Do not log it, because Store may contain a password.
 type Config struct {
@@ -119,19 +119,19 @@ type Client struct {
 	env   []string
 	store string // the store's name, as reported by the first child
 
-	isBubbled bool        // opened inside a testing/synctest bubble
-	isLogging atomic.Bool // Client.log has a message in flight
+	inSynctest bool        // opened inside a testing/synctest bubble
+	isLogging  atomic.Bool // Client.log has a message in flight
 
-	blocks  sync.WaitGroup // calls that run a callback under a hold
-	tasks   sync.Map       // keys held by a Locker
-	warned  sync.Map       // messages that warnOnce has logged
-	closing chan struct{}
-	idle    chan struct{} // closed once Close was called and all callbacks have returned
-	closed  chan struct{} // closed once all children have exited
-	err     error         // the result of Close
+	callbacks  sync.WaitGroup // calls that run a callback under a hold
+	lockerKeys sync.Map       // keys held by a Locker
+	warned     sync.Map       // messages that warnOnce has logged
+	closing    chan struct{}
+	idle       chan struct{} // closed once Close was called and all callbacks have returned
+	closed     chan struct{} // closed once all children have exited
+	err        error         // the result of Close
 
-	onWait atomic.Pointer[func(context.Context, WaitReport)]
-	meter  atomic.Pointer[meter] // nil until metrics are enabled
+	onWait       atomic.Pointer[func(context.Context, WaitReport)]
+	metricTotals atomic.Pointer[metricTotals] // nil until metrics are enabled
 
 	mu    sync.Mutex
 	pipes []*pipe // new calls use the last one; the others have stalled or shut down
@@ -177,7 +177,7 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 		config: config, env: os.Environ(),
 		closing: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{}),
 	}
-	if c.isBubbled = inBubble(); c.isBubbled {
+	if c.inSynctest = inBubble(); c.inSynctest {
 		config.Logger.Warn("leasehold: the testing/synctest clock cannot advance while this client is open, " +
 			"so sleeps and timeouts in the bubble will hang. " + bubbleAdvice)
 	}
@@ -235,7 +235,7 @@ func inBubble() bool {
 // checkBubble rejects a call from inside a bubble if the client was opened outside it. Delivering
 // the response into the bubble would crash the process.
 func (c *Client) checkBubble() error {
-	if !c.isBubbled && inBubble() {
+	if !c.inSynctest && inBubble() {
 		return fmt.Errorf("%w: the client was opened outside this testing/synctest bubble. %s", ErrInvalid, bubbleAdvice)
 	}
 	return nil
@@ -244,8 +244,8 @@ func (c *Client) checkBubble() error {
 func (c *Client) isClosed() bool { return isDone(c.closing) }
 
 // sleep returns early if ctx is done or the client is closed.
-func (c *Client) sleep(ctx context.Context, pause time.Duration) {
-	timer := time.NewTimer(pause)
+func (c *Client) sleep(ctx context.Context, delay time.Duration) {
+	timer := time.NewTimer(delay)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -278,7 +278,7 @@ func (c *Client) connect(ctx context.Context) (*pipe, error) {
 	}
 	c.pipes = slices.DeleteFunc(c.pipes, func(p *pipe) bool {
 		hasExited := isDone(p.exited)
-		if m := c.meter.Load(); hasExited && m != nil {
+		if m := c.metricTotals.Load(); hasExited && m != nil {
 			m.inherit(p)
 		}
 		return hasExited
@@ -286,7 +286,7 @@ func (c *Client) connect(ctx context.Context) (*pipe, error) {
 	if n := len(c.pipes); n > 0 {
 		p := c.pipes[n-1]
 		p.mu.Lock()
-		isUsable := p.err == nil && !p.isRetired && (n >= mostChildren || !p.retire())
+		isUsable := p.err == nil && !p.isRetired && (n >= maxChildren || !p.retire())
 		p.mu.Unlock()
 		if isUsable {
 			return p, nil
@@ -342,8 +342,8 @@ func (c *Client) startPipe() (*pipe, error) {
 	p := newPipe(started, open, store, timeout, c.closing)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c.meter.Load() != nil {
-		p.askMetrics()
+	if c.metricTotals.Load() != nil {
+		p.requestMetrics()
 	}
 	if c.config.Credentials != nil {
 		c.offerCredentials(p, func() {})
@@ -354,9 +354,9 @@ func (c *Client) startPipe() (*pipe, error) {
 // offerCredentials keeps one request pending, to which the child responds when it needs a login.
 // The caller must hold p.mu.
 func (c *Client) offerCredentials(p *pipe, cancelLast context.CancelFunc) {
-	p.standing++
+	p.longPolls++
 	p.send(newRequest("credentials_wanted"), func(ticket json.RawMessage, err error) {
-		p.standing--
+		p.longPolls--
 		cancelLast()
 		if err == nil {
 			ctx, cancel := context.WithCancel(context.Background())
@@ -375,7 +375,7 @@ func (c *Client) sendCredentials(ctx context.Context, p *pipe, ticket field) {
 		if err != nil {
 			r = newRequest("credentials", ticket, field{"error", fmt.Sprintf("%.1000v", err)})
 		}
-		p.tell(r)
+		p.notify(r)
 	}()
 	login, err := c.config.Credentials(ctx)
 	if err != nil {
@@ -402,7 +402,7 @@ func (c *Client) startProgram(dir string) (started *child, err error) {
 		return err
 	}
 	if len(c.config.Command) == 0 {
-		if err = packaged.launch(start); err != nil && !errors.Is(err, ErrUnavailable) {
+		if err = embeddedProgram.launch(start); err != nil && !errors.Is(err, ErrUnavailable) {
 			err = fmt.Errorf("%w: %w", ErrProgram, err)
 		}
 		return started, err
@@ -434,10 +434,10 @@ func into(value any) func(json.RawMessage) error {
 }
 
 const (
-	// closeGrace is how long Close waits for callbacks that run under a hold.
-	closeGrace = 3 * time.Second
-	// loggerLimit is how long Close waits for a blocked logger.
-	loggerLimit = time.Second
+	// closeGracePeriod is how long Close waits for callbacks that run under a hold.
+	closeGracePeriod = 3 * time.Second
+	// logFlushTimeout is how long Close waits for a blocked logger.
+	logFlushTimeout = time.Second
 )
 
 // Close shuts down the client. It fails all waiting calls with [ErrClosed], cancels the context of
@@ -468,10 +468,10 @@ func (c *Client) Close() error {
 			}
 			p.mu.Unlock()
 		}
-		go c.finish(runs)
+		go c.shutdown(runs)
 	}
 	c.mu.Unlock()
-	grace := time.NewTimer(closeGrace)
+	grace := time.NewTimer(closeGracePeriod)
 	defer grace.Stop()
 	select {
 	case <-c.idle:
@@ -482,13 +482,13 @@ func (c *Client) Close() error {
 	}
 }
 
-// finish shuts down the children once all callbacks have returned. runs maps each pipe that was
+// shutdown shuts down the children once all callbacks have returned. runs maps each pipe that was
 // alive at Close to its job runs.
-func (c *Client) finish(runs map[*pipe][]*Hold) {
+func (c *Client) shutdown(runs map[*pipe][]*Hold) {
 	defer close(c.closed)
-	grace, stop := context.WithTimeout(context.Background(), closeGrace)
+	grace, stop := context.WithTimeout(context.Background(), closeGracePeriod)
 	defer stop()
-	c.blocks.Wait()
+	c.callbacks.Wait()
 	close(c.idle)
 	for p, holds := range runs {
 		for _, h := range holds {
@@ -500,21 +500,21 @@ func (c *Client) finish(runs map[*pipe][]*Hold) {
 		// The child releases other holds in bulk, but it would record an unreleased run as "died".
 		p.mu.Lock()
 		for _, h := range holds {
-			p.giveBack(h.numbers)
+			p.releaseAsync(h.numbers)
 		}
-		p.shut(ErrClosed)
+		p.shutdown(ErrClosed)
 		p.mu.Unlock()
 	}
 	for _, p := range c.pipes {
 		<-p.exited
 		if _, wasAlive := runs[p]; wasAlive {
-			c.err = errors.Join(c.err, p.unreleased)
+			c.err = errors.Join(c.err, p.releaseErr)
 		}
-		limit := time.NewTimer(loggerLimit)
+		timeout := time.NewTimer(logFlushTimeout)
 		select {
 		case <-p.logged:
-		case <-limit.C:
+		case <-timeout.C:
 		}
-		limit.Stop()
+		timeout.Stop()
 	}
 }

@@ -60,8 +60,8 @@ type source struct {
 	run     executor // runs statements outside a transaction
 }
 
-// An executor runs a statement. If answer is not nil, it scans the first row's only column into it.
-type executor func(ctx context.Context, statement string, arguments []any, answer *sql.NullString) error
+// An executor runs a statement. If status is not nil, it scans the first row's only column into it.
+type executor func(ctx context.Context, statement string, arguments []any, status *sql.NullString) error
 
 // A session is an open transaction. Both commit and rollback return a pooled connection to its
 // pool.
@@ -131,12 +131,12 @@ func SQL(handle SQLHandle, dialect Dialect, options *sql.TxOptions) Database[*sq
 	return Database[*sql.Tx]{source{handle, dialect, isPool, sqlExecutor(handle)}, begin}
 }
 
-func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql.TxOptions, giveBack func()) (*sql.Tx, *session, error) {
+func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql.TxOptions, releaseConn func()) (*sql.Tx, *session, error) {
 	// Canceling BeginTx's context rolls back, and makes some drivers abandon a commit. Forward
 	// cancellation only until BeginTx returns.
-	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	uncanceled, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	detach := context.AfterFunc(ctx, cancel)
-	tx, err := conn.BeginTx(lasting, options)
+	tx, err := conn.BeginTx(uncanceled, options)
 	if !detach() {
 		if err == nil {
 			_ = tx.Rollback()
@@ -145,13 +145,13 @@ func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql
 	}
 	if err != nil {
 		cancel()
-		giveBack()
+		releaseConn()
 		return nil, nil, err
 	}
 	ending := func(end func() error) func(context.Context) error {
 		return func(ctx context.Context) error {
 			defer cancel()
-			defer giveBack()
+			defer releaseConn()
 			err := end()
 			if err != nil {
 				discardUnlessIdle(ctx, conn, dialect)
@@ -174,9 +174,9 @@ func discardUnlessIdle(ctx context.Context, conn SQLHandle, dialect Dialect) {
 }
 
 func sqlExecutor(on sqlQuerier) executor {
-	return func(ctx context.Context, statement string, arguments []any, answer *sql.NullString) error {
-		if answer != nil {
-			return on.QueryRowContext(ctx, statement, arguments...).Scan(answer)
+	return func(ctx context.Context, statement string, arguments []any, status *sql.NullString) error {
+		if status != nil {
+			return on.QueryRowContext(ctx, statement, arguments...).Scan(status)
 		}
 		_, err := on.ExecContext(ctx, statement, arguments...)
 		return err
@@ -227,9 +227,9 @@ func Pgx[Tx pgxTx[Tag, Row], Options, Tag any, Row pgxRow](handle PgxHandle[Tx, 
 }
 
 func pgxExecutor[Tag any, Row pgxRow](on pgxQuerier[Tag, Row]) executor {
-	return func(ctx context.Context, statement string, arguments []any, answer *sql.NullString) error {
-		if answer != nil {
-			return on.QueryRow(ctx, statement, arguments...).Scan(answer)
+	return func(ctx context.Context, statement string, arguments []any, status *sql.NullString) error {
+		if status != nil {
+			return on.QueryRow(ctx, statement, arguments...).Scan(status)
 		}
 		_, err := on.Exec(ctx, statement, arguments...)
 		return err
@@ -239,8 +239,9 @@ func pgxExecutor[Tag any, Row pgxRow](on pgxQuerier[Tag, Row]) executor {
 // mysqlNumber extracts the error number from a message, because go-sql-driver has no method for it.
 var mysqlNumber = regexp.MustCompile(`\bError (\d+)`)
 
-// hasSign reports whether a driver error, formatted as "[CODE] MESSAGE", contains any of signs.
-func hasSign(err error, signs ...string) bool {
+// errorContainsAny reports whether a driver error, formatted as "[CODE] MESSAGE", contains any of
+// patterns.
+func errorContainsAny(err error, patterns ...string) bool {
 	var code string
 	var postgres interface{ SQLState() string }
 	if errors.As(err, &postgres) {
@@ -249,17 +250,17 @@ func hasSign(err error, signs ...string) bool {
 		code = number[1]
 	}
 	description := "[" + code + "] " + err.Error()
-	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(description, sign) })
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return strings.Contains(description, pattern) })
 }
 
 // isTxDone reports whether err means that Commit or Rollback was already called. The string is
 // pgx.ErrTxClosed's message.
 func isTxDone(err error) bool {
-	return err != nil && (errors.Is(err, sql.ErrTxDone) || hasSign(err, "tx is closed"))
+	return err != nil && (errors.Is(err, sql.ErrTxDone) || errorContainsAny(err, "tx is closed"))
 }
 
 // isCancellation reports whether err is one of the errors that drivers return for a canceled
 // context.
 func isCancellation(err error) bool {
-	return errors.Is(err, context.Canceled) || errors.Is(err, driver.ErrBadConn) || hasSign(err, "[57014]")
+	return errors.Is(err, context.Canceled) || errors.Is(err, driver.ErrBadConn) || errorContainsAny(err, "[57014]")
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// The backoff between campaigns doubles from shortestPause up to longestPause.
-const shortestPause, longestPause = 100 * time.Millisecond, 5 * time.Second
+// The backoff between campaigns doubles from minBackoff up to maxBackoff.
+const minBackoff, maxBackoff = 100 * time.Millisecond, 5 * time.Second
 
 // A Leadership is an elected leader's [Hold]. Call Release to resign.
 type Leadership struct{ *Hold }
@@ -27,7 +27,7 @@ type Leadership struct{ *Hold }
 //		return schedule(ctx, term)
 //	})
 func (c *Client) Lead(ctx context.Context, key, note string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
-	return c.block(ctx, onKey("campaign", key, field{"note", note}), options, func(h *Hold) error {
+	return c.withHold(ctx, onKey("campaign", key, field{"note", note}), options, func(h *Hold) error {
 		return work(h.Context(), h.Fence())
 	})
 }
@@ -50,10 +50,10 @@ func (c *Client) KeepLeading(ctx context.Context, key, note string, work func(ct
 }
 
 func (c *Client) keepLeading(ctx context.Context, key, note string, options []Option, work func(*Hold) error) error {
-	for pause := shortestPause; ; pause = min(2*pause, longestPause) {
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		var term *Hold
 		var began time.Time
-		err := c.block(ctx, onKey("campaign", key, field{"note", note}), options, func(h *Hold) error {
+		err := c.withHold(ctx, onKey("campaign", key, field{"note", note}), options, func(h *Hold) error {
 			term, began = h, time.Now()
 			return work(h)
 		})
@@ -61,21 +61,21 @@ func (c *Client) keepLeading(ctx context.Context, key, note string, options []Op
 		isLost := term != nil && term.Release() != nil
 		switch {
 		case ctx.Err() != nil:
-			return including(err, ctx.Err())
-		case !isLost && (term != nil || !isPassing(err)):
+			return joinCause(err, ctx.Err())
+		case !isLost && (term != nil || !isTransient(err)):
 			return err
 		case c.isClosed():
-			return including(err, ErrClosed)
-		case isLost && time.Since(began) > longestPause:
-			pause = shortestPause
+			return joinCause(err, ErrClosed)
+		case isLost && time.Since(began) > maxBackoff:
+			backoff = minBackoff
 		}
-		c.log(slog.LevelWarn, fmt.Sprintf("retrying the election for %q in %v: %v", key, pause, err))
-		c.sleep(ctx, pause)
+		c.log(slog.LevelWarn, fmt.Sprintf("retrying the election for %q in %v: %v", key, backoff, err))
+		c.sleep(ctx, backoff)
 	}
 }
 
-// including returns an error that matches both err, which may be nil, and cause.
-func including(err, cause error) error {
+// joinCause returns an error that matches both err, which may be nil, and cause.
+func joinCause(err, cause error) error {
 	switch {
 	case err == nil:
 		return cause

@@ -102,13 +102,13 @@ func decodesItself(v reflect.Value) bool {
 	return implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
 }
 
-// maxInspected bounds the cost of omission, and makes it terminate on cyclic values.
+// maxInspected bounds the cost of findOmitted, and makes it terminate on cyclic values.
 const maxInspected = 1000
 
-// omission describes a part of value that JSON drops, or returns "" if it finds none. That part may
-// be just a cache or a logger, so callers must not fail because of it. isCustom is encodesItself or
-// decodesItself.
-func omission(value any, isCustom func(reflect.Value) bool) string {
+// findOmitted describes a part of value that JSON drops, or returns "" if it finds none. That part
+// may be just a cache or a logger, so callers must not fail because of it. isCustom is
+// encodesItself or decodesItself.
+func findOmitted(value any, isCustom func(reflect.Value) bool) string {
 	queue := []reflect.Value{reflect.ValueOf(value)}
 	for next := 0; next < min(len(queue), maxInspected); next++ {
 		switch v := queue[next]; {

@@ -104,9 +104,9 @@ type TransactionError struct {
 
 func (e *TransactionError) Unwrap() error { return e.error }
 
-// isPassing reports whether err is transient, so that a retry may succeed. ErrProgram is included
+// isTransient reports whether err is transient, so that a retry may succeed. ErrProgram is included
 // because the executable has started before, so the system may just be out of memory or processes.
-func isPassing(err error) bool {
+func isTransient(err error) bool {
 	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrLost) || errors.Is(err, ErrProgram)
 }
 

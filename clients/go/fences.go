@@ -17,7 +17,7 @@ import (
 // from now on. Call it before reading a file that you will replace with [Client.FenceWrite]. It
 // returns [ErrStale] if the file has already seen a greater token.
 func (c *Client) FenceCheck(ctx context.Context, path string, fence uint64) error {
-	path, err := absolute(path)
+	path, err := absolutePath(path)
 	if err == nil {
 		_, err = query[any](ctx, c, newRequest("fence_check", field{"path", path}, field{"fence", fence}))
 	}
@@ -38,14 +38,14 @@ func (c *Client) FenceCheck(ctx context.Context, path string, fence uint64) erro
 // Once the write has started, canceling ctx does not interrupt the call, because an abandoned write
 // could complete after the caller's next one.
 func (c *Client) FenceWrite(ctx context.Context, path string, fence uint64, contents []byte) error {
-	path, err := absolute(path)
+	path, err := absolutePath(path)
 	if err != nil {
 		return err
 	}
 	// Pass the contents in a file, because protocol lines are limited in size. Create it next to the
 	// target, because a container image may have no temporary directory.
-	folder, _ := filepath.Split(path)
-	from, err := os.CreateTemp(folder, ".leasehold-*")
+	dir, _ := filepath.Split(path)
+	from, err := os.CreateTemp(dir, ".leasehold-*")
 	if err == nil {
 		defer os.Remove(from.Name())
 		_, err = from.Write(contents)
@@ -61,9 +61,9 @@ func (c *Client) FenceWrite(ctx context.Context, path string, fence uint64, cont
 	return err
 }
 
-// absolute resolves path here, because the child does not follow [os.Chdir]. It uses [filepath.Abs]
-// only on Windows, because other systems do not resolve "link/.." lexically.
-func absolute(path string) (string, error) {
+// absolutePath resolves path here, because the child does not follow [os.Chdir]. It uses
+// [filepath.Abs] only on Windows, because other systems do not resolve "link/.." lexically.
+func absolutePath(path string) (string, error) {
 	switch {
 	case path == "":
 		return "", fmt.Errorf("%w: the file path is empty", ErrInvalid)
@@ -72,11 +72,11 @@ func absolute(path string) (string, error) {
 	case runtime.GOOS == "windows":
 		return filepath.Abs(path)
 	}
-	folder, err := os.Getwd()
+	dir, err := os.Getwd()
 	if err != nil {
 		return "", fmt.Errorf("%w: cannot resolve %q: %w. Pass an absolute path", ErrInvalid, path, err)
 	}
-	return folder + "/" + path, nil
+	return dir + "/" + path, nil
 }
 
 // RedisFenceKey returns the Redis key that stores the greatest fencing token for key. Pass it as
@@ -96,13 +96,13 @@ func RedisFenceKey(key string) (string, error) {
 	return "leasehold:fence:{" + key + "}", nil
 }
 
-var redisRefusal = regexp.MustCompile(`STALEFENCE:? (fence|token) \d+, greatest \d+`)
+var redisStalePattern = regexp.MustCompile(`STALEFENCE:? (fence|token) \d+, greatest \d+`)
 
 // RedisFenceError translates the error that your Redis driver returned for [RedisFenceScript]. If
 // the script rejected the token, the result also matches [ErrStale]. Any other error, or nil, is
 // returned unchanged.
 func RedisFenceError(err error) error {
-	if err != nil && redisRefusal.MatchString(err.Error()) {
+	if err != nil && redisStalePattern.MatchString(err.Error()) {
 		return fmt.Errorf("%w: Redis rejected the write: %w", ErrStale, err)
 	}
 	return err

@@ -41,19 +41,19 @@ func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
 // Lock acquires the lock on key, or returns an error so that gocron skips the run. By default it
 // does not wait for a busy lock.
 func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error) {
-	if err := l.client.enter(); err != nil {
+	if err := l.client.registerCallback(); err != nil {
 		return lock, err
 	}
 	end, err := l.begin(ctx, key)
 	if err != nil {
-		l.client.blocks.Done()
+		l.client.callbacks.Done()
 		return lock, err
 	}
 	task := new(int)
-	l.client.tasks.Store(key, task)
+	l.client.lockerKeys.Store(key, task)
 	return any(unlockFunc(sync.OnceValue(func() error {
-		defer l.client.blocks.Done()
-		l.client.tasks.CompareAndDelete(key, task)
+		defer l.client.callbacks.Done()
+		l.client.lockerKeys.CompareAndDelete(key, task)
 		return end()
 	}))).(L), nil
 }
@@ -67,11 +67,11 @@ func (l *JobLocker[L]) begin(ctx context.Context, key string) (end func() error,
 	return hold.Release, err
 }
 
-// refuseOwnTask rejects a job whose key is held by this client's Locker. The usual nesting check
-// misses this case, because gocron does not pass the hold's context to the task.
-func (c *Client) refuseOwnTask(key string) error {
-	if _, isHeld := c.tasks.Load(key); isHeld {
-		return nestedJob(key)
+// checkNotHeldByLocker rejects a job whose key is held by this client's Locker. The usual nesting
+// check misses this case, because gocron does not pass the hold's context to the task.
+func (c *Client) checkNotHeldByLocker(key string) error {
+	if _, isHeld := c.lockerKeys.Load(key); isHeld {
+		return nestedJobError(key)
 	}
 	return nil
 }

@@ -25,26 +25,26 @@ var errReleased = errors.New("the lock was released")
 // A Hold is an acquired lock. It is renewed automatically until it is released or lost, or the
 // application exits. Its methods are safe for concurrent use.
 type Hold struct {
-	pipe      *pipe
-	keys      []string
-	fences    []uint64
-	numbers   []int64 // the child's hold number for each key
-	exclusive bool
-	outer     *Hold // for a callback's hold, the enclosing hold, if any
-	ctx       context.Context
-	cancel    context.CancelCauseFunc
-	askBelow  time.Duration // query the child when less time than this is left; guarded by pipe.mu
+	pipe             *pipe
+	keys             []string
+	fences           []uint64
+	numbers          []int64 // the child's hold number for each key
+	exclusive        bool
+	outer            *Hold // for a callback's hold, the enclosing hold, if any
+	ctx              context.Context
+	cancel           context.CancelCauseFunc
+	refreshThreshold time.Duration // query the child when less time than this is left; guarded by pipe.mu
 	// Backing arrays for the three slices above, so that a single-key hold does not allocate them.
-	space struct {
+	inline struct {
 		keys    [1]string
 		fences  [1]uint64
 		numbers [1]int64
 	}
 
-	isRun     bool        // the hold is a job run
-	isWatched atomic.Bool // the work has used the context, so it may notice a loss
+	isRun         bool        // the hold is a job run
+	isContextUsed atomic.Bool // the work has used the context, so it may notice a loss
 
-	ending   sync.Once
+	endOnce  sync.Once
 	ended    chan struct{} // job runs only; closed when end has finished
 	result   error
 	recorded any // whether the job run succeeded; nil if no result was reported
@@ -89,7 +89,7 @@ func (h *Hold) Remaining() time.Duration {
 	if err == nil && left > 0 {
 		return left
 	}
-	h.lose(errLate)
+	h.lose(errDeadlinePassed)
 	return 0
 }
 
@@ -141,8 +141,8 @@ func (e *lostError) Unwrap() []error { return []error{ErrLost, e.cause} }
 func (h *Hold) Release() error {
 	return h.end(false, func(began time.Time) (err error) {
 		for _, number := range h.numbers {
-			if h.pipe.callToEnd(onHold("release", number), began, acceptRelease) == errLapsed {
-				err = &lostError{h.keys, errLapsed}
+			if h.pipe.callToEnd(onHold("release", number), began, acceptRelease) == errNoLongerHeld {
+				err = &lostError{h.keys, errNoLongerHeld}
 			}
 		}
 		return err
@@ -151,16 +151,16 @@ func (h *Hold) Release() error {
 
 func acceptRelease(wasHeld json.RawMessage) error {
 	if string(bytes.TrimSpace(wasHeld)) == "false" {
-		return errLapsed
+		return errNoLongerHeld
 	}
 	return nil
 }
 
-// end cancels the hold's context and then calls tell to notify the child, at most once. If the hold
-// is already lost, it only sends a release. The exception is a result (isResult) reported while the
-// client is closing: the child still has the hold then, so it can record the result.
-func (h *Hold) end(isResult bool, tell func(began time.Time) error) error {
-	h.ending.Do(func() {
+// end cancels the hold's context and then calls notify to inform the child, at most once. If the
+// hold is already lost, it only sends a release. The exception is a result (isResult) reported
+// while the client is closing: the child still has the hold then, so it can record the result.
+func (h *Hold) end(isResult bool, notify func(began time.Time) error) error {
+	h.endOnce.Do(func() {
 		if h.isRun {
 			defer close(h.ended)
 		}
@@ -171,11 +171,11 @@ func (h *Hold) end(isResult bool, tell func(began time.Time) error) error {
 			h.pipe.forget(number)
 		}
 		if !held {
-			h.pipe.giveBack(h.numbers)
+			h.pipe.releaseAsync(h.numbers)
 		}
 		h.pipe.mu.Unlock()
 		if held {
-			h.result = tell(time.Now())
+			h.result = notify(time.Now())
 		} else {
 			h.result = h.Err()
 		}
@@ -212,7 +212,7 @@ type holdKey struct{}
 
 func (c holdContext) check() {
 	for h := c.hold; h != nil; h = h.outer {
-		h.isWatched.Store(true)
+		h.isContextUsed.Store(true)
 		h.Remaining()
 	}
 }
@@ -250,15 +250,15 @@ func holdOf(ctx context.Context) *Hold {
 
 const (
 	// Timers do not count time in system suspend, so check the wall clock at least this often.
-	longestSleep  = time.Second
-	shortestSleep = 5 * time.Millisecond
+	maxTimerInterval = time.Second
+	minTimerInterval = 5 * time.Millisecond
 	// The number of holds per "remaining" request, chosen to fit in one protocol line.
-	batchSize = 10_000
+	maxHoldsPerRequest = 10_000
 )
 
 var (
-	errLapsed = errors.New("the lock expired, was broken, or reached MaxHold")
-	errLate   = errors.New("the lock was not renewed in time, or reached MaxHold")
+	errNoLongerHeld   = errors.New("the lock expired, was broken, or reached MaxHold")
+	errDeadlinePassed = errors.New("the lock was not renewed in time, or reached MaxHold")
 )
 
 // A deadline is an instant on both the monotonic and the wall clock, and has passed if either clock
@@ -266,8 +266,8 @@ var (
 // "Monotonic Clocks" in package time), and the wall clock can be set back.
 type deadline struct{ monotonic, wall time.Time }
 
-func deadlineAfter(asked time.Time, ms int64) deadline {
-	t := asked.Add(time.Duration(ms) * time.Millisecond)
+func deadlineAfter(requestedAt time.Time, ms int64) deadline {
+	t := requestedAt.Add(time.Duration(ms) * time.Millisecond)
 	return deadline{t, t.Round(0)}
 }
 
@@ -276,27 +276,27 @@ func (d deadline) leftAt(now time.Time) time.Duration {
 }
 
 // extend sets a hold's deadline from the remaining time that the child reported. The caller must
-// hold p.mu, as for all methods below except watch.
+// hold p.mu, as for all methods below except checkDeadlines.
 func (p *pipe) extend(h *Hold, d deadline, leftMs int64) {
 	h.mu.Lock()
 	h.deadline = d
 	h.mu.Unlock()
-	h.askBelow = time.Duration(leftMs) * time.Millisecond * 2 / 3
-	p.plan(h, h.Remaining())
+	h.refreshThreshold = time.Duration(leftMs) * time.Millisecond * 2 / 3
+	p.scheduleCheck(h, h.Remaining())
 }
 
-// plan makes sure that the timer fires by the hold's next query or its deadline.
-func (p *pipe) plan(h *Hold, left time.Duration) {
-	sleep := min(max(left-h.askBelow, shortestSleep), left, longestSleep)
+// scheduleCheck makes sure that the timer fires by the hold's next query or its deadline.
+func (p *pipe) scheduleCheck(h *Hold, left time.Duration) {
+	sleep := min(max(left-h.refreshThreshold, minTimerInterval), left, maxTimerInterval)
 	if at := time.Now().Add(sleep); p.wakeAt.IsZero() || at.Before(p.wakeAt) {
 		p.wakeAt = at
 		p.timer.Reset(sleep)
 	}
 }
 
-// watch runs on the timer. It marks holds past their deadline as lost, and queries the child for
-// the remaining time of those that are due.
-func (p *pipe) watch() {
+// checkDeadlines runs on the timer. It marks holds past their deadline as lost, and queries the
+// child for the remaining time of those that are due.
+func (p *pipe) checkDeadlines() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wakeAt = time.Time{}
@@ -310,35 +310,35 @@ func (p *pipe) watch() {
 			continue
 		}
 		// Include holds that are almost due, so that they share the request.
-		if left < h.askBelow+h.askBelow/8 {
-			h.askBelow = 0 // at most one pending query per hold
+		if left < h.refreshThreshold+h.refreshThreshold/8 {
+			h.refreshThreshold = 0 // at most one pending query per hold
 			due, numbers = append(due, h), append(numbers, h.numbers...)
 		}
-		p.plan(h, left)
-		if len(numbers) >= batchSize {
-			p.ask(due, numbers)
+		p.scheduleCheck(h, left)
+		if len(numbers) >= maxHoldsPerRequest {
+			p.refreshDeadlines(due, numbers)
 			due, numbers = nil, nil
 		}
 	}
 	if len(due) > 0 {
-		p.ask(due, numbers)
+		p.refreshDeadlines(due, numbers)
 	}
 }
 
-func (p *pipe) ask(holds []*Hold, numbers []int64) {
-	asked := time.Now()
+func (p *pipe) refreshDeadlines(holds []*Hold, numbers []int64) {
+	requestedAt := time.Now()
 	p.send(newRequest("remaining", field{"holds", numbers}), func(value json.RawMessage, _ error) {
-		var lefts []int64
-		if json.Unmarshal(value, &lefts) != nil || len(lefts) != len(numbers) {
+		var remainingMs []int64
+		if json.Unmarshal(value, &remainingMs) != nil || len(remainingMs) != len(numbers) {
 			return // keep the current deadlines
 		}
 		for _, h := range holds {
-			left := slices.Min(lefts[:len(h.numbers)])
-			lefts = lefts[len(h.numbers):]
+			left := slices.Min(remainingMs[:len(h.numbers)])
+			remainingMs = remainingMs[len(h.numbers):]
 			if left == 0 {
-				h.lose(errLapsed)
+				h.lose(errNoLongerHeld)
 			} else if h.Err() == nil { // a late response must not revive a lost hold
-				p.extend(h, deadlineAfter(asked, left), left)
+				p.extend(h, deadlineAfter(requestedAt, left), left)
 			}
 		}
 	})
@@ -359,14 +359,14 @@ func (p *pipe) loseAll(cause error) (runs []*Hold) {
 // counted. The hold must already be lost or released, so that its cause can be read without
 // Hold.mu.
 func (p *pipe) forget(number int64) {
-	if h := p.holds[number]; h != nil && (h.loss.cause == errLate || h.loss.cause == p.err) {
-		p.uncounted = append(p.uncounted, h.keys[slices.Index(h.numbers, number)])
+	if h := p.holds[number]; h != nil && (h.loss.cause == errDeadlinePassed || h.loss.cause == p.err) {
+		p.uncountedLosses = append(p.uncountedLosses, h.keys[slices.Index(h.numbers, number)])
 	}
 	delete(p.holds, number)
 }
 
-// giveBack releases holds without waiting for the responses.
-func (p *pipe) giveBack(numbers []int64) {
+// releaseAsync releases holds without waiting for the responses.
+func (p *pipe) releaseAsync(numbers []int64) {
 	for _, number := range numbers {
 		p.send(onHold("release", number), nil)
 	}

@@ -41,14 +41,14 @@ import (
 // replayed as a float64, or as an [encoding/json.Number] if a float64 would change its digits.
 func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx context.Context, fence uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
-	d, options, err := newDelivery[T](c, key, options)
+	d, options, err := newIdempotentCall[T](c, key, options)
 	if err != nil {
 		return none, err
 	}
-	err = c.block(ctx, onKey("idempotent", key), options, func(h *Hold) (err error) {
+	err = c.withHold(ctx, onKey("idempotent", key), options, func(h *Hold) (err error) {
 		if result, err = work(h.Context(), h.Fence()); err != nil {
 			result = none
-			return notDone(err)
+			return maskNoResult(err)
 		}
 		var text []byte
 		defer func() { // record the work as done even if MarshalJSON panics
@@ -59,7 +59,7 @@ func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx
 		text = d.encode(result)
 		return nil
 	})
-	return d.answer(result, err)
+	return d.resolve(result, err)
 }
 
 // Payload makes [Idempotent] return [ErrPayloadMismatch] if the key was already used with a
@@ -84,7 +84,7 @@ func Payload(payload any) Option {
 			err := fmt.Errorf("%w: cannot encode a payload of type %T as JSON. Pass its raw bytes instead", ErrInvalid, payload)
 			return Option{payloadOps, "fingerprint", err}
 		}
-		data, omitted = encode(plain), omission(payload, encodesItself)
+		data, omitted = encode(plain), findOmitted(payload, encodesItself)
 	}
 	hash := fmt.Sprintf("%x", sha256.Sum256(data))
 	if omitted != "" {
@@ -111,9 +111,9 @@ type serializer[T any] struct {
 	unmarshal func(string) (T, error)
 }
 
-// A delivery is one call with an idempotency key. It encodes a new result or replays the stored
-// one.
-type delivery[T any] struct {
+// An idempotentCall is one call with an idempotency key. It encodes a new result or replays the
+// stored one.
+type idempotentCall[T any] struct {
 	client     *Client
 	key        string
 	onReplay   func()
@@ -121,9 +121,9 @@ type delivery[T any] struct {
 	omitted    string // the part of the result that JSON drops, if any
 }
 
-// newDelivery consumes the options that the client handles itself, and returns the rest.
-func newDelivery[T any](c *Client, key string, options []Option) (d *delivery[T], others []Option, err error) {
-	d = &delivery[T]{client: c, key: key}
+// newIdempotentCall consumes the options that the client handles itself, and returns the rest.
+func newIdempotentCall[T any](c *Client, key string, options []Option) (d *idempotentCall[T], others []Option, err error) {
+	d = &idempotentCall[T]{client: c, key: key}
 	for _, option := range options {
 		if partial, ok := option.value.(partialHash); ok {
 			c.warnOnce(key, "the payload hash ignores "+partial.omitted+", so a change there is not detected. "+
@@ -148,7 +148,7 @@ func newDelivery[T any](c *Client, key string, options []Option) (d *delivery[T]
 const tagAdvice = "or tag the field with `json:\"-\"` if it does not matter"
 
 // encode returns nil if the result cannot be encoded.
-func (d *delivery[T]) encode(result T) []byte {
+func (d *idempotentCall[T]) encode(result T) []byte {
 	if d.serializer != nil {
 		if text, err := d.serializer.marshal(result); err == nil && utf8.ValidString(text) {
 			return []byte(text)
@@ -161,17 +161,17 @@ func (d *delivery[T]) encode(result T) []byte {
 	}
 	// Retry with a pointer: a type such as big.Int encodes as {}, because MarshalJSON has a pointer
 	// receiver.
-	if d.omitted = omission(result, encodesItself); d.omitted != "" && bytes.Contains(text, []byte("{}")) {
+	if d.omitted = findOmitted(result, encodesItself); d.omitted != "" && bytes.Contains(text, []byte("{}")) {
 		if whole := encode(&result); !bytes.Equal(whole, text) && decode(whole, new(T)) {
-			text, d.omitted = whole, omission(&result, encodesItself)
+			text, d.omitted = whole, findOmitted(&result, encodesItself)
 		}
 	}
 	return text
 }
 
-// answer computes the call's return values, replaying the stored result if the key was already
+// resolve computes the call's return values, replaying the stored result if the key was already
 // done. It runs after the lock is released.
-func (d *delivery[T]) answer(result T, err error) (T, error) {
+func (d *idempotentCall[T]) resolve(result T, err error) (T, error) {
 	var done *alreadyDone
 	if errors.As(err, &done) {
 		if d.onReplay != nil {
@@ -191,7 +191,7 @@ func (d *delivery[T]) answer(result T, err error) (T, error) {
 // version 1, the rest is plain JSON.
 var typedResult = regexp.MustCompile(`^leasehold-result/(\d+)( .*)?\n`)
 
-func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
+func (d *idempotentCall[T]) replay(done *alreadyDone) (result T, err error) {
 	if done.result == nil {
 		return result, done.withoutResult
 	}
@@ -225,7 +225,7 @@ func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
 			return result, fmt.Errorf("%w: cannot decode the stored result for %q as %v. Use the same result type for all callers",
 				ErrNoResult, d.key, reflect.TypeOf(target).Elem())
 		}
-		if d.omitted = omission(target, decodesItself); d.omitted == "" && isEmptyReplay(result, text) {
+		if d.omitted = findOmitted(target, decodesItself); d.omitted == "" && isEmptyReplay(result, text) {
 			d.client.warnOnce(d.key, fmt.Sprintf("a stored result was replayed as an empty %T. Check that all callers use the same result type", result))
 		}
 	}
@@ -239,19 +239,19 @@ func (h *Hold) finish(result []byte) error {
 		r.set("result", string(result))
 	}
 	return h.end(true, func(began time.Time) error {
-		var refusal *problemError
+		var rejection *problemError
 		switch err := h.pipe.callToEnd(r, began, into(new(any))); {
 		case err == nil && r.get("result") != nil:
 			return nil
-		case err == nil || errors.As(err, &refusal) && refusal.name == "invalid":
-			return notStored(h.Key())
+		case err == nil || errors.As(err, &rejection) && rejection.name == "invalid":
+			return notStoredError(h.Key())
 		default:
 			return &lostError{h.keys, fmt.Errorf("the work may not have been recorded as done, so another caller may repeat it: %w", err)}
 		}
 	})
 }
 
-func notStored(key string) error {
+func notStoredError(key string) error {
 	return fmt.Errorf("%w: the work for %q is done, but its result was not stored because it could not be encoded in %d bytes. "+
 		"Return a small, serializable value, such as the id of the created record", ErrNoResult, key, MaxResultBytes)
 }
@@ -264,9 +264,9 @@ type alreadyDone struct {
 
 func (*alreadyDone) Error() string { return "leasehold: the work is already done" }
 
-// notDone hides ErrNoResult in an error returned by work. That error comes from a nested call, and
-// would wrongly tell the caller that the outer work is done.
-func notDone(err error) error {
+// maskNoResult hides ErrNoResult in an error returned by work. That error comes from a nested call,
+// and would wrongly tell the caller that the outer work is done.
+func maskNoResult(err error) error {
 	if errors.Is(err, ErrNoResult) {
 		return &innerError{err}
 	}

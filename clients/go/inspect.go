@@ -74,7 +74,7 @@ func (c *Client) Break(ctx context.Context, key, reason string) ([]Party, error)
 			at := slices.Index(h.keys, key)
 			mayBeIt := func(holder Party) bool { return holder.Fence == 0 || holder.Fence == h.fences[at] }
 			if at >= 0 && slices.ContainsFunc(broken, mayBeIt) {
-				h.lose(errLapsed)
+				h.lose(errNoLongerHeld)
 			}
 		}
 		p.mu.Unlock()
@@ -121,7 +121,7 @@ func (c *Client) follow(ctx context.Context, r *request, handle func(Event) erro
 	if err := p.call(ctx, r, into(&stream)); err != nil {
 		return err
 	}
-	defer p.tell(newRequest("unfollow", field{"stream", stream}))
+	defer p.notify(newRequest("unfollow", field{"stream", stream}))
 	for err == nil {
 		var event Event
 		if err = p.call(ctx, newRequest("next", field{"stream", stream}), into(&event)); err == nil {

@@ -86,25 +86,25 @@ func (c *Client) Migrate(ctx context.Context, key, version string, work func(ctx
 }
 
 func (c *Client) runJob(ctx context.Context, r *request, options []Option, work func(context.Context, uint64) error) (ran bool, err error) {
-	if err := c.refuseOwnTask(r.key); err != nil {
+	if err := c.checkNotHeldByLocker(r.key); err != nil {
 		return false, err
 	}
-	err = c.block(ctx, r, options, func(h *Hold) error {
+	err = c.withHold(ctx, r, options, func(h *Hold) error {
 		ran = true
 		var err error
 		// Record a failure after an error or a panic. This is a no-op if the run has already finished.
-		// Any error from recording is returned again by block's call to Release.
+		// Any error from recording is returned again by withHold's call to Release.
 		defer func() {
 			if cause := recover(); cause != nil {
 				_ = (&Run{h}).record(false, int32(1), fmt.Sprint("panic: ", cause))
 				panic(cause)
 			}
-			_ = (&Run{h}).record(false, int32(1), describe(err))
+			_ = (&Run{h}).record(false, int32(1), describeError(err))
 		}()
 		err = work(h.Context(), h.Fence())
-		mayHaveHeard := h.isWatched.Load() || r.get("migration") != nil && ctx.Err() != nil
+		mayHaveSeenCancel := h.isContextUsed.Load() || r.get("migration") != nil && ctx.Err() != nil
 		switch isStopped := h.Context().Err() != nil; {
-		case isStopped && (err != nil || mayHaveHeard):
+		case isStopped && (err != nil || mayHaveSeenCancel):
 			if err == nil {
 				err = context.Cause(h.ctx)
 			}
@@ -117,7 +117,7 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 		}
 	})
 	if !ran {
-		tellSkip(err, options)
+		notifySkip(err, options)
 	}
 	return ran, err
 }
@@ -139,7 +139,7 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 //	}
 //	return run.Succeed()
 func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, options ...Option) (*Run, error) {
-	if err := c.refuseOwnTask(key); err != nil {
+	if err := c.checkNotHeldByLocker(key); err != nil {
 		return nil, err
 	}
 	return c.beginJob(ctx, key, append([]Option{schedule}, options...))
@@ -148,7 +148,7 @@ func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, opti
 func (c *Client) beginJob(ctx context.Context, key string, options []Option) (*Run, error) {
 	h, err := c.acquire(ctx, begin(key), options)
 	if err != nil {
-		tellSkip(err, options)
+		notifySkip(err, options)
 		return nil, err
 	}
 	return &Run{h}, nil
@@ -156,7 +156,7 @@ func (c *Client) beginJob(ctx context.Context, key string, options []Option) (*R
 
 func begin(key string) *request { return onKey("begin", key, field{"wait_ms", millis(0)}) }
 
-func tellSkip(err error, options []Option) {
+func notifySkip(err error, options []Option) {
 	var skip *Skip
 	for _, option := range options {
 		if listener, ok := option.value.(*func(Skip)); ok && errors.As(err, &skip) {
@@ -176,15 +176,15 @@ func (r *Run) Fail(code int) error { return r.record(false, int32(code), "") }
 
 // FailWith records the run as failed and releases the lock. The type of cause and the first line of
 // its message appear in the job's status and history. It returns the same errors as [Run.Succeed].
-func (r *Run) FailWith(cause error) error { return r.record(false, nil, describe(cause)) }
+func (r *Run) FailWith(cause error) error { return r.record(false, nil, describeError(cause)) }
 
-// longestReason is how many characters of a failure reason are sent. The child truncates it
+// maxReasonLength is how many characters of a failure reason are sent. The child truncates it
 // further.
-const longestReason = 4000
+const maxReasonLength = 4000
 
-// describe returns an error's type and message. It uses fmt, which recovers if the Error method
+// describeError returns an error's type and message. It uses fmt, which recovers if the Error method
 // panics.
-func describe(err error) string {
+func describeError(err error) string {
 	if err == nil {
 		return ""
 	}
@@ -202,7 +202,7 @@ func (r *Run) record(ok bool, code any, reason string) error {
 		r.recorded = ok
 		result := onHold("end", r.numbers[0], field{"ok", ok}, field{"code", code})
 		if reason != "" {
-			result.set("failure_reason", strings.ToValidUTF8(fmt.Sprintf("%.*s", longestReason, reason), "\uFFFD"))
+			result.set("failure_reason", strings.ToValidUTF8(fmt.Sprintf("%.*s", maxReasonLength, reason), "\uFFFD"))
 		}
 		err := r.pipe.callToEnd(result, began, into(new(any)))
 		if reason != "" && errors.Is(err, ErrInvalid) { // a 0.2.2 child rejects the reason, and keeps the hold
@@ -220,10 +220,10 @@ func (r *Run) record(ok bool, code any, reason string) error {
 	return err
 }
 
-// notBegun is the part of a response that explains why a job did not start.
-type notBegun struct{ Outcome, Action, Reason, Message, Error string }
+// notStarted is the part of a response that explains why a job did not start.
+type notStarted struct{ Outcome, Action, Reason, Message, Error string }
 
-func (n notBegun) err(key string) error {
+func (n notStarted) err(key string) error {
 	if n.Action == "" { // a 0.2.0 child sends only the outcome
 		n.Reason, n.Error = n.Outcome, "job-"+n.Outcome
 		n.Message = fmt.Sprintf("job %q was not started: %s", key, n.Outcome)

@@ -23,7 +23,7 @@ import (
 // acquire the lock, it does not call work, and returns one of the errors listed for
 // [Client.Acquire].
 func (c *Client) WithLock(ctx context.Context, key string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
-	return c.block(ctx, onKey("acquire", key), options, func(h *Hold) error {
+	return c.withHold(ctx, onKey("acquire", key), options, func(h *Hold) error {
 		return work(h.Context(), h.Fence())
 	})
 }
@@ -39,7 +39,7 @@ func (c *Client) WithLock(ctx context.Context, key string, work func(ctx context
 //		return transfer(ctx, fences)
 //	})
 func (c *Client) WithLocks(ctx context.Context, keys []string, work func(ctx context.Context, fences map[string]uint64) error, options ...Option) error {
-	return c.block(ctx, acquireAll(keys), options, func(h *Hold) error {
+	return c.withHold(ctx, acquireAll(keys), options, func(h *Hold) error {
 		return work(h.Context(), h.Fences())
 	})
 }
@@ -101,7 +101,7 @@ func acquireAll(keys []string) *request {
 //		return runTests(ctx, server, fence)
 //	})
 func (c *Client) WithAny(ctx context.Context, keys []string, work func(ctx context.Context, key string, fence uint64) error, options ...Option) error {
-	return c.block(ctx, acquireAny(keys), options, func(h *Hold) error {
+	return c.withHold(ctx, acquireAny(keys), options, func(h *Hold) error {
 		return work(h.Context(), h.Key(), h.Fence())
 	})
 }

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// troublePause is the delay before a worker retries after a transient error.
-const troublePause = 500 * time.Millisecond
+// rebalanceRetryDelay is the delay before a worker retries after a transient error.
+const rebalanceRetryDelay = 500 * time.Millisecond
 
 // A Partition is a worker's [Hold] on one partition. The hold's context stays active during a
 // handover and is canceled if the partition is lost, so use it for final steps such as saving an
@@ -65,31 +65,31 @@ func (c *Client) OwnPartitions(ctx context.Context, group string, names []string
 	if _, err := rand.Read(id); err != nil {
 		return fmt.Errorf("%w: cannot generate a worker id for %q: %w", ErrUnavailable, group, err)
 	}
-	if err := c.enter(); err != nil {
+	if err := c.registerCallback(); err != nil {
 		return err
 	}
-	defer c.blocks.Done()
+	defer c.callbacks.Done()
 	w := &worker{
 		client: c, group: group, member: hex.EncodeToString(id), names: slices.Clone(names),
 		options: slices.Clone(options), work: work, tasks: map[string]*task{},
 	}
 	defer w.leave()
-	for wasInTrouble := false; ; {
-		pause, err := w.step(ctx)
+	for wasFailing := false; ; {
+		delay, err := w.step(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case c.isClosed():
 			return ErrClosed
-		case err != nil && !isPassing(err):
+		case err != nil && !isTransient(err):
 			return err
-		case err != nil && !wasInTrouble:
+		case err != nil && !wasFailing:
 			c.log(slog.LevelWarn, fmt.Sprintf("failed to rebalance the partitions of %q, retrying: %v", group, err))
 		}
-		if wasInTrouble = err != nil; wasInTrouble {
-			pause = troublePause
+		if wasFailing = err != nil; wasFailing {
+			delay = rebalanceRetryDelay
 		}
-		c.sleep(ctx, pause)
+		c.sleep(ctx, delay)
 	}
 }
 

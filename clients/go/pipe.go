@@ -17,15 +17,16 @@ import (
 
 const protocol = 1
 
-// readSize is the capacity of a Linux pipe (see pipe(7)), so one read drains all pending responses.
-const readSize = 1 << 16
+// readBufferSize is the capacity of a Linux pipe (see pipe(7)), so one read drains all pending
+// responses.
+const readBufferSize = 1 << 16
 
 // endsHold reports whether op releases a hold. These requests are never canceled, even by Close.
 func endsHold(op string) bool { return op == "release" || op == "end" || op == "finish" }
 
-// room is how many bytes can always be written to an empty pipe without blocking. Only Linux
-// guarantees more than the POSIX minimum of 512 (see pipe(7)).
-var room = func() int {
+// minPipeCapacity is how many bytes can always be written to an empty pipe without blocking. Only
+// Linux guarantees more than the POSIX minimum of 512 (see pipe(7)).
+var minPipeCapacity = func() int {
 	if runtime.GOOS == "linux" {
 		return 4096
 	}
@@ -47,33 +48,33 @@ type pipe struct {
 	ended   chan struct{} // closed when the pipe stops accepting requests
 	heard   atomic.Bool   // the child has written a line since the last watchdog tick
 
-	mu       sync.Mutex
-	err      error // why the pipe was shut down
-	unsent   []byte
-	writable sync.Cond
-	unread   int64 // id whose response proves that the child's stdin is drained; zero if it is
-	lastID   int64
-	handlers map[int64]handler // pending requests that no goroutine waits for
-	calls    map[int64]*call
-	holds    map[int64]*Hold
-	timer    *time.Timer // calls watch
-	wakeAt   time.Time   // zero if the timer is not set
+	mu        sync.Mutex
+	err       error // why the pipe was shut down
+	unsent    []byte
+	writable  sync.Cond
+	unackedID int64 // id whose response proves that the child's stdin is drained; zero if it is
+	lastID    int64
+	handlers  map[int64]handler // pending requests that no goroutine waits for
+	calls     map[int64]*call
+	holds     map[int64]*Hold
+	timer     *time.Timer // calls checkDeadlines
+	wakeAt    time.Time   // zero if the timer is not set
 	watchdog
 
-	standing  int      // number of handlers whose requests a healthy child may never respond to
-	metrics   []Metric // the latest snapshot; nil until metrics are enabled
-	uncounted []string // keys lost since the child's last response
+	longPolls       int      // number of handlers whose requests a healthy child may never respond to
+	metrics         []Metric // the latest snapshot; nil until metrics are enabled
+	uncountedLosses []string // keys lost since the child's last response
 }
 
 // A call is a request that a goroutine is waiting for.
 type call struct {
-	op     string
-	hold   int64
-	due    time.Time // after this, the call fails if the child is stalled; zero for an unlimited wait
-	limit  time.Time // after this, the call fails even if the child is responsive; may be zero
-	accept func(json.RawMessage) error
-	err    error
-	done   chan struct{} // closed once err is set
+	op           string
+	hold         int64
+	waitDeadline time.Time // after this, the call fails if the child is stalled; zero for an unlimited wait
+	limit        time.Time // after this, the call fails even if the child is responsive; may be zero
+	accept       func(json.RawMessage) error
+	err          error
+	done         chan struct{} // closed once err is set
 }
 
 // newPipe starts the reader and the writer, and sends the "open" request. Later requests need not
@@ -82,20 +83,20 @@ func newPipe(c *child, open *request, store string, timeout time.Duration, closi
 	p := &pipe{
 		child: c, closing: closing, opened: make(chan struct{}), ended: make(chan struct{}),
 		handlers: map[int64]handler{}, calls: map[int64]*call{}, holds: map[int64]*Hold{},
-		watchdog: watchdog{timeout: timeout, isProbed: true},
+		watchdog: watchdog{timeout: timeout, isProbePending: true},
 	}
 	p.writable.L = &p.mu
-	p.timer, p.ticker = time.AfterFunc(Forever, p.watch), time.AfterFunc(Forever, p.look)
+	p.timer, p.ticker = time.AfterFunc(Forever, p.checkDeadlines), time.AfterFunc(Forever, p.watchdogTick)
 	p.send(open, func(value json.RawMessage, err error) {
-		var answer struct{ Store string }
-		if err == nil && json.Unmarshal(value, &answer) == nil && store != "" && answer.Store != store {
+		var response struct{ Store string }
+		if err == nil && json.Unmarshal(value, &response) == nil && store != "" && response.Store != store {
 			err = fmt.Errorf("%w: the working directory no longer exists, so the new child process resolved the store to %s instead of %s. "+
-				"Set Config.Store explicitly", ErrInvalid, answer.Store, store)
+				"Set Config.Store explicitly", ErrInvalid, response.Store, store)
 		}
-		p.store, p.openErr, p.isProbed = answer.Store, err, false
+		p.store, p.openErr, p.isProbePending = response.Store, err, false
 		close(p.opened)
 		if err != nil {
-			p.shut(err)
+			p.shutdown(err)
 		}
 	})
 	written := make(chan struct{})
@@ -127,8 +128,8 @@ func (p *pipe) send(r *request, handle handler) {
 	p.queue(p.lastID, r)
 }
 
-// tell sends a request and ignores the response. The caller must not hold p.mu.
-func (p *pipe) tell(r *request) {
+// notify sends a request and ignores the response. The caller must not hold p.mu.
+func (p *pipe) notify(r *request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.send(r, nil)
@@ -138,21 +139,21 @@ func (p *pipe) tell(r *request) {
 // request directly instead, which saves a goroutine switch.
 func (p *pipe) queue(id int64, r *request) {
 	p.unsent = r.appendLine(p.unsent, id)
-	if p.unread == 0 && len(p.unsent) <= room {
+	if p.unackedID == 0 && len(p.unsent) <= minPipeCapacity {
 		_, _ = p.input.Write(p.unsent) // read reports it if the child has exited
 		p.unsent = p.unsent[:0]
 	} else {
 		p.writable.Signal()
 	}
-	if p.unread = id; r.op == "cancel" {
-		p.unread = -1 // a cancel reuses its call's id, so that response may predate this line
+	if p.unackedID = id; r.op == "cancel" {
+		p.unackedID = -1 // a cancel reuses its call's id, so that response may predate this line
 	}
 }
 
-// dueOf returns when a request's wait times out, or zero if it has no timeout. Requests that make
-// permanent changes have none, because a caller that gave up after a brief stall would lose their
-// results.
-func dueOf(r *request, now time.Time) time.Time {
+// waitDeadlineOf returns when a request's wait times out, or zero if it has no timeout. Requests
+// that make permanent changes have none, because a caller that gave up after a brief stall would
+// lose their results.
+func waitDeadlineOf(r *request, now time.Time) time.Time {
 	if wait, isLimited := r.get("wait_ms").(int64); isLimited {
 		return now.Add(time.Duration(min(wait, Forever.Milliseconds()/2)) * time.Millisecond)
 	}
@@ -164,17 +165,17 @@ func dueOf(r *request, now time.Time) time.Time {
 
 // call sends a request and waits for the response. accept has the same restrictions as a handler.
 func (p *pipe) call(ctx context.Context, r *request, accept func(json.RawMessage) error) error {
-	return p.await(ctx, r, &call{due: dueOf(r, time.Now()), accept: accept})
+	return p.await(ctx, r, &call{waitDeadline: waitDeadlineOf(r, time.Now()), accept: accept})
 }
 
 // callToEnd is like call, for a request that releases a hold. The watchdog enforces its timeout,
 // which saves a timer.
 func (p *pipe) callToEnd(r *request, began time.Time, accept func(json.RawMessage) error) error {
 	if time.Since(began) >= answerLimit { // otherwise a multi-key hold would wait once per key
-		p.tell(r)
+		p.notify(r)
 		return context.DeadlineExceeded
 	}
-	return p.await(context.Background(), r, &call{due: dueOf(r, began), limit: began.Add(answerLimit), accept: accept})
+	return p.await(context.Background(), r, &call{waitDeadline: waitDeadlineOf(r, began), limit: began.Add(answerLimit), accept: accept})
 }
 
 func (p *pipe) await(ctx context.Context, r *request, c *call) error {
@@ -190,7 +191,7 @@ func (p *pipe) await(ctx context.Context, r *request, c *call) error {
 	p.queue(id, r)
 	p.startWatchdog()
 	if c.op == "release" && p.isStalled() { // otherwise a multi-key hold would wait once per key
-		p.abandon(id, p.silenceError())
+		p.abandon(id, p.unresponsiveError())
 	} else if !endsHold(c.op) && isDone(p.closing) { // Close may already have swept this pipe's calls
 		p.abandon(id, ErrClosed)
 	}
@@ -252,7 +253,7 @@ func (p *pipe) abandon(id int64, cause error) {
 func (p *pipe) discardGrant(value json.RawMessage, _ error) {
 	var g grant
 	if json.Unmarshal(value, &g) == nil {
-		p.giveBack(g.numbers())
+		p.releaseAsync(g.numbers())
 	}
 }
 
@@ -284,14 +285,14 @@ func (p *pipe) write() {
 // read dispatches the child's output until it ends, and returns the last line that reported on the
 // child's shutdown.
 func (p *pipe) read() (end line) {
-	for reader := bufio.NewReaderSize(p.output, readSize); ; {
+	for reader := bufio.NewReaderSize(p.output, readBufferSize); ; {
 		text, err := readLine(reader)
 		if err != nil {
 			return end
 		}
 		p.heard.Store(true)
 		if id, value, ok := plainAnswer(text); ok {
-			p.answer(id, value, nil)
+			p.handleResponse(id, value, nil)
 			continue
 		}
 		var l line
@@ -311,25 +312,25 @@ func (p *pipe) dispatch(l line) {
 	if l.Lost != nil {
 		p.mu.Lock()
 		if h := p.holds[*l.Lost]; h != nil {
-			h.lose(errLapsed)
+			h.lose(errNoLongerHeld)
 		}
 		p.mu.Unlock()
 	}
 	if l.ID != nil && l.Problem != nil {
-		p.answer(*l.ID, nil, l.Problem.err())
+		p.handleResponse(*l.ID, nil, l.Problem.err())
 	} else if l.ID != nil {
-		p.answer(*l.ID, l.Value, nil)
+		p.handleResponse(*l.ID, l.Value, nil)
 	}
 }
 
-func (p *pipe) answer(id int64, value json.RawMessage, err error) {
+func (p *pipe) handleResponse(id int64, value json.RawMessage, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if id == p.unread {
-		p.unread = 0
+	if id == p.unackedID {
+		p.unackedID = 0
 	}
 	if p.err == nil {
-		p.uncounted = nil // a live child counts its own losses
+		p.uncountedLosses = nil // a live child counts its own losses
 	}
 	if c := p.calls[id]; c != nil {
 		if err == nil {
@@ -342,9 +343,9 @@ func (p *pipe) answer(id int64, value json.RawMessage, err error) {
 	}
 }
 
-// shut marks all holds as lost and fails all pending requests. The writer then closes the child's
-// stdin. The caller must hold p.mu.
-func (p *pipe) shut(cause error) {
+// shutdown marks all holds as lost and fails all pending requests. The writer then closes the
+// child's stdin. The caller must hold p.mu.
+func (p *pipe) shutdown(cause error) {
 	if p.err != nil {
 		return
 	}
@@ -366,22 +367,22 @@ func (p *pipe) shut(cause error) {
 const (
 	defaultResponseTimeout = time.Second
 	// A child is abandoned once its silence exceeds the response timeout by this much.
-	stallLimit = 10 * time.Second
+	stallTimeout = 10 * time.Second
 	// During unlimited waits, the child is probed this often.
-	probeEvery = time.Second
+	probeInterval = time.Second
 )
 
 // A watchdog detects an unresponsive child, as described under "A silent child" in docs/pipe.md.
 // Its fields are guarded by pipe.mu, which must be held when calling the methods below, except
-// look.
+// watchdogTick.
 type watchdog struct {
-	timeout  time.Duration // the response timeout
-	ticker   *time.Timer   // calls look
-	lookedAt time.Time     // zero if the ticker is not set
-	probedAt time.Time
-	isProbed bool          // a request that should get an immediate response is pending
-	silence  time.Duration // time without output while the child owed a response
-	idle     time.Duration // how long a retired child has had no holds and no calls
+	timeout        time.Duration // the response timeout
+	ticker         *time.Timer   // calls watchdogTick
+	lookedAt       time.Time     // zero if the ticker is not set
+	probedAt       time.Time
+	isProbePending bool          // a request that should get an immediate response is pending
+	silence        time.Duration // time without output while the child owed a response
+	idle           time.Duration // how long a retired child has had no holds and no calls
 
 	isRetired bool // new calls go to another child
 	hasLost   bool // work may still run under a hold that is not in pipe.holds
@@ -389,28 +390,28 @@ type watchdog struct {
 	isReaped  bool
 }
 
-func (w *watchdog) tick() time.Duration {
-	return min(max(w.timeout/10, shortestSleep), 100*time.Millisecond)
+func (w *watchdog) tickInterval() time.Duration {
+	return min(max(w.timeout/10, minTimerInterval), 100*time.Millisecond)
 }
 
 func (p *pipe) startWatchdog() {
 	if p.lookedAt.IsZero() && !p.isReaped {
 		p.lookedAt = time.Now()
-		p.ticker.Reset(p.tick())
+		p.ticker.Reset(p.tickInterval())
 	}
 }
 
-func (p *pipe) owesAnswer() bool { return len(p.calls)+len(p.handlers) > p.standing }
+func (p *pipe) owesAnswer() bool { return len(p.calls)+len(p.handlers) > p.longPolls }
 
 // isStalled reports whether the child has been silent for the response timeout, including the tick
 // that passes before the probe is sent.
 func (p *pipe) isStalled() bool {
-	return p.silence > 0 && p.silence >= p.timeout-p.tick() && !p.heard.Load()
+	return p.silence > 0 && p.silence >= p.timeout-p.tickInterval() && !p.heard.Load()
 }
 
-func (p *pipe) silenceError() error {
+func (p *pipe) unresponsiveError() error {
 	return fmt.Errorf("%w: %v has not responded for %v. Check whether it is suspended, or increase Config.ResponseTimeout",
-		ErrUnavailable, p.child, max(p.silence, p.timeout).Round(p.tick()))
+		ErrUnavailable, p.child, max(p.silence, p.timeout).Round(p.tickInterval()))
 }
 
 // retire stops new calls from using a stalled child, and reports whether it did. The child keeps
@@ -427,9 +428,9 @@ func (p *pipe) retire() bool {
 	return true
 }
 
-// look runs on every watchdog tick while the child owes a response, is retired, or is shutting
-// down. It locks p.mu.
-func (p *pipe) look() {
+// watchdogTick runs on every watchdog tick while the child owes a response, is retired, or is
+// shutting down. It locks p.mu.
+func (p *pipe) watchdogTick() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.isReaped {
@@ -437,17 +438,17 @@ func (p *pipe) look() {
 	}
 	now := time.Now()
 	// A late tick means that this process was paused and could not read, so do not blame the child.
-	passed := min(now.Sub(p.lookedAt), 2*p.tick())
+	elapsed := min(now.Sub(p.lookedAt), 2*p.tickInterval())
 	p.lookedAt = time.Time{}
 	if p.heard.Swap(false) {
 		p.silence = 0
-	} else if p.isProbed || p.err != nil {
-		p.silence += passed
+	} else if p.isProbePending || p.err != nil {
+		p.silence += elapsed
 	}
 	if p.err == nil {
-		p.judgeCalls(now)
-		p.endIfUseless(passed)
-	} else if p.silence >= stallLimit {
+		p.enforceTimeouts(now)
+		p.shutdownIfUnused(elapsed)
+	} else if p.silence >= stallTimeout {
 		p.kill()
 	}
 	if p.owesAnswer() || p.isRetired || p.err != nil {
@@ -455,48 +456,48 @@ func (p *pipe) look() {
 	}
 }
 
-// judgeCalls fails calls that are past their limit or have waited too long for a stalled child. It
-// also sends a probe when one is needed.
-func (p *pipe) judgeCalls(now time.Time) {
+// enforceTimeouts fails calls that are past their limit or have waited too long for a stalled
+// child. It also sends a probe when one is needed.
+func (p *pipe) enforceTimeouts(now time.Time) {
 	// Poll a retired child's metrics here, because a scrape must not wait for that child, and it may
 	// exit between two scrapes.
 	wantsMetrics := p.isRetired && p.metrics != nil
-	wantsProbe := (p.owesAnswer() || wantsMetrics) && now.Sub(p.probedAt) >= probeEvery
+	wantsProbe := (p.owesAnswer() || wantsMetrics) && now.Sub(p.probedAt) >= probeInterval
 	isStalled := p.isStalled()
 	for id, c := range p.calls {
-		isDue := !c.due.IsZero() && !now.Before(c.due)
-		if isStalled && (isDue || p.silence-p.timeout >= stallLimit) {
-			p.abandon(id, p.silenceError())
+		isDue := !c.waitDeadline.IsZero() && !now.Before(c.waitDeadline)
+		if isStalled && (isDue || p.silence-p.timeout >= stallTimeout) {
+			p.abandon(id, p.unresponsiveError())
 		} else if !c.limit.IsZero() && !now.Before(c.limit) {
 			p.abandon(id, context.DeadlineExceeded)
 		}
 		wantsProbe = wantsProbe || isDue
 	}
-	if wantsProbe && !p.isProbed {
-		p.isProbed, p.probedAt = true, now
-		p.send(newRequest("remaining", field{"holds", []int64{}}), func(json.RawMessage, error) { p.isProbed = false })
+	if wantsProbe && !p.isProbePending {
+		p.isProbePending, p.probedAt = true, now
+		p.send(newRequest("remaining", field{"holds", []int64{}}), func(json.RawMessage, error) { p.isProbePending = false })
 		if wantsMetrics {
-			p.askMetrics()
+			p.requestMetrics()
 		}
 	}
 }
 
-// endIfUseless shuts down a child that has no holds, if it has been silent for too long or is
+// shutdownIfUnused shuts down a child that has no holds, if it has been silent for too long or is
 // retired and idle.
-func (p *pipe) endIfUseless(passed time.Duration) {
-	if p.idle += passed; !p.isRetired || len(p.holds)+len(p.calls) > 0 {
+func (p *pipe) shutdownIfUnused(elapsed time.Duration) {
+	if p.idle += elapsed; !p.isRetired || len(p.holds)+len(p.calls) > 0 {
 		p.idle = 0
 	}
 	switch {
 	case len(p.holds) > 0 || isDone(p.closing):
-	case p.silence-p.timeout >= stallLimit:
+	case p.silence-p.timeout >= stallTimeout:
 		p.log("error", fmt.Sprintf("killing %v because it is not responding. Its locks stay held until they expire", p.child))
 		p.kill()
-		p.shut(p.silenceError())
-	case p.idle >= stallLimit && !p.isStalled():
+		p.shutdown(p.unresponsiveError())
+	case p.idle >= stallTimeout && !p.isStalled():
 		if p.hasLost { // closing stdin would release a lost hold whose work may still be running
 			p.kill()
 		}
-		p.shut(fmt.Errorf("%w: %v was replaced", ErrUnavailable, p.child))
+		p.shutdown(fmt.Errorf("%w: %v was replaced", ErrUnavailable, p.child))
 	}
 }

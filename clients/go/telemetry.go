@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// scrapeLimit is half of Prometheus's default scrape_timeout.
-const scrapeLimit = 5 * time.Second
+// scrapeTimeout is half of Prometheus's default scrape_timeout.
+const scrapeTimeout = 5 * time.Second
 
 // A Metric is one of the client's metrics. Its name and labels are the ones exported to Prometheus.
 type Metric struct {
@@ -31,28 +31,28 @@ type Series struct {
 	Sum    float64  // for a histogram
 }
 
-// A meter accumulates the counters of children that have exited. If the counters restarted at zero
-// with each child, the losses from a second crash would look unchanged from the first, and no alert
-// would fire. It is guarded by Client.mu.
-type meter struct {
+// metricTotals accumulates the counters of children that have exited. If the counters restarted at
+// zero with each child, the losses from a second crash would look unchanged from the first, and no
+// alert would fire. It is guarded by Client.mu.
+type metricTotals struct {
 	since time.Time
 	past  []Metric
 	lost  []string // lost keys that no child has counted yet
 }
 
-func (m *meter) inherit(p *pipe) {
+func (m *metricTotals) inherit(p *pipe) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.past, m.lost = m.add(m.past, p.metrics, false), append(m.lost, p.uncounted...)
+	m.past, m.lost = m.add(m.past, p.metrics, false), append(m.lost, p.uncountedLosses...)
 }
 
 // Metrics returns a snapshot of this client's metrics. Collection starts with the first call. It
 // does not contact the store, and waits at most five seconds for the child process. The
 // leaseholdprom and leaseholdotel modules call it for you.
 func (c *Client) Metrics(ctx context.Context) ([]Metric, error) {
-	c.meter.CompareAndSwap(nil, &meter{since: time.Now()})
-	m := c.meter.Load()
-	ctx, cancel := context.WithTimeout(ctx, scrapeLimit)
+	c.metricTotals.CompareAndSwap(nil, &metricTotals{since: time.Now()})
+	m := c.metricTotals.Load()
+	ctx, cancel := context.WithTimeout(ctx, scrapeTimeout)
 	defer cancel()
 	p, err := c.connect(ctx)
 	if err != nil {
@@ -63,7 +63,7 @@ func (c *Client) Metrics(ctx context.Context) ([]Metric, error) {
 	m.lost = nil
 	c.mu.Unlock()
 	for _, key := range lost {
-		p.tell(onKey("count", key, field{"event", "lost"}))
+		p.notify(onKey("count", key, field{"event", "lost"}))
 	}
 	if err := p.call(ctx, newRequest("metrics"), p.acceptMetrics); err != nil {
 		return nil, err
@@ -79,8 +79,8 @@ func (c *Client) Metrics(ctx context.Context) ([]Metric, error) {
 	return total, nil
 }
 
-// askMetrics requests a snapshot without waiting for it. The caller must hold p.mu.
-func (p *pipe) askMetrics() {
+// requestMetrics requests a snapshot without waiting for it. The caller must hold p.mu.
+func (p *pipe) requestMetrics() {
 	p.send(newRequest("metrics"), func(value json.RawMessage, _ error) { _ = p.acceptMetrics(value) })
 }
 
@@ -100,7 +100,7 @@ func (p *pipe) acceptMetrics(value json.RawMessage) error {
 }
 
 // add adds a child's metrics to total. The result shares no memory with metrics.
-func (m *meter) add(total, metrics []Metric, withGauges bool) []Metric {
+func (m *metricTotals) add(total, metrics []Metric, withGauges bool) []Metric {
 	for _, metric := range metrics {
 		if len(metric.Series) == 0 || metric.Type == "gauge" && !withGauges {
 			continue
@@ -130,12 +130,12 @@ func findOrAdd[T any](list *[]T, item T, matches func(T) bool) *T {
 	return &(*list)[at]
 }
 
-// countID counts the outcome for a transaction's idempotency id, which the child sees only as a
-// plain lock. A nil err means that the work is starting.
-func (c *Client) countID(id string, err error) {
+// countIdempotencyOutcome counts the outcome for a transaction's idempotency id, which the child
+// sees only as a plain lock. A nil err means that the work is starting.
+func (c *Client) countIdempotencyOutcome(id string, err error) {
 	var event string
 	switch {
-	case c.meter.Load() == nil:
+	case c.metricTotals.Load() == nil:
 		return
 	case err == nil:
 		event = "first"
@@ -149,7 +149,7 @@ func (c *Client) countID(id string, err error) {
 		return
 	}
 	if p, err := c.connect(context.Background()); err == nil {
-		p.tell(onKey("count", id, field{"event", event}))
+		p.notify(onKey("count", id, field{"event", event}))
 	}
 }
 

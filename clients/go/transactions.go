@@ -68,7 +68,7 @@ func Transaction[Tx any](ctx context.Context, c *Client, db Database[Tx], keys [
 //		})
 func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Database[Tx], id string, keys []string, work func(ctx context.Context, tx Tx, fences map[string]uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
-	d, options, err := newDelivery[T](c, id, options)
+	d, options, err := newIdempotentCall[T](c, id, options)
 	if err != nil {
 		return none, err
 	}
@@ -80,7 +80,7 @@ func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Databas
 	hasBegun := false
 	err = db.transact(ctx, c, t, options, func(ctx context.Context, tx Tx, fences map[string]uint64) (err error) {
 		hasBegun = true
-		c.countID(id, nil)
+		c.countIdempotencyOutcome(id, nil)
 		if result, err = work(ctx, tx, fences); err != nil {
 			return err
 		}
@@ -91,14 +91,14 @@ func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Databas
 		return nil
 	})
 	if !hasBegun { // an error from the work may refer to a different id
-		c.countID(id, err)
+		c.countIdempotencyOutcome(id, err)
 	}
 	if err != nil {
 		result = none
 	} else if t.values["has_result"] == "no" {
-		err = t.problem("no-result", id, "", nil)
+		err = t.newError("no-result", id, "", nil)
 	}
-	return d.answer(result, err)
+	return d.resolve(result, err)
 }
 
 // A transaction is the state of one call.
@@ -136,7 +136,7 @@ func newTransaction(from source, keys []string) (*transaction, error) {
 func (t *transaction) configure(options []Option) (forLocks []Option, err error) {
 	limits, locks := transactionRules, len(t.ids)+len(t.otherKeys())
 	if locks == 0 {
-		return nil, t.problem("no-keys", "", "", nil)
+		return nil, t.newError("no-keys", "", "", nil)
 	}
 	ttl, keep := limits.defaultTtlMs, limits.defaultKeepMs
 	for _, option := range options {
@@ -147,7 +147,7 @@ func (t *transaction) configure(options []Option) (forLocks []Option, err error)
 		case slices.Contains(limits.options, name), locks == 1 && slices.Contains(limits.singleLockOptions, name):
 			forLocks = append(forLocks, option)
 		case t.ids == nil || !slices.Contains(limits.idOptions, name):
-			return nil, t.problem("bad-option", "", name, nil)
+			return nil, t.newError("bad-option", "", name, nil)
 		}
 		switch option.name {
 		case "ttl_ms":
@@ -159,7 +159,7 @@ func (t *transaction) configure(options []Option) (forLocks []Option, err error)
 		}
 	}
 	if keep < limits.minKeepMs || keep > limits.maxKeepMs {
-		return nil, t.problem("bad-keep", "", "", nil)
+		return nil, t.newError("bad-keep", "", "", nil)
 	}
 	t.values["keep_ms"] = strconv.FormatInt(keep, 10)
 	t.values["row_wait_ms"] = strconv.FormatInt(min(max(ttl, 1), limits.maxRowWaitMs), 10)
@@ -176,10 +176,10 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 	if err != nil {
 		return err
 	}
-	if err := c.enter(); err != nil {
+	if err := c.registerCallback(); err != nil {
 		return err
 	}
-	defer c.blocks.Done()
+	defer c.callbacks.Done()
 	return t.reserve(ctx, func() error {
 		defer t.release()
 		ctx, err := t.lock(ctx, c, options)
@@ -187,11 +187,11 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 			err = t.probe(ctx) // a transaction may have been opened on the connection during the wait
 		}
 		if err != nil {
-			return t.explain(ctx, err)
+			return t.resolveCancellation(ctx, err)
 		}
 		tx, s, err := db.begin(ctx)
 		if err != nil {
-			return t.explain(ctx, t.classify("before", "", err))
+			return t.resolveCancellation(ctx, t.classify("before", "", err))
 		}
 		return t.complete(ctx, s, func() error {
 			return work(context.WithValue(ctx, transactionKey{t.handle}, t.holds[0]), tx, maps.Clone(t.fences))
@@ -199,9 +199,9 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 	})
 }
 
-// reserved is the set of single (non-pool) connections that are in use by a call, across all
+// reservedConns is the set of single (non-pool) connections that are in use by a call, across all
 // clients.
-var reserved sync.Map
+var reservedConns sync.Map
 
 // transactionKey is the context key for one of the enclosing transaction's holds on this handle.
 type transactionKey struct{ handle any }
@@ -212,13 +212,13 @@ func (t *transaction) reserve(ctx context.Context, use func() error) error {
 	// A nested call would commit independently, and could wait forever for the pool's last
 	// connection.
 	if outer, ok := ctx.Value(transactionKey{t.handle}).(*Hold); ok && holdOf(ctx) != nil && outer.Err() == nil {
-		return t.problem("open", "", "", ErrNested)
+		return t.newError("open", "", "", ErrNested)
 	}
 	if !t.isPool {
-		if _, isTaken := reserved.LoadOrStore(t.handle, nil); isTaken {
-			return t.problem("open", "", "", errors.New("another call is using this connection. Use a pool for concurrent calls"))
+		if _, isTaken := reservedConns.LoadOrStore(t.handle, nil); isTaken {
+			return t.newError("open", "", "", errors.New("another call is using this connection. Use a pool for concurrent calls"))
 		}
-		defer reserved.Delete(t.handle)
+		defer reservedConns.Delete(t.handle)
 	}
 	if err := t.probe(ctx); err != nil {
 		return err
@@ -233,7 +233,7 @@ func (t *transaction) probe(ctx context.Context) error {
 	if t.dialect == SQLite { // cancellation must not leave the probe's own transaction open
 		ctx = context.WithoutCancel(ctx)
 	}
-	return t.phase(ctx, t.run, "probe", t.rules.probe)
+	return t.runPhase(ctx, t.run, "probe", t.rules.probe)
 }
 
 // lock acquires the id and then the keys, with one timeout for both. The returned context is
@@ -255,7 +255,7 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 		if r.isID && len(keys) > 0 { // the wait for the keys must not count against MaxHold
 			own = slices.DeleteFunc(slices.Clone(own), func(o Option) bool { return o.name == "max_hold_ms" })
 		}
-		h, err := c.claim(ctx, ctx, r, own)
+		h, err := c.requestHold(ctx, ctx, r, own)
 		if r.isID && errors.Is(err, ErrNotAcquired) && !errors.Is(err, ErrInProgress) {
 			err = fmt.Errorf("%w: the work for %q is still running and may fail, so retry later: %w", ErrInProgress, r.key, err)
 		}
@@ -264,8 +264,8 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 		}
 		ctx, t.holds = h.Context(), append(t.holds, h)
 		maps.Copy(t.fences, h.Fences())
-		if due := dueOf(r, began); !due.IsZero() {
-			options = append(options, Wait(time.Until(due)))
+		if waitDeadline := waitDeadlineOf(r, began); !waitDeadline.IsZero() {
+			options = append(options, Wait(time.Until(waitDeadline)))
 		}
 	}
 	var pairs []string
@@ -286,31 +286,31 @@ func (t *transaction) release() {
 
 // complete runs the checks and the work in an open transaction, and then commits or rolls back.
 func (t *transaction) complete(ctx context.Context, s *session, work func() error) (err error) {
-	lasting, isCommitting := context.WithoutCancel(ctx), false
+	uncanceled, isCommitting := context.WithoutCancel(ctx), false
 	defer func() {
 		// ErrStale promises that nothing was written, which is unknown if the work called Commit.
-		if !isCommitting && isTxDone(s.rollback(lasting)) && errors.Is(err, ErrStale) {
-			err = t.problem("ended", "", "", nil)
+		if !isCommitting && isTxDone(s.rollback(uncanceled)) && errors.Is(err, ErrStale) {
+			err = t.newError("ended", "", "", nil)
 		}
 	}()
-	if err := t.phase(ctx, s.run, "before", t.rules.before); err != nil {
-		return t.explain(ctx, err)
+	if err := t.runPhase(ctx, s.run, "before", t.rules.before); err != nil {
+		return t.resolveCancellation(ctx, err)
 	}
 	if loss := t.loss(); loss != nil {
-		return t.problem("lost", "", "", loss)
+		return t.newError("lost", "", "", loss)
 	}
 	err = work()
 	if loss := t.loss(); loss != nil && (err == nil || isCancellation(err) || errors.Is(err, context.Cause(ctx))) {
-		return t.verify(lasting, s, loss)
+		return t.verify(uncanceled, s, loss)
 	}
 	if err != nil {
-		return notDone(err)
+		return maskNoResult(err)
 	}
-	if err := t.phase(lasting, s.run, "after", t.rules.after); err != nil {
+	if err := t.runPhase(uncanceled, s.run, "after", t.rules.after); err != nil {
 		return err
 	}
 	isCommitting = true
-	if err := s.commit(lasting); err != nil {
+	if err := s.commit(uncanceled); err != nil {
 		return t.classify("commit", "", err)
 	}
 	return nil
@@ -330,29 +330,29 @@ func (t *transaction) loss() error {
 func (t *transaction) verify(ctx context.Context, s *session, loss error) error {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	err := t.phase(ctx, s.run, "verify", t.rules.verify)
+	err := t.runPhase(ctx, s.run, "verify", t.rules.verify)
 	if err == nil {
-		return t.problem("lost", "", "", loss)
+		return t.newError("lost", "", "", loss)
 	}
 	if problem := new(TransactionError); errors.As(err, &problem) && problem.Problem == "ended" {
 		return err
 	}
-	return t.problem("lost-unverified", "", "", loss)
+	return t.newError("lost-unverified", "", "", loss)
 }
 
-// explain replaces a cancellation error from a step before the work with its cause: a lost lock or
-// the context's error.
-func (t *transaction) explain(ctx context.Context, err error) error {
+// resolveCancellation replaces a cancellation error from a step before the work with its cause: a
+// lost lock or the context's error.
+func (t *transaction) resolveCancellation(ctx context.Context, err error) error {
 	if ctx.Err() == nil || !isCancellation(err) {
 		return err
 	}
 	if loss := t.loss(); loss != nil {
-		return t.problem("lost", "", "", loss)
+		return t.newError("lost", "", "", loss)
 	}
 	return ctx.Err()
 }
 
-func (t *transaction) phase(ctx context.Context, run executor, name string, statements []sqlStatement) error {
+func (t *transaction) runPhase(ctx context.Context, run executor, name string, statements []sqlStatement) error {
 	subjects := map[string][]string{"once": {""}, "id": t.ids, "key": t.keys}
 	switch {
 	case t.ids == nil:
@@ -364,14 +364,14 @@ func (t *transaction) phase(ctx context.Context, run executor, name string, stat
 	}
 	for _, statement := range statements {
 		for _, key := range subjects[statement.each] {
-			var answer *sql.NullString
+			var status *sql.NullString
 			if statement.answers {
-				answer = new(sql.NullString)
+				status = new(sql.NullString)
 			}
 			text, arguments := t.bind(statement, key)
-			err := run(ctx, text, arguments, answer)
-			if answer != nil && (err == nil || errors.Is(err, sql.ErrNoRows)) {
-				err = t.interpret(key, answer.String)
+			err := run(ctx, text, arguments, status)
+			if status != nil && (err == nil || errors.Is(err, sql.ErrNoRows)) {
+				err = t.interpret(key, status.String)
 			} else if err != nil {
 				err = t.classify(name, key, err)
 			}
@@ -399,48 +399,48 @@ func (t *transaction) bind(statement sqlStatement, key string) (text string, arg
 	return text, arguments
 }
 
-func (t *transaction) interpret(key, answer string) error {
-	word, detail, _ := strings.Cut(answer, " ")
+func (t *transaction) interpret(key, status string) error {
+	word, detail, _ := strings.Cut(status, " ")
 	switch word {
 	case "ok":
 		return nil
 	case "done-hex":
 		result, err := hex.DecodeString(detail)
 		if err != nil {
-			return t.problem("no-answer", key, "", err)
+			return t.newError("no-answer", key, "", err)
 		}
 		detail = string(result)
 		fallthrough
 	case "done":
 		return &alreadyDone{result: &detail}
 	case "no-result":
-		return &alreadyDone{withoutResult: t.problem(word, key, "", nil)}
+		return &alreadyDone{withoutResult: t.newError(word, key, "", nil)}
 	}
-	return t.problem(word, key, detail, nil)
+	return t.newError(word, key, detail, nil)
 }
 
 // classify maps a driver error to a transaction problem, or returns it unchanged.
 func (t *transaction) classify(phase, key string, err error) error {
 	for _, rule := range t.rules.errors {
-		if rule.phase == phase && hasSign(err, rule.signs...) {
-			return t.problem(rule.problem, key, "", err)
+		if rule.phase == phase && errorContainsAny(err, rule.signs...) {
+			return t.newError(rule.problem, key, "", err)
 		}
 	}
 	switch {
 	case phase == "after" && isTxDone(err):
-		return t.problem("ended", key, "", err)
-	case phase == "commit" && !hasSign(err, t.rules.refusedCommits...):
-		return t.problem("commit-unknown", key, "", err)
+		return t.newError("ended", key, "", err)
+	case phase == "commit" && !errorContainsAny(err, t.rules.refusedCommits...):
+		return t.newError("commit-unknown", key, "", err)
 	}
 	return err
 }
 
-// problem builds the error for a named problem. If key is empty, the message lists the id and all
+// newError builds the error for a named problem. If key is empty, the message lists the id and all
 // keys.
-func (t *transaction) problem(name, key, detail string, cause error) error {
+func (t *transaction) newError(name, key, detail string, cause error) error {
 	at := slices.IndexFunc(sqlProblems, func(p sqlProblem) bool { return p.name == name })
 	if at < 0 {
-		return t.problem("no-answer", key, "", cause)
+		return t.newError("no-answer", key, "", cause)
 	}
 	keys := []string{key}
 	if key == "" {

@@ -48,7 +48,7 @@ func Unpack() (path string, err error) {
 		return "", fmt.Errorf("%w: this build of the embedded package has no executable for %s/%s. "+
 			"Install leasehold and set LEASEHOLD_PROGRAM to its path", leasehold.ErrProgram, runtime.GOOS, runtime.GOARCH)
 	}
-	err = carried.tryPlaces(folders(), func(cmd *exec.Cmd) error {
+	err = carried.tryLocations(dirLocations(), func(cmd *exec.Cmd) error {
 		path = cmd.Path
 		_, err := exec.LookPath(path) // fails on a noexec mount
 		return err

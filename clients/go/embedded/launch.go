@@ -19,75 +19,75 @@ const (
 	cacheVariable = "LEASEHOLD_CACHE_DIR"
 	// The file stays busy until any process that was forked while it was being written has called
 	// exec.
-	busyPause, busyTries = 10 * time.Millisecond, 1000
+	busyRetryDelay, maxBusyAttempts = 10 * time.Millisecond, 1000
 	// A temporary file cleaner may delete the executable after it is checked but before it starts.
-	goneTries = 3
+	maxMissingAttempts = 3
 )
 
-// A place is a location that the executable can run from: a directory, or memory.
-type place struct {
+// A location is somewhere that the executable can run from: a directory, or memory.
+type location struct {
 	name string
 	run  func(p *program, start func(*exec.Cmd) error) error
 }
 
-// launch starts the executable from the first place that works.
+// launch starts the executable from the first location that works.
 func (p *program) launch(start func(*exec.Cmd) error) error {
-	places := folders()
+	locations := dirLocations()
 	if os.Getenv(cacheVariable) == "" {
-		places = append(places, memory...)
+		locations = append(locations, memoryLocations...)
 	}
-	return p.tryPlaces(places, start)
+	return p.tryLocations(locations, start)
 }
 
-func (p *program) tryPlaces(places []place, start func(*exec.Cmd) error) error {
+func (p *program) tryLocations(locations []location, start func(*exec.Cmd) error) error {
 	var reasons []string
-	for _, place := range places {
-		err := place.run(p, start)
-		if err == nil || errors.Is(err, leasehold.ErrUnavailable) { // ErrUnavailable is not specific to this place
+	for _, loc := range locations {
+		err := loc.run(p, start)
+		if err == nil || errors.Is(err, leasehold.ErrUnavailable) { // ErrUnavailable is not specific to this location
 			return err
 		}
-		reasons = append(reasons, fmt.Sprintf("%s: %v", place.name, err))
+		reasons = append(reasons, fmt.Sprintf("%s: %v", loc.name, err))
 	}
 	return fmt.Errorf("found no location to run the embedded executable from (%s). Set %s to a new directory where this user can "+
 		"create and execute files, or install leasehold and set LEASEHOLD_PROGRAM to its path",
 		strings.Join(reasons, "; "), cacheVariable)
 }
 
-// folders returns the directories to try. They never include the working directory, which may be a
-// source tree or be served publicly.
-func folders() []place {
+// dirLocations returns the directories to try. They never include the working directory, which may
+// be a source tree or be served publicly.
+func dirLocations() []location {
 	if named := os.Getenv(cacheVariable); named != "" {
-		return []place{inFolder(cacheVariable+"="+named, func() (string, error) { return namedFolder(named) })}
+		return []location{dirLocation(cacheVariable+"="+named, func() (string, error) { return configuredDir(named) })}
 	}
 	cache, cacheErr := os.UserCacheDir()
-	return []place{
-		inFolder(strings.TrimSpace("user cache directory "+cache), func() (string, error) {
+	return []location{
+		dirLocation(strings.TrimSpace("user cache directory "+cache), func() (string, error) {
 			if cacheErr != nil {
 				return "", cacheErr
 			}
 			// Create the cache directory, which a new user does not have yet, but not a missing home
 			// directory.
 			if _, err := os.Stat(cache); errors.Is(err, fs.ErrNotExist) {
-				if _, err := folderBelow(filepath.Dir(cache), filepath.Base(cache), 0o700); err != nil {
+				if _, err := createSafeSubdir(filepath.Dir(cache), filepath.Base(cache), 0o700); err != nil {
 					return "", err
 				}
 			}
-			return folderBelow(cache, "leasehold", 0o755)
+			return createSafeSubdir(cache, "leasehold", 0o755)
 		}),
-		inFolder("temporary directory "+os.TempDir(), func() (string, error) {
-			return folderBelow(os.TempDir(), "leasehold-"+userID(), 0o700)
+		dirLocation("temporary directory "+os.TempDir(), func() (string, error) {
+			return createSafeSubdir(os.TempDir(), "leasehold-"+userID(), 0o700)
 		}),
 	}
 }
 
-// inFolder returns a place that runs the executable from the directory that prepare returns.
-func inFolder(name string, prepare func() (string, error)) place {
+// dirLocation returns a location that runs the executable from the directory that prepare returns.
+func dirLocation(name string, prepare func() (string, error)) location {
 	once := func(p *program, start func(*exec.Cmd) error) error {
-		folder, err := prepare()
+		dir, err := prepare()
 		if err != nil {
 			return err
 		}
-		path, err := p.unpackInto(folder)
+		path, err := p.unpackInto(dir)
 		if err != nil {
 			return err
 		}
@@ -96,12 +96,12 @@ func inFolder(name string, prepare func() (string, error)) place {
 		}
 		return err
 	}
-	return place{name, func(p *program, start func(*exec.Cmd) error) error {
-		for try := 1; ; try++ {
+	return location{name, func(p *program, start func(*exec.Cmd) error) error {
+		for attempt := 1; ; attempt++ {
 			switch err := once(p, start); {
-			case isBusy(err) && try < busyTries:
-				time.Sleep(busyPause)
-			case errors.Is(err, fs.ErrNotExist) && try < goneTries:
+			case isBusy(err) && attempt < maxBusyAttempts:
+				time.Sleep(busyRetryDelay)
+			case errors.Is(err, fs.ErrNotExist) && attempt < maxMissingAttempts:
 			default:
 				return err
 			}

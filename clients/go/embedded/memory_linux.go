@@ -20,8 +20,9 @@ const (
 	allSeals = 0x1 | 0x2 | 0x4 | 0x8 // F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_GROW and F_SEAL_WRITE
 )
 
-// memory is the fallback for a container that has no writable directory, or only noexec mounts.
-var memory = []place{{"in memory", (*program).runFromMemory}}
+// memoryLocations is the fallback for a container that has no writable directory, or only noexec
+// mounts.
+var memoryLocations = []location{{"in memory", (*program).runFromMemory}}
 
 func (p *program) runFromMemory(start func(*exec.Cmd) error) error {
 	// Without a real /proc, the path below could lead to any file.

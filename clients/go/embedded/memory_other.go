@@ -3,4 +3,4 @@
 package embedded
 
 // Only Linux can run an executable from memory.
-var memory []place
+var memoryLocations []location

@@ -18,7 +18,7 @@ import (
 
 const (
 	programName = "leasehold-pipe"
-	partPrefix  = "unpacking-"
+	tempPrefix  = "unpacking-"
 	// A temporary file this old was left behind by a process that was killed.
 	abandonedAfter = time.Hour
 )
@@ -26,35 +26,35 @@ const (
 // A program is a compressed executable and the hex SHA-256 hash of its uncompressed bytes.
 type program struct{ gzipped, sha256 string }
 
-// unpacking prevents several clients in one process from writing the same file at once.
-var unpacking sync.Mutex
+// unpackMu prevents several clients in one process from writing the same file at once.
+var unpackMu sync.Mutex
 
-// unpackInto returns the executable's path under folder, unpacking it unless an intact copy is
+// unpackInto returns the executable's path under dir, unpacking it unless an intact copy is
 // there.
-func (p *program) unpackInto(folder string) (string, error) {
-	folder = filepath.Join(folder, p.sha256)
-	if err := makeFolder(folder, 0o755); err != nil {
+func (p *program) unpackInto(dir string) (string, error) {
+	dir = filepath.Join(dir, p.sha256)
+	if err := makeDir(dir, 0o755); err != nil {
 		return "", err
 	}
-	if err := checkFolder(folder, false); err != nil {
+	if err := checkDir(dir, false); err != nil {
 		return "", err
 	}
-	path := filepath.Join(folder, programName+programSuffix)
-	unpacking.Lock()
-	defer unpacking.Unlock()
-	if p.isAt(path) {
+	path := filepath.Join(dir, programName+programSuffix)
+	unpackMu.Lock()
+	defer unpackMu.Unlock()
+	if p.isIntactAt(path) {
 		return path, nil
 	}
-	removeAbandoned(folder)
+	removeAbandoned(dir)
 	// On Windows, the rename fails if another process has just unpacked and started the same file.
-	if err := p.replace(path); err != nil && !p.isAt(path) {
+	if err := p.replace(path); err != nil && !p.isIntactAt(path) {
 		return "", err
 	}
 	return path, nil
 }
 
-// isAt reports whether path is an intact copy of the executable that no other user can modify.
-func (p *program) isAt(path string) bool {
+// isIntactAt reports whether path is an intact copy of the executable that no other user can modify.
+func (p *program) isIntactAt(path string) bool {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || !isSafeProgram(info) {
 		return false
 	}
@@ -69,18 +69,18 @@ func (p *program) isAt(path string) bool {
 // replace writes the executable to path through a temporary file. It needs no fsync, because a file
 // truncated by a crash fails its next check.
 func (p *program) replace(path string) error {
-	part, err := os.CreateTemp(filepath.Dir(path), partPrefix)
+	temp, err := os.CreateTemp(filepath.Dir(path), tempPrefix)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(part.Name())
-	if err := errors.Join(p.writeTo(part), part.Close()); err != nil {
+	defer os.Remove(temp.Name())
+	if err := errors.Join(p.writeTo(temp), temp.Close()); err != nil {
 		return err
 	}
-	if err := os.Chmod(part.Name(), 0o755); err != nil {
+	if err := os.Chmod(temp.Name(), 0o755); err != nil {
 		return err
 	}
-	return os.Rename(part.Name(), path)
+	return os.Rename(temp.Name(), path)
 }
 
 func (p *program) writeTo(file io.Writer) error {
@@ -102,12 +102,12 @@ func (p *program) copyChecked(to io.Writer, from io.Reader) error {
 	return nil
 }
 
-func removeAbandoned(folder string) {
-	entries, _ := os.ReadDir(folder)
+func removeAbandoned(dir string) {
+	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
 		info, err := entry.Info()
-		if err == nil && strings.HasPrefix(entry.Name(), partPrefix) && time.Since(info.ModTime()) > abandonedAfter {
-			_ = os.Remove(filepath.Join(folder, entry.Name()))
+		if err == nil && strings.HasPrefix(entry.Name(), tempPrefix) && time.Since(info.ModTime()) > abandonedAfter {
+			_ = os.Remove(filepath.Join(dir, entry.Name()))
 		}
 	}
 }

@@ -28,6 +28,6 @@ func isBusy(err error) bool { return errors.Is(err, sharingViolation) }
 
 func checkOwner(string, fs.FileInfo) error { return nil }
 
-func checkFolder(string, bool) error { return nil }
+func checkDir(string, bool) error { return nil }
 
 func isSafeProgram(fs.FileInfo) bool { return true }

@@ -30,10 +30,10 @@ func checkOwner(path string, info fs.FileInfo) error {
 	return nil
 }
 
-// checkFolder fails if another user can replace a directory's contents. In a sticky directory,
+// checkDir fails if another user can replace a directory's contents. In a sticky directory,
 // other users can only add entries. That is harmless for ancestors of the executable's directory,
 // because that directory's owner is checked too.
-func checkFolder(path string, mayBeSticky bool) error {
+func checkDir(path string, mayBeSticky bool) error {
 	info, err := os.Lstat(path)
 	switch {
 	case err != nil:

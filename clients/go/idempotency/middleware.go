@@ -91,22 +91,22 @@ type handler struct {
 	next   http.Handler
 }
 
-// running is the context key that marks a request as already being handled under an idempotency
+// runningKey is the context key that marks a request as already being handled under an idempotency
 // key.
-type running string
+type runningKey string
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !slices.Contains(methods, r.Method) || !h.Required && r.Header.Values(keyHeader) == nil {
 		h.next.ServeHTTP(w, r)
-	} else if answer := h.serve(w, r); answer != nil {
-		for _, f := range answer.headers {
+	} else if resp := h.serve(w, r); resp != nil {
+		for _, f := range resp.headers {
 			w.Header().Del(f.name)
 		}
-		for _, f := range answer.headers {
+		for _, f := range resp.headers {
 			w.Header().Add(f.name, f.value)
 		}
-		w.WriteHeader(answer.status)
-		_, _ = w.Write(answer.body)
+		w.WriteHeader(resp.status)
+		_, _ = w.Write(resp.body)
 	}
 }
 
@@ -129,7 +129,7 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 		return &callerUnknown
 	}
 	key := fmt.Sprintf("%s%x", h.Prefix, sha256.Sum256(netstrings(caller, r.Method, path, given[1]+given[2])))
-	if r.Context().Value(running(key)) != nil { // the middleware is installed twice
+	if r.Context().Value(runningKey(key)) != nil { // the middleware is installed twice
 		h.next.ServeHTTP(w, r)
 		return nil
 	}
@@ -147,13 +147,13 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 		h.Logger.Error("leasehold: "+notBegun, "error", "the request body was already read. Install the middleware before anything that reads it, such as ParseForm")
 		return &storeAway
 	}
-	return h.once(w, r, key, addressOf(r, path, query, body))
+	return h.serveOnce(w, r, key, addressOf(r, path, query, body))
 }
 
-func (h *handler) once(w http.ResponseWriter, r *http.Request, key string, at address) *response {
+func (h *handler) serveOnce(w http.ResponseWriter, r *http.Request, key string, at address) *response {
 	// Delay cancellation when the client disconnects. A handler that is canceled during its commit
 	// responds with 500, and the retry would then repeat the work.
-	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(r.Context()), running(key), true))
+	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(r.Context()), runningKey(key), true))
 	defer cancel()
 	defer context.AfterFunc(r.Context(), func() { time.AfterFunc(graceSeconds*time.Second, cancel) })()
 
@@ -165,7 +165,7 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key string, at ad
 	}
 	go func() {
 		hasRun := false
-		stored, err := h.follow(ctx, key, at, func(ctx context.Context, _ uint64) (string, error) {
+		stored, err := h.followRedirects(ctx, key, at, func(ctx context.Context, _ uint64) (string, error) {
 			hasRun = true
 			granted <- ctx
 			if text, ok := <-result; ok {
@@ -173,11 +173,11 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key string, at ad
 			}
 			return "", errNotStored
 		})
-		ended <- h.answer(hasRun, stored, accepted, err)
+		ended <- h.responseFor(hasRun, stored, accepted, err)
 	}()
 	select {
-	case answer := <-ended:
-		return answer
+	case resp := <-ended:
+		return resp
 	case held := <-granted:
 		if deadline, ok := r.Context().Deadline(); ok {
 			var stop context.CancelFunc
@@ -191,8 +191,8 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key string, at ad
 	}
 }
 
-// follow runs or replays the request under the last id that stored redirects lead it to.
-func (h *handler) follow(ctx context.Context, key string, at address, work func(context.Context, uint64) (string, error)) (outcome string, err error) {
+// followRedirects runs or replays the request under the last id that stored redirects lead it to.
+func (h *handler) followRedirects(ctx context.Context, key string, at address, work func(context.Context, uint64) (string, error)) (outcome string, err error) {
 	options := slices.Clip(append(slices.Clone(h.Options), leasehold.Wait(0)))
 	payload := leasehold.Payload(netstrings(at.query, string(at.body)))
 	for hop, id, hasArrived := 0, key, true; hop <= maxRedirects; hop++ {
@@ -202,7 +202,7 @@ func (h *handler) follow(ctx context.Context, key string, at address, work func(
 		stored := outcome
 		if !hasArrived || errors.Is(err, leasehold.ErrPayloadMismatch) {
 			var failure error
-			if stored, failure = h.read(ctx, id, options); failure != nil {
+			if stored, failure = h.readStored(ctx, id, options); failure != nil {
 				return "", failure
 			}
 		}
@@ -210,13 +210,13 @@ func (h *handler) follow(ctx context.Context, key string, at address, work func(
 		if location == "" {
 			break
 		}
-		id, hasArrived = fmt.Sprintf("%s-%d", key, hop+1), at.isAt(location)
+		id, hasArrived = fmt.Sprintf("%s-%d", key, hop+1), at.matchesLocation(location)
 	}
 	return outcome, err
 }
 
-// read returns an id's result regardless of its payload, or an empty string if there is none.
-func (h *handler) read(ctx context.Context, id string, options []leasehold.Option) (string, error) {
+// readStored returns an id's result regardless of its payload, or an empty string if there is none.
+func (h *handler) readStored(ctx context.Context, id string, options []leasehold.Option) (string, error) {
 	nothing := func(context.Context, uint64) (string, error) { return "", errNotStored }
 	stored, err := leasehold.Idempotent(ctx, h.client, id, nothing, append(options, leasehold.OnReplay(func() {}))...)
 	if errors.Is(err, errNotStored) || errors.Is(err, leasehold.ErrNoResult) || errors.Is(err, leasehold.ErrInProgress) {
@@ -238,8 +238,8 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, at address, result
 		case <-ended:
 		case <-time.After(recordSeconds * time.Second):
 		}
-		if rec.last != nil {
-			_, _ = w.Write(rec.last)
+		if rec.lastByte != nil {
+			_, _ = w.Write(rec.lastByte)
 		}
 		if r.MultipartForm != nil { // the server cleans up only the original request
 			_ = r.MultipartForm.RemoveAll()
@@ -257,13 +257,13 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, at address, result
 		}
 	}()
 	h.next.ServeHTTP(rec, r)
-	if rec.begin(); rec.missing <= 0 {
-		rec.headers = append(rec.headers, at.mark(rec.response)...)
+	if rec.begin(); rec.remaining <= 0 {
+		rec.headers = append(rec.headers, at.redirectMarker(rec.response)...)
 		text = rec.encode()
 	}
 }
 
-func (h *handler) answer(hasRun bool, stored, accepted string, err error) *response {
+func (h *handler) responseFor(hasRun bool, stored, accepted string, err error) *response {
 	isDone := err == nil || errors.Is(err, leasehold.ErrNoResult)
 	switch {
 	case hasRun:

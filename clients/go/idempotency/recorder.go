@@ -15,14 +15,14 @@ import (
 type recorder struct {
 	http.ResponseWriter
 	response
-	names   []string // headers to copy
-	missing int64    // body bytes still expected; negative without a Content-Length
-	last    []byte
+	names     []string // headers to copy
+	remaining int64    // body bytes still expected; negative without a Content-Length
+	lastByte  []byte
 }
 
 func (r *recorder) WriteHeader(status int) {
 	if r.status == 0 && status >= http.StatusOK {
-		r.status, r.missing = status, -1
+		r.status, r.remaining = status, -1
 		for name, values := range r.Header() {
 			for _, value := range values {
 				if name := strings.ToLower(name); slices.Contains(r.names, name) {
@@ -31,9 +31,9 @@ func (r *recorder) WriteHeader(status int) {
 			}
 		}
 		if slices.Contains(bodilessStatuses, status) {
-			r.missing = 0
+			r.remaining = 0
 		} else if length, err := strconv.ParseInt(r.Header().Get("Content-Length"), 10, 64); err == nil {
-			r.missing = length
+			r.remaining = length
 		}
 	}
 	r.ResponseWriter.WriteHeader(status)
@@ -51,12 +51,12 @@ func (r *recorder) Write(chunk []byte) (int, error) {
 	if slices.Contains(bodilessStatuses, r.status) {
 		return r.ResponseWriter.Write(chunk)
 	}
-	if r.missing >= 0 && int64(size) > r.missing {
+	if r.remaining >= 0 && int64(size) > r.remaining {
 		return 0, http.ErrContentLength
 	}
 	r.body = append(r.body, chunk[:min(size, maxStoredBody+1-len(r.body))]...) // the extra byte marks a truncated copy
-	if r.missing -= int64(size); r.missing == 0 && size > 0 {
-		chunk, r.last = chunk[:size-1], []byte{chunk[size-1]}
+	if r.remaining -= int64(size); r.remaining == 0 && size > 0 {
+		chunk, r.lastByte = chunk[:size-1], []byte{chunk[size-1]}
 	}
 	// If the client has disconnected, hide the error so that the handler continues, as long as the
 	// response may still be stored.
@@ -67,7 +67,7 @@ func (r *recorder) Write(chunk []byte) (int, error) {
 }
 
 func (r *recorder) Flush() {
-	if r.begin(); r.missing != 0 {
+	if r.begin(); r.remaining != 0 {
 		_ = http.NewResponseController(r.ResponseWriter).Flush()
 	}
 }

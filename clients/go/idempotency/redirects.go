@@ -30,20 +30,20 @@ type address struct {
 }
 
 func addressOf(r *http.Request, path, query string, body []byte) address {
-	a, host := address{schemes: reported(r, schemeSyntax), path: path, query: query, body: body}, r.Host
+	a, host := address{schemes: forwardedValues(r, schemeSyntax), path: path, query: query, body: body}, r.Host
 	if a.schemes == nil && r.TLS != nil {
 		a.schemes = []string{"https"}
 	} else if a.schemes == nil {
 		a.schemes = []string{"http"}
 	}
-	if hosts := reported(r, hostSyntax); hosts != nil {
+	if hosts := forwardedValues(r, hostSyntax); hosts != nil {
 		host = hosts[0]
 	}
 	a.name, a.port = splitHost(host)
 	return a
 }
 
-func reported(r *http.Request, syntax *regexp.Regexp) (found []string) {
+func forwardedValues(r *http.Request, syntax *regexp.Regexp) (found []string) {
 	for name, values := range r.Header {
 		for _, value := range values {
 			if match := syntax.FindStringSubmatch(strings.ToLower(name + ":" + value)); match != nil && match[1] == "" {
@@ -85,14 +85,14 @@ func (r response) value(name string) string {
 	return strings.Join(values, ", ")
 }
 
-func (a address) hashes() (body, place string) {
+func (a address) hashes() (body, addressHash string) {
 	host := strings.TrimSuffix(a.name+":"+a.port, ":")
 	joined := netstrings(strings.Join(a.schemes, ","), host, a.query)
 	return fmt.Sprintf("%x", sha256.Sum256(a.body)), fmt.Sprintf("%x", sha256.Sum256(joined))
 }
 
-// mark returns the extra header to store if r redirects to this path at another address.
-func (a address) mark(r response) []field {
+// redirectMarker returns the extra header to store if r redirects to this path at another address.
+func (a address) redirectMarker(r response) []field {
 	scheme, host, path, query := splitLocation(r.value("location"))
 	if !slices.Contains(redirectStatuses, r.status) || host+path+query == "" {
 		return nil
@@ -110,8 +110,8 @@ func (a address) mark(r response) []field {
 	if !isElsewhere || !strings.HasSuffix(path, own.Path) {
 		return nil
 	}
-	body, place := a.hashes()
-	return []field{{redirectHeader, body + " " + place}}
+	body, addressHash := a.hashes()
+	return []field{{redirectHeader, body + " " + addressHash}}
 }
 
 // onwardLocation returns the Location of a marked redirect that another address got for the same
@@ -121,14 +121,14 @@ func (a address) onwardLocation(stored string) string {
 		return ""
 	}
 	r := decode(stored, "")
-	body, place, _ := strings.Cut(r.value(redirectHeader), " ")
-	if ownBody, ownPlace := a.hashes(); body != ownBody || place == ownPlace {
+	body, addressHash, _ := strings.Cut(r.value(redirectHeader), " ")
+	if ownBody, ownAddressHash := a.hashes(); body != ownBody || addressHash == ownAddressHash {
 		return ""
 	}
 	return r.value("location")
 }
 
-func (a address) isAt(location string) bool {
+func (a address) matchesLocation(location string) bool {
 	_, host, _, query := splitLocation(location)
 	name, port := splitHost(host)
 	isHost := name == a.name && (port == a.port || port == "" || a.port == "")

@@ -11,31 +11,31 @@ import (
 // They return paths without symbolic links, so that a path cannot be redirected after it is
 // checked.
 
-// namedFolder creates and checks the directory that the user configured. The user is responsible
+// configuredDir creates and checks the directory that the user configured. The user is responsible
 // for its ancestors.
-func namedFolder(path string) (string, error) {
+func configuredDir(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return "", err
 	}
-	if err := makeAll(path); err != nil {
+	if err := makeDirAll(path); err != nil {
 		return "", err
 	}
 	if path, err = resolveOwn(path); err != nil {
 		return "", err
 	}
-	return path, checkFolder(path, true)
+	return path, checkDir(path, true)
 }
 
-// folderBelow creates a directory in parent. It fails if another user could replace that directory
-// or any of its ancestors.
-func folderBelow(parent, name string, mode fs.FileMode) (string, error) {
+// createSafeSubdir creates a directory in parent. It fails if another user could replace that
+// directory or any of its ancestors.
+func createSafeSubdir(parent, name string, mode fs.FileMode) (string, error) {
 	parent, err := safePath(parent)
 	if err != nil {
 		return "", err
 	}
 	path := filepath.Join(parent, name)
-	if err := makeFolder(path, mode); err != nil {
+	if err := makeDir(path, mode); err != nil {
 		return "", err
 	}
 	if path, err = resolveOwn(path); err != nil {
@@ -62,17 +62,17 @@ func safePath(path string) (string, error) {
 	if err == nil {
 		path, err = resolve(path)
 	}
-	for above := path; err == nil; above = filepath.Dir(above) {
-		if err = checkFolder(above, true); above == filepath.Dir(above) {
+	for ancestor := path; err == nil; ancestor = filepath.Dir(ancestor) {
+		if err = checkDir(ancestor, true); ancestor == filepath.Dir(ancestor) {
 			break
 		}
 	}
 	return path, err
 }
 
-// makeFolder creates a directory, and writes nothing if path exists. It overrides the umask, so
+// makeDir creates a directory, and writes nothing if path exists. It overrides the umask, so
 // that other users can run an executable that root unpacked into an image.
-func makeFolder(path string, mode fs.FileMode) error {
+func makeDir(path string, mode fs.FileMode) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}
@@ -86,11 +86,11 @@ func makeFolder(path string, mode fs.FileMode) error {
 	return err
 }
 
-func makeAll(path string) error {
+func makeDirAll(path string) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && path != filepath.Dir(path) {
-		if err := makeAll(filepath.Dir(path)); err != nil {
+		if err := makeDirAll(filepath.Dir(path)); err != nil {
 			return err
 		}
 	}
-	return makeFolder(path, 0o755)
+	return makeDir(path, 0o755)
 }

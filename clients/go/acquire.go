@@ -18,7 +18,7 @@ type grant struct {
 	WaitedMs int64 `json:"waited_ms"`
 	Holds    []grantPart
 	Result   json.RawMessage
-	notBegun
+	notStarted
 }
 
 type grantPart struct {
@@ -35,16 +35,17 @@ func (g *grant) numbers() (numbers []int64) {
 	return numbers
 }
 
-// errExpired means that a grant had already expired when it arrived, for example after a pause.
-var errExpired = errors.New("the lock expired before it could be used")
+// errGrantExpired means that a grant had already expired when it arrived, for example after a pause.
+var errGrantExpired = errors.New("the lock expired before it could be used")
 
 // acquire acquires a hold that outlives ctx.
 func (c *Client) acquire(ctx context.Context, r *request, options []Option) (*Hold, error) {
-	return c.claim(ctx, context.WithoutCancel(ctx), r, options)
+	return c.requestHold(ctx, context.WithoutCancel(ctx), r, options)
 }
 
-// enter registers a callback for Close to wait for. On success, the caller must call c.blocks.Done.
-func (c *Client) enter() error {
+// registerCallback registers a callback for Close to wait for. On success, the caller must call
+// c.callbacks.Done.
+func (c *Client) registerCallback() error {
 	if err := c.checkBubble(); err != nil {
 		return err
 	}
@@ -53,19 +54,19 @@ func (c *Client) enter() error {
 	if c.isClosed() {
 		return ErrClosed
 	}
-	c.blocks.Add(1)
+	c.callbacks.Add(1)
 	return nil
 }
 
-// block runs work under a hold whose context is also canceled with ctx. Close waits for it to
+// withHold runs work under a hold whose context is also canceled with ctx. Close waits for it to
 // return.
-func (c *Client) block(ctx context.Context, r *request, options []Option, work func(*Hold) error) (err error) {
-	if err := c.enter(); err != nil {
+func (c *Client) withHold(ctx context.Context, r *request, options []Option, work func(*Hold) error) (err error) {
+	if err := c.registerCallback(); err != nil {
 		return err
 	}
-	defer c.blocks.Done()
+	defer c.callbacks.Done()
 
-	h, err := c.claim(ctx, ctx, r, options)
+	h, err := c.requestHold(ctx, ctx, r, options)
 	if err != nil {
 		return err
 	}
@@ -77,8 +78,8 @@ func (c *Client) block(ctx context.Context, r *request, options []Option, work f
 	return work(h)
 }
 
-// claim waits for a hold until ctx is done. The hold's context is derived from parent.
-func (c *Client) claim(ctx, parent context.Context, r *request, options []Option) (granted *Hold, failure error) {
+// requestHold waits for a hold until ctx is done. The hold's context is derived from parent.
+func (c *Client) requestHold(ctx, parent context.Context, r *request, options []Option) (granted *Hold, failure error) {
 	if err := r.apply(options); err != nil {
 		return nil, err
 	}
@@ -101,12 +102,12 @@ func (c *Client) claim(ctx, parent context.Context, r *request, options []Option
 		exclusive := r.get("shared") == nil && r.get("slots") == nil && r.get("stored_slots") == nil
 		h := &Hold{pipe: p, keys: keys, exclusive: exclusive, outer: holdOf(parent)}
 		if !several {
-			h.keys = append(h.space.keys[:0], r.key)
+			h.keys = append(h.inline.keys[:0], r.key)
 		}
 		if h.isRun = r.op == "begin"; h.isRun {
 			h.ended = make(chan struct{})
 		}
-		if err := h.nameOuterHolds(ctx, r); err != nil {
+		if err := h.addOuterHolds(ctx, r); err != nil {
 			return nil, err
 		}
 		if r.isNested && r.get("wait_ms") != int64(0) {
@@ -119,20 +120,20 @@ func (c *Client) claim(ctx, parent context.Context, r *request, options []Option
 		}
 		h.cancel(err)
 		p.mu.Lock()
-		p.giveBack(h.numbers)
+		p.releaseAsync(h.numbers)
 		p.mu.Unlock()
 		if r.isNested && errors.Is(err, ErrInProgress) {
 			return nil, fmt.Errorf("%w (%w)", err, ErrNested)
 		}
-		if !errors.Is(err, errExpired) || r.get("wait_ms") != nil || r.get("max_hold_ms") != nil || r.get("token") != nil {
+		if !errors.Is(err, errGrantExpired) || r.get("wait_ms") != nil || r.get("max_hold_ms") != nil || r.get("token") != nil {
 			return nil, err
 		}
 	}
 }
 
-// nameOuterHolds adds the holds that ctx already has to the request, so that the child can detect
+// addOuterHolds adds the holds that ctx already has to the request, so that the child can detect
 // deadlocks. It returns ErrNested if the request would wait for one of those holds.
-func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
+func (h *Hold) addOuterHolds(ctx context.Context, r *request) error {
 	r.set("within", nil)
 	if r.op == "acquire_any" { // the caller may hold one member and wait for another
 		return nil
@@ -144,7 +145,7 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
 		}
 		own := slices.IndexFunc(h.keys, func(key string) bool { return slices.Contains(outer.keys, key) })
 		if own >= 0 && h.isRun {
-			return nestedJob(h.keys[own])
+			return nestedJobError(h.keys[own])
 		}
 		if own >= 0 && (h.exclusive || outer.exclusive) && r.get("wait_ms") == nil {
 			return fmt.Errorf("%w: this call's context already holds %q. Reuse that hold, or use a different key", ErrNested, h.keys[own])
@@ -164,93 +165,93 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
 	return nil
 }
 
-func nestedJob(key string) error {
+func nestedJobError(key string) error {
 	return fmt.Errorf("%w: job %q would never run, because the caller already holds its key. Use a different key for the job", ErrNested, key)
 }
 
-// An admission tracks a hold from its request until the deadline timer watches it. Its methods run
+// A pendingHold tracks a hold from its request until the deadline timer watches it. Its methods run
 // before the child's next line is read, because that line may report that the hold is lost.
-type admission struct {
-	hold      *Hold
-	isPool    bool
-	asked     time.Time
-	isWatched bool
+type pendingHold struct {
+	hold        *Hold
+	isPool      bool
+	requestedAt time.Time
+	isTracked   bool
 }
 
-func (a *admission) acceptGrant(value json.RawMessage) error {
+func (a *pendingHold) acceptGrant(value json.RawMessage) error {
 	if part, waitedMs, ok := plainGrant(value); ok {
-		return a.take(waitedMs, []grantPart{part})
+		return a.acceptParts(waitedMs, []grantPart{part})
 	}
 	var g grant
 	if err := json.Unmarshal(value, &g); err != nil {
 		return err
 	}
 	if g.Outcome != "" {
-		return g.notBegun.err(a.hold.keys[0])
+		return g.notStarted.err(a.hold.keys[0])
 	}
 	if g.Result != nil {
-		done := &alreadyDone{withoutResult: notStored(a.hold.keys[0])}
+		done := &alreadyDone{withoutResult: notStoredError(a.hold.keys[0])}
 		if json.Unmarshal(g.Result, &done.result) != nil {
 			done.result = nil
 		}
 		return done
 	}
-	return a.take(g.WaitedMs, g.Holds)
+	return a.acceptParts(g.WaitedMs, g.Holds)
 }
 
-func (a *admission) take(waitedMs int64, parts []grantPart) error {
-	h, lefts := a.hold, make([]int64, 0, 1)
+func (a *pendingHold) acceptParts(waitedMs int64, parts []grantPart) error {
+	h, remainingMs := a.hold, make([]int64, 0, 1)
 	if a.isPool && len(parts) == 1 {
-		h.keys = append(h.space.keys[:0], parts[0].Key)
+		h.keys = append(h.inline.keys[:0], parts[0].Key)
 	}
-	h.fences, h.numbers = h.space.fences[:0], h.space.numbers[:0]
+	h.fences, h.numbers = h.inline.fences[:0], h.inline.numbers[:0]
 	for _, part := range parts {
-		h.fences, h.numbers, lefts = append(h.fences, part.Fence), append(h.numbers, part.Hold), append(lefts, part.LeftMs)
+		h.fences, h.numbers, remainingMs = append(h.fences, part.Fence), append(h.numbers, part.Hold), append(remainingMs, part.LeftMs)
 	}
-	return a.admit(waitedMs, lefts)
+	return a.track(waitedMs, remainingMs)
 }
 
-func (a *admission) acceptRemaining(value json.RawMessage) error {
-	var lefts []int64
-	if err := json.Unmarshal(value, &lefts); err != nil {
+func (a *pendingHold) acceptRemaining(value json.RawMessage) error {
+	var remainingMs []int64
+	if err := json.Unmarshal(value, &remainingMs); err != nil {
 		return err
 	}
-	return a.admit(0, lefts)
+	return a.track(0, remainingMs)
 }
 
-func (a *admission) admit(waitedMs int64, lefts []int64) error {
+func (a *pendingHold) track(waitedMs int64, remainingMs []int64) error {
 	h, p := a.hold, a.hold.pipe
-	if len(lefts) != len(h.keys) {
-		return fmt.Errorf("%w: the child process granted only %d of %d keys", ErrProgram, len(lefts), len(h.keys))
+	if len(remainingMs) != len(h.keys) {
+		return fmt.Errorf("%w: the child process granted only %d of %d keys", ErrProgram, len(remainingMs), len(h.keys))
 	}
-	left, now := slices.Min(lefts), time.Now()
+	left, now := slices.Min(remainingMs), time.Now()
 	// Cap the child's reported wait at our own measurement, because the clock of a child in a virtual
 	// machine can run ahead during a long wait.
-	d := deadlineAfter(a.asked, min(waitedMs, now.Sub(a.asked).Milliseconds())+left)
+	d := deadlineAfter(a.requestedAt, min(waitedMs, now.Sub(a.requestedAt).Milliseconds())+left)
 	switch {
 	case isDone(p.closing):
 		return ErrClosed
 	case left <= 0:
-		return &lostError{h.keys, errExpired}
+		return &lostError{h.keys, errGrantExpired}
 	case d.leftAt(now).Milliseconds() >= left/2:
 		for _, number := range h.numbers {
 			p.holds[number] = h
 		}
 		p.extend(h, d, left)
-		a.isWatched = true
+		a.isTracked = true
 	}
 	return nil
 }
 
 // await sends the request, and returns once the hold is granted and its deadline is being watched.
 func (h *Hold) await(ctx context.Context, r *request) error {
-	a := &admission{hold: h, isPool: r.op == "acquire_any", asked: time.Now()}
-	due := dueOf(r, a.asked)
-	err := h.pipe.await(ctx, r, &call{due: due, accept: a.acceptGrant})
+	a := &pendingHold{hold: h, isPool: r.op == "acquire_any", requestedAt: time.Now()}
+	waitDeadline := waitDeadlineOf(r, a.requestedAt)
+	err := h.pipe.await(ctx, r, &call{waitDeadline: waitDeadline, accept: a.acceptGrant})
 	// If the grant took long to arrive, only the child knows whether it is still valid, so ask it.
-	for err == nil && !a.isWatched {
-		a.asked = time.Now()
-		err = h.pipe.await(ctx, newRequest("remaining", field{"holds", h.numbers}), &call{due: due, accept: a.acceptRemaining})
+	for err == nil && !a.isTracked {
+		a.requestedAt = time.Now()
+		err = h.pipe.await(ctx, newRequest("remaining", field{"holds", h.numbers}), &call{waitDeadline: waitDeadline, accept: a.acceptRemaining})
 	}
 	if err == nil && ctx.Err() != nil {
 		h.lose(errReleased)
