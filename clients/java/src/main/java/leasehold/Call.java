@@ -24,13 +24,13 @@ final class Call {
      * Operations with no timeout unless they set {@code wait_ms}. The last four are included because a caller that gave
      * up after a brief stall would lose their result.
      */
-    private static final Set<String> UNLIMITED = Set.of("acquire", "acquire_all", "acquire_any", "campaign", "begin",
+    private static final Set<String> UNTIMED_OPS = Set.of("acquire", "acquire_all", "acquire_any", "campaign", "begin",
             "idempotent", "take", "next", "end", "finish", "detach", "fence_write");
 
     private final Pipe pipe;
-    private final Set<Call> open;
-    private final long due;
-    private final boolean lasts;
+    private final Set<Call> pendingCalls;
+    private final long waitDeadline;
+    private final boolean survivesClose;
     private final AtomicBoolean isSettled = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(1);
     /** The request's id: 0 before it is sent, and {@code CANCELLED} after a cancellation. */
@@ -38,49 +38,49 @@ final class Call {
     private final AtomicReference<Runnable> listener = new AtomicReference<>();
     private Object result;
 
-    private Call(Pipe pipe, Set<Call> open, Fields request) {
+    private Call(Pipe pipe, Set<Call> pendingCalls, Fields request) {
         this.pipe = pipe;
-        this.open = open;
+        this.pendingCalls = pendingCalls;
         Object op = request.get("op");
-        lasts = op.equals("release") || op.equals("end") || op.equals("finish");
-        long wait = UNLIMITED.contains(op) ? Fields.FOREVER.toNanos() : 0;
-        due = System.nanoTime()
+        survivesClose = op.equals("release") || op.equals("end") || op.equals("finish");
+        long wait = UNTIMED_OPS.contains(op) ? Fields.FOREVER.toNanos() : 0;
+        waitDeadline = System.nanoTime()
                 + (request.get("wait_ms") instanceof Long millis ? TimeUnit.MILLISECONDS.toNanos(millis) : wait);
     }
 
-    /** Creates a call that stays in {@code open} until it is settled. */
-    static Call of(Pipe pipe, Set<Call> open, Fields request) {
-        Call call = new Call(pipe, open, request);
-        open.add(call);
+    /** Creates a call that stays in {@code pendingCalls} until it is settled. */
+    static Call of(Pipe pipe, Set<Call> pendingCalls, Fields request) {
+        Call call = new Call(pipe, pendingCalls, request);
+        pendingCalls.add(call);
         return call;
     }
 
     /** Whether the request's wait has timed out. */
-    boolean isDue(long now) {
-        return now - due >= 0;
+    boolean isPastDeadline(long now) {
+        return now - waitDeadline >= 0;
     }
 
     /** Whether the call continues while the client is closing. */
-    boolean lasts() {
-        return lasts;
+    boolean survivesClose() {
+        return survivesClose;
     }
 
     /** Records the request's id, and sends the cancellation if another thread cancelled the call during the send. */
-    void sentAs(long requestId) {
+    void markSent(long requestId) {
         if (id.getAndSet(requestId) == CANCELLED) {
             pipe.cancel(requestId);
         }
     }
 
     /** Settles the call. Returns false if it was already settled. */
-    boolean settle(Object answer) {
+    boolean settle(Object response) {
         if (!isSettled.compareAndSet(false, true)) {
             return false;
         }
-        result = answer;
+        result = response;
         done.countDown();
-        open.remove(this);
-        tellListener();
+        pendingCalls.remove(this);
+        notifyListener();
         return true;
     }
 
@@ -88,11 +88,11 @@ final class Call {
     void whenSettled(Runnable action) {
         listener.set(action);
         if (done.getCount() == 0) {
-            tellListener();
+            notifyListener();
         }
     }
 
-    private void tellListener() {
+    private void notifyListener() {
         Runnable action = listener.getAndSet(null);
         if (action != null) {
             action.run();
@@ -100,8 +100,8 @@ final class Call {
     }
 
     /** Cancels the call. Returns false if it was already settled, for example by its response. */
-    boolean cancel(Problem why) {
-        if (!settle(why)) {
+    boolean cancel(Problem reason) {
+        if (!settle(reason)) {
             return false;
         }
         long sent = id.getAndSet(CANCELLED);

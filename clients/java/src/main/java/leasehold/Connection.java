@@ -27,14 +27,14 @@ import leasehold.internal.Threads;
  */
 final class Connection {
     /** Attempts per acquisition. A grant can expire before it arrives, for example during a pause, and is retried. */
-    private static final int TRIES = 3;
+    private static final int MAX_ATTEMPTS = 3;
     /** Limits the number of children on a machine that stalls repeatedly. */
-    private static final int MOST_CHILDREN = 4;
-    private static final Duration TIME_TO_STOP = Duration.ofSeconds(3);
-    private static final Duration LOOK_AT_HOLDS = Duration.ofMillis(50);
+    private static final int MAX_CHILDREN = 4;
+    private static final Duration CLOSE_GRACE_PERIOD = Duration.ofSeconds(3);
+    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(50);
     /** How long {@link #close} waits for blocked listeners, and then again for a blocked logger. */
-    private static final Duration TIME_TO_JOIN = Duration.ofSeconds(2);
-    private static final Duration TIME_TO_SCRAPE = Duration.ofSeconds(5);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SCRAPE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Session.Settings settings;
     private final Log log;
@@ -44,7 +44,7 @@ final class Connection {
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
     private final List<Consumer<Hold>> releaseListeners = new CopyOnWriteArrayList<>();
     private final Scopes scopes = new Scopes();
-    private final ReentrantLock starting = new ReentrantLock();
+    private final ReentrantLock startLock = new ReentrantLock();
     private volatile Session session;
     private volatile boolean isClosed;
 
@@ -54,14 +54,14 @@ final class Connection {
     }
 
     /** A constructor for {@link Hold} or one of its subclasses. */
-    interface Kind<H> {
+    interface HoldFactory<H> {
         H of(Session session, Lease lease);
     }
 
     Connection(Session.Settings settings, Log log) {
         this.settings = settings;
         this.log = log;
-        telemetry = new Telemetry(this::scrape, this::tell, log, threads);
+        telemetry = new Telemetry(this::scrape, this::sendAndForget, log, threads);
         start();
         try {
             session.awaitOpen();
@@ -89,15 +89,15 @@ final class Connection {
 
     private Object scrape(Fields request) {
         Call call = session().send(request);
-        if (!Threads.uninterruptibly(TIME_TO_SCRAPE, call::await)) {
-            call.cancel(new Problem("child-away", "timed out after " + TIME_TO_SCRAPE.toSeconds() + " s"));
+        if (!Threads.uninterruptibly(SCRAPE_TIMEOUT, call::await)) {
+            call.cancel(new Problem("child-away", "timed out after " + SCRAPE_TIMEOUT.toSeconds() + " s"));
         }
         return call.join();
     }
 
-    private void tell(Fields request) {
+    private void sendAndForget(Fields request) {
         try {
-            session().tell(request);
+            session().sendAndForget(request);
         } catch (LeaseholdException e) {
             // The client is closed or the child cannot start. The next call reports that.
         }
@@ -107,7 +107,7 @@ final class Connection {
         releaseListeners.add(listener);
     }
 
-    private void announceRelease(Hold hold) {
+    private void notifyReleaseListeners(Hold hold) {
         for (Consumer<Hold> listener : releaseListeners) {
             try {
                 listener.accept(hold);
@@ -118,32 +118,32 @@ final class Connection {
     }
 
     Session session() {
-        Session present = session;
-        if (!isClosed && present.takesCalls() && !present.needsReplacement()) {
-            return present;
+        Session current = session;
+        if (!isClosed && current.acceptsCalls() && !current.needsReplacement()) {
+            return current;
         }
-        starting.lock();
+        startLock.lock();
         try {
             if (isClosed) {
                 throw LeaseholdException.of(Problem.CLOSED);
             }
             sessions.removeIf(Session::hasEnded);
-            if (!session.takesCalls() || session.needsReplacement() && sessions.size() < MOST_CHILDREN) {
+            if (!session.acceptsCalls() || session.needsReplacement() && sessions.size() < MAX_CHILDREN) {
                 session.retire();
                 start();
             }
             return session;
         } finally {
-            starting.unlock();
+            startLock.unlock();
         }
     }
 
     private void start() {
-        session = Session.start(settings, telemetry, threads, this::announceRelease);
+        session = Session.start(settings, telemetry, threads, this::notifyReleaseListeners);
         sessions.add(session);
     }
 
-    Object ask(Fields request) {
+    Object call(Fields request) {
         return session().send(request).join();
     }
 
@@ -153,7 +153,7 @@ final class Connection {
      */
     List<Party> breakLock(String key, String reason) {
         List<Lease> own = sessions.stream().flatMap(each -> each.leasesOf(key)).toList();
-        List<Party> holders = Party.all(ask(Fields.op("break", key).with("reason", reason)));
+        List<Party> holders = Party.all(call(Fields.op("break", key).with("reason", reason)));
         own.forEach(lease -> lease.lose("it was force-released with breakLock"));
         return holders;
     }
@@ -163,37 +163,38 @@ final class Connection {
     }
 
     Hold acquireAny(List<String> keys, LockOptions options) throws InterruptedException {
-        scopes.refuseNestedPool(keys, options.isExclusive());
+        scopes.rejectNestedPool(keys, options.isExclusive());
         Fields request = Fields.op("acquire_any").with("keys", keys).with(options.fields());
-        return claim(request, keys, options.waitOr(Fields.FOREVER), Hold::new, Call::get).get(0);
+        return requestHolds(request, keys, options.waitOr(Fields.FOREVER), Hold::new, Call::get).get(0);
     }
 
     /** Acquires the locks for an {@code acquire}, {@code acquire_all} or {@code campaign} request. */
-    <H, E extends Exception> List<H> lock(Fields request, List<String> keys, LockOptions options, Kind<H> kind,
-            Waiter<E> waiter) throws E {
-        scopes.refuseNested(keys, options.isExclusive());
-        return claim(request.with(options.fields()), keys, options.waitOr(Fields.FOREVER), kind, waiter);
+    <H, E extends Exception> List<H> lock(Fields request, List<String> keys, LockOptions options,
+            HoldFactory<H> factory, Waiter<E> waiter) throws E {
+        scopes.rejectNested(keys, options.isExclusive());
+        return requestHolds(request.with(options.fields()), keys, options.waitOr(Fields.FOREVER), factory, waiter);
     }
 
     /** Returns a hold for each key. {@code wait} is null for an {@code adopt}. */
-    <H, E extends Exception> List<H> claim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
-            Waiter<E> waiter) throws E {
-        return claim(request, keys, wait, kind, waiter, null);
+    <H, E extends Exception> List<H> requestHolds(Fields request, List<String> keys, Duration wait,
+            HoldFactory<H> factory, Waiter<E> waiter) throws E {
+        return requestHolds(request, keys, wait, factory, waiter, null);
     }
 
     Optional<Run> begin(Fields request, String key, Duration wait, Consumer<Skip> onSkip) throws InterruptedException {
         List<Skip> skips = new ArrayList<>();
-        List<Run> runs = claim(request, List.of(key), wait, Run::new, Call::get, json -> skips.add(skipOf(key, json)));
+        List<Run> runs = requestHolds(request, List.of(key), wait, Run::new, Call::get,
+                json -> skips.add(skipOf(key, json)));
         skips.forEach(onSkip);
         return runs.stream().findAny();
     }
 
-    /** If the response has no grant, passes it to {@code otherwise} and returns no holds. Plain locks never do this. */
-    <H, E extends Exception> List<H> claim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
-            Waiter<E> waiter, Consumer<Map<String, Object>> otherwise) throws E {
+    /** If the response has no grant, passes it to {@code onNoGrant} and returns no holds. Plain locks never do this. */
+    <H, E extends Exception> List<H> requestHolds(Fields request, List<String> keys, Duration wait,
+            HoldFactory<H> factory, Waiter<E> waiter, Consumer<Map<String, Object>> onNoGrant) throws E {
         Telemetry.Wait span = wait == null ? null : telemetry.beginWait(keys);
         try {
-            List<H> holds = tryToClaim(request, keys, wait, kind, waiter, otherwise);
+            List<H> holds = requestWithRetries(request, keys, wait, factory, waiter, onNoGrant);
             endWait(span, holds, null);
             return holds;
         } catch (Exception e) {
@@ -220,18 +221,18 @@ final class Connection {
         }
     }
 
-    private <H, E extends Exception> List<H> tryToClaim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
-            Waiter<E> waiter, Consumer<Map<String, Object>> otherwise) throws E {
+    private <H, E extends Exception> List<H> requestWithRetries(Fields request, List<String> keys, Duration wait,
+            HoldFactory<H> factory, Waiter<E> waiter, Consumer<Map<String, Object>> onNoGrant) throws E {
         long start = System.nanoTime();
         Duration left = wait;
-        for (int tries = 1;; tries++) {
-            Session asked = session();
-            Fields timed = left == null ? request : request.withWait(left).with(scopes.within(asked));
-            List<H> holds = holdsOf(asked, waiter.await(asked.claim(timed, keys)), kind, otherwise);
+        for (int attempts = 1;; attempts++) {
+            Session target = session();
+            Fields timed = left == null ? request : request.withWait(left).with(scopes.within(target));
+            List<H> holds = holdsOf(target, waiter.await(target.requestGrant(timed, keys)), factory, onNoGrant);
             if (holds != null) {
                 return holds;
             }
-            left = waitOfNextTry(keys, wait, start, tries);
+            left = remainingWait(keys, wait, start, attempts);
         }
     }
 
@@ -241,15 +242,15 @@ final class Connection {
         return lockAsync(request, keys, options, null, result);
     }
 
-    /** Acquires locks asynchronously, for a request whose response may have no grant, as in {@link #claim}. */
+    /** Acquires locks asynchronously, for a response that may have no grant, as in {@link #requestHolds}. */
     <T> Pending<T> lockAsync(Fields request, List<String> keys, LockOptions options,
-            Consumer<Map<String, Object>> otherwise,
+            Consumer<Map<String, Object>> onNoGrant,
             Function<CompletableFuture<List<Hold>>, CompletableFuture<T>> result) {
         Duration wait = options.waitOr(Fields.FOREVER);
         CompletableFuture<Void> stop = new CompletableFuture<>();
         Telemetry.Wait span = telemetry.beginWait(keys);
-        CompletableFuture<List<Hold>> sent = new AsyncClaim(request.with(options.fields()), keys, wait, stop, otherwise)
-                .send(1, wait);
+        CompletableFuture<List<Hold>> sent =
+                new AsyncAcquisition(request.with(options.fields()), keys, wait, stop, onNoGrant).send(1, wait);
         CompletableFuture<List<Hold>> all = span == null ? sent
                 : sent.whenComplete((holds, failure) -> endWait(span, holds, failure));
         return Pending.of(result.apply(all), () -> stop.complete(null),
@@ -257,38 +258,38 @@ final class Connection {
     }
 
     /** Sends a {@link #lockAsync} request, and retries it if the grant has expired on arrival. */
-    private final class AsyncClaim {
+    private final class AsyncAcquisition {
         private final long start = System.nanoTime();
         private final Fields request;
         private final List<String> keys;
         private final Duration wait;
         private final CompletableFuture<?> stop;
-        private final Consumer<Map<String, Object>> otherwise;
+        private final Consumer<Map<String, Object>> onNoGrant;
 
-        AsyncClaim(Fields request, List<String> keys, Duration wait, CompletableFuture<?> stop,
-                Consumer<Map<String, Object>> otherwise) {
+        AsyncAcquisition(Fields request, List<String> keys, Duration wait, CompletableFuture<?> stop,
+                Consumer<Map<String, Object>> onNoGrant) {
             this.request = request;
             this.keys = keys;
             this.wait = wait;
             this.stop = stop;
-            this.otherwise = otherwise;
+            this.onNoGrant = onNoGrant;
         }
 
-        CompletableFuture<List<Hold>> send(int tries, Duration left) {
-            return inSession(asked -> {
-                Call call = asked.claim(request.withWait(left), keys);
+        CompletableFuture<List<Hold>> send(int attempts, Duration left) {
+            return inSession(target -> {
+                Call call = target.requestGrant(request.withWait(left), keys);
                 stop.thenRun(() -> call.cancel(Problem.CANCELLED));
-                return asked.later(call, done -> holdsOf(asked, done.join(), Hold::new, otherwise));
+                return target.toFuture(call, done -> holdsOf(target, done.join(), Hold::new, onNoGrant));
             }).thenCompose(holds -> holds != null ? CompletableFuture.completedFuture(holds)
-                    : send(tries + 1, waitOfNextTry(keys, wait, start, tries)));
+                    : send(attempts + 1, remainingWait(keys, wait, start, attempts)));
         }
     }
 
     /** Sends a request that does not acquire a lock. Completing the future early cancels the request. */
-    <T> CompletableFuture<T> askAsync(Fields request, Function<Object, T> reader) {
-        return inSession(asked -> {
-            Call call = asked.send(request);
-            CompletableFuture<T> future = asked.later(call, done -> reader.apply(done.join()));
+    <T> CompletableFuture<T> callAsync(Fields request, Function<Object, T> reader) {
+        return inSession(target -> {
+            Call call = target.send(request);
+            CompletableFuture<T> future = target.toFuture(call, done -> reader.apply(done.join()));
             future.whenComplete((value, failure) -> call.cancel(Problem.CANCELLED));
             return future;
         });
@@ -303,26 +304,26 @@ final class Connection {
     }
 
     /** Converts a response to holds. If one of them is already lost, releases the whole grant and returns null. */
-    private static <H> List<H> holdsOf(Session asked, Object answer, Kind<H> kind,
-            Consumer<Map<String, Object>> otherwise) {
-        if (!(answer instanceof Session.Grant grant)) {
-            otherwise.accept(Json.object(answer));
+    private static <H> List<H> holdsOf(Session target, Object response, HoldFactory<H> factory,
+            Consumer<Map<String, Object>> onNoGrant) {
+        if (!(response instanceof Session.Grant grant)) {
+            onNoGrant.accept(Json.object(response));
             return List.of();
         }
         List<H> holds = new ArrayList<>();
         for (int i = 0; i < grant.leases().size() && grant.leases().get(i).left() > 0; i++) {
-            holds.add(kind.of(asked, grant.leases().get(i)));
+            holds.add(factory.of(target, grant.leases().get(i)));
         }
         if (holds.size() == grant.leases().size()) {
             return List.copyOf(holds);
         }
-        asked.discard(grant);
+        target.discard(grant);
         return null;
     }
 
     /** Returns the wait that is left for a retry after an expired grant, or throws if there are no attempts left. */
-    private static Duration waitOfNextTry(List<String> keys, Duration wait, long start, int tries) {
-        if (tries == TRIES || wait == null) {
+    private static Duration remainingWait(List<String> keys, Duration wait, long start, int attempts) {
+        if (attempts == MAX_ATTEMPTS || wait == null) {
             throw new LostException("lost", "the lock on " + keys + " expired before the call could return it. Use a"
                     + " longer `ttl` or `maxHold`");
         }
@@ -336,7 +337,7 @@ final class Connection {
 
     boolean closeAfterRelease(Duration wait) {
         markClosed();
-        sessions.forEach(each -> each.refuse(Problem.CLOSED));
+        sessions.forEach(each -> each.rejectCalls(Problem.CLOSED));
         if (closeIfReleasedWithin(wait)) {
             return true;
         }
@@ -346,7 +347,7 @@ final class Connection {
 
     private boolean closeIfReleasedWithin(Duration wait) {
         boolean isReleased = Threads.uninterruptibly(wait, nanos -> {
-            for (long start = System.nanoTime(); openHolds() > 0; Thread.sleep(LOOK_AT_HOLDS.toMillis())) {
+            for (long start = System.nanoTime(); openHolds() > 0; Thread.sleep(RELEASE_POLL_INTERVAL.toMillis())) {
                 if (System.nanoTime() - start >= nanos) {
                     return false;
                 }
@@ -360,35 +361,36 @@ final class Connection {
     }
 
     private void markClosed() {
-        starting.lock();
+        startLock.lock();
         try {
             isClosed = true;
             telemetry.close();
         } finally {
-            starting.unlock();
+            startLock.unlock();
         }
     }
 
     void close() {
         markClosed();
-        sessions.forEach(each -> each.recall(Problem.CLOSED));
-        long until = System.nanoTime() + TIME_TO_STOP.toNanos();
+        sessions.forEach(each -> each.revokeAll(Problem.CLOSED));
+        long until = System.nanoTime() + CLOSE_GRACE_PERIOD.toNanos();
         sessions.forEach(each -> each.close(until));
         sessions.forEach(Session::awaitExit);
-        threads.join(TIME_TO_JOIN);
-        log.close(TIME_TO_JOIN);
+        threads.join(JOIN_TIMEOUT);
+        log.close(JOIN_TIMEOUT);
     }
 
     /** Returns the skip reason from a {@code begin} response, or throws the error that the response names. */
-    private static Skip skipOf(String key, Map<String, Object> answer) {
+    private static Skip skipOf(String key, Map<String, Object> response) {
         // A 0.2.0 child sends only the outcome.
-        String outcome = String.valueOf(answer.get("outcome"));
-        String message = (String) answer.getOrDefault("message", "job \"" + key + "\" did not run: " + outcome);
-        String usual = List.of("ran", "running", "too_soon", "paused").contains(outcome) ? "skip" : "error";
-        if (answer.getOrDefault("action", usual).equals("skip")) {
-            return new Skip((String) answer.getOrDefault("reason", outcome.equals("ran") ? "done" : outcome), message);
+        String outcome = String.valueOf(response.get("outcome"));
+        String message = (String) response.getOrDefault("message", "job \"" + key + "\" did not run: " + outcome);
+        String defaultAction = List.of("ran", "running", "too_soon", "paused").contains(outcome) ? "skip" : "error";
+        if (response.getOrDefault("action", defaultAction).equals("skip")) {
+            return new Skip((String) response.getOrDefault("reason", outcome.equals("ran") ? "done" : outcome),
+                    message);
         }
         String error = List.of("failed", "missed").contains(outcome) ? "job-" + outcome : "program";
-        throw LeaseholdException.of(new Problem((String) answer.getOrDefault("error", error), message));
+        throw LeaseholdException.of(new Problem((String) response.getOrDefault("error", error), message));
     }
 }

@@ -107,7 +107,7 @@ public final class FencedLock implements Lock {
 
     /** Queries the store for whether the key {@linkplain Inspection#isLocked is locked}, even if only by a reader. */
     public boolean isLocked() {
-        return Inspection.of(connection.ask(Fields.op("inspect", key))).isLocked();
+        return Inspection.of(connection.call(Fields.op("inspect", key))).isLocked();
     }
 
     @Override
@@ -131,7 +131,7 @@ public final class FencedLock implements Lock {
     /** Locks distinct keys, all or none. A single request acquires the keys that this thread does not hold yet. */
     static <E extends Exception> void enterAll(Connection connection, List<FencedLock> locks, LockOptions options,
             Connection.Waiter<E> waiter) throws E {
-        connection.scopes().forgetKnownLosses();
+        connection.scopes().releaseKnownLosses();
         List<Scopes.Scope> scopes = new ArrayList<>();
         List<String> keys = new ArrayList<>();
         for (FencedLock lock : locks) {

@@ -22,10 +22,10 @@ import leasehold.internal.Lease;
  * this, send {@link #fence} with every write, and have the database reject a token smaller than one it has seen.
  */
 public sealed class Hold implements AutoCloseable permits Leader, Run {
-    static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     /** A lost hold is still released, but with a short timeout, because the store may be unreachable. */
-    private static final Duration RELEASE_AFTER_LOSS = Duration.ofSeconds(1);
+    private static final Duration LOST_RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
     private final Session session;
     private final Lease lease;
@@ -103,7 +103,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
      * @throws LostException if the lock is no longer held
      */
     public final String detach() {
-        String token = (String) ask(Fields.op("detach"));
+        String token = (String) call(Fields.op("detach"));
         lease.end();
         session.forget(lease);
         return token;
@@ -122,14 +122,14 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         return lease;
     }
 
-    final Object ask(Fields request) {
+    final Object call(Fields request) {
         check();
-        return session.send(request.with("hold", lease.number())).joinWithin(LONGEST_REQUEST);
+        return session.send(request.with("hold", lease.number())).joinWithin(REQUEST_TIMEOUT);
     }
 
     final LostException lostException() {
-        String why = lease.whyLost() == null ? "it expired, or was broken or released" : lease.whyLost();
-        return new LostException("lost", "the lock on \"" + key() + "\" was lost: " + why + ". Stop the work that it"
+        String reason = lease.whyLost() == null ? "it expired, or was broken or released" : lease.whyLost();
+        return new LostException("lost", "the lock on \"" + key() + "\" was lost: " + reason + ". Stop the work that it"
                 + " protects");
     }
 
@@ -138,10 +138,10 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         CompletableFuture<T> done = CompletableFuture.completedFuture(this).thenCompose(work);
         return done.handle((value, failure) -> lease.end())
                 .thenCompose(isOpen -> isOpen ? sendReleaseAsync() : CompletableFuture.completedFuture(true))
-                .handle((wasHeld, trouble) -> {
+                .handle((wasHeld, error) -> {
                     T value = done.join();
-                    if (trouble != null) {
-                        throw trouble instanceof CompletionException same ? same : new CompletionException(trouble);
+                    if (error != null) {
+                        throw error instanceof CompletionException same ? same : new CompletionException(error);
                     }
                     if (!wasHeld) {
                         throw lostException();
@@ -154,7 +154,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
      * Releases the hold and throws if the client is closing and the work may have noticed the loss. That work may have
      * returned early, so it must not be recorded as done.
      */
-    final void refuseEarlyReturn() {
+    final void rejectEarlyReturn() {
         if (lease.isRecalled() && lease.mayKnowOfLoss()) {
             release();
             throw lostException();
@@ -171,7 +171,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
             throw lostException();
         }
         try {
-            session.finish(this, request).joinWithin(LONGEST_REQUEST);
+            session.finish(this, request).joinWithin(REQUEST_TIMEOUT);
         } catch (UnavailableException e) {
             // Report a loss, because the hold is gone and the caller cannot retry.
             throw new LostException("lost", what + " \"" + key() + "\" may not have been recorded, so another process"
@@ -185,14 +185,15 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
 
     private CompletableFuture<Boolean> sendReleaseAsync() {
         Call call = session.finish(this, Fields.op("release"));
-        return lease.whyLost() == null ? session.later(call, this::wasHeld) : CompletableFuture.completedFuture(false);
+        return lease.whyLost() == null ? session.toFuture(call, this::wasHeld)
+                : CompletableFuture.completedFuture(false);
     }
 
     /** Waits for the release and returns whether the lock was still held. Without a response, the deadline decides. */
     private boolean wasHeld(Call call) {
         boolean wasHeld = lease.whyLost() == null;
         try {
-            return Boolean.TRUE.equals(wasHeld ? call.join() : call.joinWithin(RELEASE_AFTER_LOSS)) && wasHeld;
+            return Boolean.TRUE.equals(wasHeld ? call.join() : call.joinWithin(LOST_RELEASE_TIMEOUT)) && wasHeld;
         } catch (UnavailableException e) {
             return wasHeld;
         } catch (LostException e) {

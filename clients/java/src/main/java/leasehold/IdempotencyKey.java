@@ -120,7 +120,7 @@ public final class IdempotencyKey {
 
         void failIfHolding() {
             try {
-                connection.scopes().refuseNested(List.of(key), true);
+                connection.scopes().rejectNested(List.of(key), true);
             } catch (NotAcquiredException e) {
                 completeExceptionally(e);
             }
@@ -221,9 +221,9 @@ public final class IdempotencyKey {
         Objects.requireNonNull(serializer, "serializer");
         Objects.requireNonNull(work, "work");
         Threads.checkInterrupt();
-        connection.scopes().refuseNested(List.of(key), true);
+        connection.scopes().rejectNested(List.of(key), true);
         AtomicReference<Map<String, Object>> done = new AtomicReference<>();
-        List<Hold> holds = connection.claim(request.with(options.fields()), List.of(key),
+        List<Hold> holds = connection.requestHolds(request.with(options.fields()), List.of(key),
                 options.waitOr(Fields.FOREVER), Hold::new, Call::get, done::set);
         if (holds.isEmpty()) {
             return replay(done.get().get("result"), serializer::read);
@@ -231,7 +231,7 @@ public final class IdempotencyKey {
         try (Hold hold = holds.get(0)) {
             T result;
             try {
-                result = connection.scopes().inside(hold, options, work);
+                result = connection.scopes().runInScope(hold, options, work);
             } catch (NoResult e) {
                 throw notDone(key, e);
             }
@@ -281,7 +281,7 @@ public final class IdempotencyKey {
                 return CompletableFuture.completedFuture(replay(done.get().get("result"), serializer::read));
             }
             return holds.get(0).closeAfter(hold -> CompletableFuture.completedFuture(hold)
-                    .<T>thenCompose(own -> connection.scopes().inside(own, options, work::apply))
+                    .<T>thenCompose(own -> connection.scopes().runInScope(own, options, work::apply))
                     .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                             failure.getCause() instanceof NoResult inner ? notDone(key, inner) : failure))
                     .thenApplyAsync(result -> finish(hold, result, serializer), connection.threads()::execute));
@@ -289,7 +289,7 @@ public final class IdempotencyKey {
     }
 
     private <T> T finish(Hold hold, T result, Serializer<T> serializer) {
-        hold.refuseEarlyReturn();
+        hold.rejectEarlyReturn();
         ResultText stored = ResultText.of(() -> serializer.write(result), false);
         Contents.warnIfLazy(result, key, connection.log());
         Fields finish = Fields.op("finish");

@@ -13,9 +13,9 @@ import leasehold.internal.Json;
  */
 public record Inspection(List<Party> holders, List<Party> waiters, boolean inQuarantine) {
     static Inspection of(Object json) {
-        Map<String, Object> answer = Json.object(json);
-        return new Inspection(Party.all(answer.get("holders")), Party.all(answer.get("waiters")),
-                answer.containsKey("quarantine_ms"));
+        Map<String, Object> response = Json.object(json);
+        return new Inspection(Party.all(response.get("holders")), Party.all(response.get("waiters")),
+                response.containsKey("quarantine_ms"));
     }
 
     /** Returns whether the key has any holder, or may have one that the store has lost track of. */

@@ -22,6 +22,6 @@ public final class Leader extends Hold {
 
     /** Updates the address that observers see. Throws {@link LostException} if this process is no longer the leader. */
     public void proclaim(String address) {
-        ask(Fields.op("proclaim").with("note", address));
+        call(Fields.op("proclaim").with("note", address));
     }
 }

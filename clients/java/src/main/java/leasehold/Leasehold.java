@@ -133,7 +133,7 @@ public final class Leasehold implements AutoCloseable {
     public <T, E extends Exception> T withLock(String key, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquire(key, options)) {
-            return connection.scopes().inside(hold, options, work);
+            return connection.scopes().runInScope(hold, options, work);
         }
     }
 
@@ -219,7 +219,7 @@ public final class Leasehold implements AutoCloseable {
     public <T, E extends Exception> T withAny(Collection<String> keys, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquireAny(keys, options)) {
-            return connection.scopes().inside(hold, options, work);
+            return connection.scopes().runInScope(hold, options, work);
         }
     }
 
@@ -266,7 +266,7 @@ public final class Leasehold implements AutoCloseable {
     /** Takes over a lock using the token from {@link Hold#detach}. Throws {@link LostException} if it is too late. */
     public Hold adopt(String key, String token) {
         Fields request = Fields.op("adopt", key).with("token", token);
-        return connection.claim(request, List.of(key), null, Hold::new, Call::join).get(0);
+        return connection.requestHolds(request, List.of(key), null, Hold::new, Call::join).get(0);
     }
 
     /** Waits until this process is elected leader, and publishes its address to observers. See {@link Leader}. */
@@ -283,7 +283,7 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns the current leader like {@link #leader}, with all response fields. */
     public Optional<LeaderDetails> leaderDetails(String key) {
-        return Optional.ofNullable(Json.object(connection.ask(Fields.op("leader", key)))).map(LeaderDetails::of);
+        return Optional.ofNullable(Json.object(connection.call(Fields.op("leader", key)))).map(LeaderDetails::of);
     }
 
     /** Opens a stream of an election's leadership changes. */
@@ -300,7 +300,7 @@ public final class Leasehold implements AutoCloseable {
      */
     public Optional<Run> begin(String key, Schedule schedule, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
-        connection.scopes().refuseNestedJob(key);
+        connection.scopes().rejectNestedJob(key);
         Fields request = Fields.op("begin", key).with(schedule.fields()).with(options.fields());
         return connection.begin(request, key, options.waitOr(Duration.ZERO), schedule.onSkip());
     }
@@ -351,7 +351,8 @@ public final class Leasehold implements AutoCloseable {
      */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, LockOptions options, Task<E> work)
             throws E, InterruptedException {
-        return Run.<E>repeat(() -> begin(key, schedule, options), schedule.retries(), run -> runInScope(run, work));
+        return Run.<E>runWithRetries(() -> begin(key, schedule, options), schedule.retries(),
+                run -> runInScope(run, work));
     }
 
     /** Returns a rate limiter for a key, with a rate such as {@code 100/s}. This does not send a request. */
@@ -361,17 +362,17 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns a snapshot of a key's holders and waiters. */
     public Inspection inspect(String key) {
-        return Inspection.of(connection.ask(Fields.op("inspect", key)));
+        return Inspection.of(connection.call(Fields.op("inspect", key)));
     }
 
     /** Returns a key's holders and waiters like {@link #inspect}, with all response fields. */
     public Line inspectDetails(String key) {
-        return Line.of(Json.object(connection.ask(Fields.op("inspect", key))));
+        return Line.of(Json.object(connection.call(Fields.op("inspect", key))));
     }
 
     /** Fetches a key's holders and waiters asynchronously. Otherwise like {@link #inspect}. */
     public CompletableFuture<Inspection> inspectAsync(String key) {
-        return connection.askAsync(Fields.op("inspect", key), Inspection::of);
+        return connection.callAsync(Fields.op("inspect", key), Inspection::of);
     }
 
     /** Opens a stream of changes to a key's holders and waiters. */
@@ -386,18 +387,18 @@ public final class Leasehold implements AutoCloseable {
 
     /** Blocks new acquisitions of a key until {@link #unfreeze}, or for 366 days. Current holders keep the lock. */
     public Frozen freeze(String key, String reason) {
-        return Frozen.of(Json.object(connection.ask(Fields.op("freeze", key).with("reason", reason))));
+        return Frozen.of(Json.object(connection.call(Fields.op("freeze", key).with("reason", reason))));
     }
 
     /** Blocks new acquisitions of a key for at most the given time. A second freeze replaces the first. */
     public Frozen freeze(String key, String reason, Duration time) {
         Fields request = Fields.op("freeze", key).with("reason", reason).withTime("for", time);
-        return Frozen.of(Json.object(connection.ask(request)));
+        return Frozen.of(Json.object(connection.call(request)));
     }
 
     /** Lifts a freeze, and returns whether the key was frozen. */
     public boolean unfreeze(String key) {
-        return (Boolean) connection.ask(Fields.op("unfreeze", key));
+        return (Boolean) connection.call(Fields.op("unfreeze", key));
     }
 
     /**
@@ -406,7 +407,7 @@ public final class Leasehold implements AutoCloseable {
      * @throws LostException with the problem {@code stale} if the file has seen a greater token
      */
     public void checkFenced(Path file, long fence) {
-        connection.ask(Fields.op("fence_check").with("path", file.toAbsolutePath().toString()).with("fence", fence));
+        connection.call(Fields.op("fence_check").with("path", file.toAbsolutePath().toString()).with("fence", fence));
     }
 
     /** Replaces a file's contents, atomically with the fencing token check of {@link #checkFenced}. */
@@ -416,7 +417,7 @@ public final class Leasehold implements AutoCloseable {
         Path from = Files.createTempFile(path.getParent(), ".leasehold-", null);
         try {
             Files.write(from, contents);
-            connection.ask(Fields.op("fence_write").with("path", path.toString()).with("fence", fence)
+            connection.call(Fields.op("fence_write").with("path", path.toString()).with("fence", fence)
                     .with("from", from.toString()));
         } finally {
             Files.deleteIfExists(from);
@@ -425,12 +426,12 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns the jobs whose keys start with a prefix, as JSON. Convert each with {@link leasehold.answers.Job#of}. */
     public List<Map<String, Object>> jobs(String prefix) {
-        return Json.objects(connection.ask(Fields.op("jobs").with("prefix", prefix)));
+        return Json.objects(connection.call(Fields.op("jobs").with("prefix", prefix)));
     }
 
     /** Returns a key's recent holds and job runs, as JSON. Convert it with {@link leasehold.answers.History#of}. */
     public Map<String, Object> history(String key) {
-        return Json.object(connection.ask(Fields.op("history", key)));
+        return Json.object(connection.call(Fields.op("history", key)));
     }
 
     /** Returns a key's holds and job runs that were active at the given time. */
@@ -478,11 +479,11 @@ public final class Leasehold implements AutoCloseable {
         if (time.isBefore(Instant.EPOCH)) {
             throw new IllegalArgumentException("`" + name + "` must be after 1970, but is " + time);
         }
-        return Json.object(connection.ask(Fields.op("history", key).with(name + "_unix_ms", time.toEpochMilli())));
+        return Json.object(connection.call(Fields.op("history", key).with(name + "_unix_ms", time.toEpochMilli())));
     }
 
     private <E extends Exception> void runInScope(Hold run, Task<E> work) throws E {
-        connection.scopes().inside(run, LockOptions.defaults(), hold -> {
+        connection.scopes().runInScope(run, LockOptions.defaults(), hold -> {
             work.run(hold);
             return null;
         });

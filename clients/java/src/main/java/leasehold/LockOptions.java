@@ -130,8 +130,8 @@ public final class LockOptions {
                 wait);
     }
 
-    Duration waitOr(Duration usual) {
-        return wait == null ? usual : wait;
+    Duration waitOr(Duration defaultWait) {
+        return wait == null ? defaultWait : wait;
     }
 
     boolean isExclusive() {

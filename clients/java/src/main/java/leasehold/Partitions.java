@@ -31,13 +31,13 @@ import leasehold.internal.Threads;
  * }</pre>
  */
 public final class Partitions implements AutoCloseable {
-    private static final Duration PAUSE_AFTER_TROUBLE = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     private final Connection connection;
     private final String group;
-    private final Fields question;
-    private final LockOptions membership;
-    private final LockOptions attempt;
+    private final Fields rebalanceRequest;
+    private final LockOptions membershipOptions;
+    private final LockOptions partitionOptions;
     private final Work work;
     private final Thread loop;
     private final Map<Thread, Partition> running = new ConcurrentHashMap<>();
@@ -46,7 +46,7 @@ public final class Partitions implements AutoCloseable {
     private volatile Throwable failure;
     // Accessed only by the loop thread.
     private String state = "";
-    private Hold joined;
+    private Hold membershipHold;
 
     /** The work for one partition. */
     @FunctionalInterface
@@ -107,10 +107,10 @@ public final class Partitions implements AutoCloseable {
         this.connection = connection;
         this.group = group;
         this.work = Objects.requireNonNull(work, "work");
-        question = Fields.op("rebalance", group).with(names).with("member", member);
-        membership = options.only("ttl_ms", "owner").shared().waitAtMost(Duration.ZERO);
-        attempt = options.waitAtMost(Duration.ZERO);
-        loop = connection.threads().create("partitions", this::takePart);
+        rebalanceRequest = Fields.op("rebalance", group).with(names).with("member", member);
+        membershipOptions = options.only("ttl_ms", "owner").shared().waitAtMost(Duration.ZERO);
+        partitionOptions = options.waitAtMost(Duration.ZERO);
+        loop = connection.threads().create("partitions", this::runWorker);
     }
 
     static Partitions join(Connection connection, String group, Fields names, LockOptions options, Work work)
@@ -119,9 +119,9 @@ public final class Partitions implements AutoCloseable {
         Partitions worker = new Partitions(connection, group, names, options, work);
         try {
             // This request is read-only. It reports invalid names or an unsupported store to the caller right away.
-            connection.session().send(worker.question).get();
+            connection.session().send(worker.rebalanceRequest).get();
         } catch (UnavailableException e) {
-            worker.logTrouble(e);
+            worker.logRetry(e);
         }
         worker.loop.start();
         return worker;
@@ -137,7 +137,7 @@ public final class Partitions implements AutoCloseable {
         loop.join();
         if (failure != null) {
             String problem = failure instanceof LeaseholdException known ? known.problem() : "program";
-            LeaseholdException left = new LeaseholdException(problem, whyLeft());
+            LeaseholdException left = new LeaseholdException(problem, failureMessage());
             left.initCause(failure);
             throw left;
         }
@@ -151,43 +151,43 @@ public final class Partitions implements AutoCloseable {
     public void close() {
         loop.interrupt();
         if (!running.containsKey(Thread.currentThread())) {
-            awaitEnd(loop);
+            joinUninterruptibly(loop);
         }
     }
 
-    private void takePart() {
+    private void runWorker() {
         try {
-            keepShare();
+            rebalanceLoop();
         } catch (InterruptedException closed) {
             return;
         } catch (RuntimeException | Error e) {
             failure = e;
             if (!(e instanceof LeaseholdException known && known.problem().equals("closed"))) {
-                connection.log().write("error", whyLeft());
+                connection.log().write("error", failureMessage());
             }
         } finally {
             running.values().forEach(Partition::revoke);
-            if (joined != null) {
-                release(joined);
+            if (membershipHold != null) {
+                release(membershipHold);
             }
-            running.keySet().forEach(Partitions::awaitEnd);
+            running.keySet().forEach(Partitions::joinUninterruptibly);
         }
     }
 
-    private void keepShare() throws InterruptedException {
-        boolean isInTrouble = false;
+    private void rebalanceLoop() throws InterruptedException {
+        boolean isFailing = false;
         while (true) {
-            Duration pause = PAUSE_AFTER_TROUBLE;
+            Duration delay = RETRY_DELAY;
             try {
-                pause = rebalance();
-                isInTrouble = false;
+                delay = rebalance();
+                isFailing = false;
             } catch (UnavailableException | LostException e) {
-                if (!isInTrouble) {
-                    logTrouble(e);
+                if (!isFailing) {
+                    logRetry(e);
                 }
-                isInTrouble = true;
+                isFailing = true;
             }
-            wake.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+            wake.tryAcquire(delay.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
@@ -197,23 +197,24 @@ public final class Partitions implements AutoCloseable {
         List<String> owned = new ArrayList<>();
         List<String> stopping = new ArrayList<>();
         running.values().forEach(partition -> (partition.isRevoked() ? stopping : owned).add(partition.name));
-        Fields request = question.with("state", state).with("owned", owned).with("stopping", stopping)
-                .with("joined", joined != null && joined.isHeld());
+        Fields request = rebalanceRequest.with("state", state).with("owned", owned).with("stopping", stopping)
+                .with("joined", membershipHold != null && membershipHold.isHeld());
         Rebalance plan = Rebalance.of(Json.object(connection.session().send(request).get()));
         state = plan.state();
-        List<String> going = plan.release();
-        running.values().stream().filter(it -> it.isRevoked() || going.contains(it.name)).forEach(Partition::revoke);
+        List<String> toRelease = plan.release();
+        running.values().stream().filter(it -> it.isRevoked() || toRelease.contains(it.name))
+                .forEach(Partition::revoke);
         plan.warnings().forEach(warning -> connection.log().write("warn", warning));
         List<String> free = plan.acquire();
         long wanted = plan.wanted();
         for (int i = 0; i < free.size() && wanted > 0; i++) {
-            wanted -= tryToGain(free.get(i)) ? 1 : 0;
+            wanted -= tryAcquirePartition(free.get(i)) ? 1 : 0;
         }
         if (plan.join().isPresent()) {
-            Hold earlier = joined;
-            joined = tryAcquire(group, membership.note(plan.join().get()));
-            if (joined != null) {
-                joined.lost().thenRun(wake::release);
+            Hold earlier = membershipHold;
+            membershipHold = tryAcquire(group, membershipOptions.note(plan.join().get()));
+            if (membershipHold != null) {
+                membershipHold.lost().thenRun(wake::release);
             }
             if (earlier != null) {
                 release(earlier);
@@ -230,8 +231,8 @@ public final class Partitions implements AutoCloseable {
         }
     }
 
-    private boolean tryToGain(String name) throws InterruptedException {
-        Hold hold = tryAcquire(group + "/" + name, attempt);
+    private boolean tryAcquirePartition(String name) throws InterruptedException {
+        Hold hold = tryAcquire(group + "/" + name, partitionOptions);
         if (hold == null) {
             return false;
         }
@@ -249,7 +250,7 @@ public final class Partitions implements AutoCloseable {
 
     private void serve(Partition partition) {
         try {
-            connection.scopes().inside(partition.hold, attempt, hold -> {
+            connection.scopes().runInScope(partition.hold, partitionOptions, hold -> {
                 work.run(partition);
                 return null;
             });
@@ -271,16 +272,16 @@ public final class Partitions implements AutoCloseable {
         }
     }
 
-    private void logTrouble(LeaseholdException trouble) {
+    private void logRetry(LeaseholdException error) {
         connection.log().write("warn", "could not rebalance the partitions of \"" + group + "\", retrying: "
-                + trouble.getMessage());
+                + error.getMessage());
     }
 
-    private String whyLeft() {
+    private String failureMessage() {
         return "the worker left group \"" + group + "\": " + failure.getMessage();
     }
 
-    private static void awaitEnd(Thread thread) {
+    private static void joinUninterruptibly(Thread thread) {
         Threads.uninterruptibly(Fields.FOREVER, nanos -> {
             thread.join();
             return true;

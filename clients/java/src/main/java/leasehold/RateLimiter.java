@@ -65,7 +65,8 @@ public final class RateLimiter {
      * does not return any permits.
      */
     public CompletableFuture<Boolean> tryAcquireAsync(int permits, Duration wait) {
-        return connection.askAsync(request(permits, Fields.bounded("wait", wait)), answer -> read(answer).allowed());
+        return connection.callAsync(request(permits, Fields.bounded("wait", wait)),
+                response -> read(response).allowed());
     }
 
     /** Takes one permit if it is available now, and returns whether it did. */

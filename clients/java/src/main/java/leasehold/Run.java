@@ -23,9 +23,9 @@ import leasehold.internal.Lease;
  * }</pre>
  */
 public final class Run extends Hold {
-    private static final int LONGEST_CHAIN = 32;
+    private static final int MAX_CAUSE_DEPTH = 32;
     /** How many characters of a failure reason are sent. The child truncates it further. */
-    private static final int LONGEST_REASON = 4000;
+    private static final int MAX_REASON_LENGTH = 4000;
 
     private volatile boolean hasSucceeded;
 
@@ -77,11 +77,11 @@ public final class Run extends Hold {
             text += ": (its getMessage method threw " + e.getClass().getName() + ")";
         }
         // Encoding replaces unpaired surrogates, which the child would reject.
-        return new String(text.substring(0, Math.min(text.length(), LONGEST_REASON)).getBytes(UTF_8), UTF_8);
+        return new String(text.substring(0, Math.min(text.length(), MAX_REASON_LENGTH)).getBytes(UTF_8), UTF_8);
     }
 
     /** Runs the work, retrying with new runs from {@code source} until it succeeds or no retries are left. */
-    static <E extends Exception> boolean repeat(Source source, int retries, Leasehold.Task<E> work)
+    static <E extends Exception> boolean runWithRetries(Source source, int retries, Leasehold.Task<E> work)
             throws E, InterruptedException {
         Optional<Run> begun = source.begin();
         for (int failures = 0; begun.isPresent(); failures++) {
@@ -94,8 +94,8 @@ public final class Run extends Hold {
                     }
                     try {
                         begun = source.begin();
-                    } catch (LeaseholdException refusal) {
-                        e.addSuppressed(refusal);
+                    } catch (LeaseholdException rejection) {
+                        e.addSuppressed(rejection);
                         throw e;
                     }
                     continue;
@@ -119,7 +119,7 @@ public final class Run extends Hold {
             release();
             throw new InterruptedException("job \"" + key() + "\" was interrupted, so it was not recorded as done");
         }
-        refuseEarlyReturn();
+        rejectEarlyReturn();
         succeed();
     }
 
@@ -139,7 +139,7 @@ public final class Run extends Hold {
 
     /** The search is bounded because a cause chain can be cyclic. */
     private static boolean isInterrupt(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSE_DEPTH)
                 .anyMatch(InterruptedException.class::isInstance);
     }
 

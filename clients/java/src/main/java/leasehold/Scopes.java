@@ -43,7 +43,7 @@ final class Scopes {
             return exclusiveEntries + otherEntries > 0;
         }
 
-        boolean keepsOut(boolean isExclusive) {
+        boolean conflictsWith(boolean isExclusive) {
             return isExclusive || options.isExclusive();
         }
 
@@ -78,7 +78,7 @@ final class Scopes {
     }
 
     /** Runs work with the hold bound to this thread. */
-    <T, E extends Exception> T inside(Hold hold, LockOptions options, Leasehold.Block<T, E> work) throws E {
+    <T, E extends Exception> T runInScope(Hold hold, LockOptions options, Leasehold.Block<T, E> work) throws E {
         Scope scope = enter(hold, options);
         try {
             return work.apply(hold);
@@ -99,7 +99,7 @@ final class Scopes {
      * Releases holds that this thread knows are lost. Otherwise {@code if (lock.isHeldByCurrentThread()) lock.unlock()}
      * would leave a lost hold behind on a pooled thread.
      */
-    void forgetKnownLosses() {
+    void releaseKnownLosses() {
         for (Scope scope : List.copyOf(all())) {
             if (scope.isKnownLost) {
                 leave(scope);
@@ -109,15 +109,15 @@ final class Scopes {
     }
 
     boolean has(String key) {
-        forgetKnownLosses();
+        releaseKnownLosses();
         return all().stream().anyMatch(scope -> scope.hold.key().equals(key));
     }
 
     /** Throws if this thread would wait for itself. */
-    void refuseNested(List<String> keys, boolean isExclusive) {
-        forgetKnownLosses();
+    void rejectNested(List<String> keys, boolean isExclusive) {
+        releaseKnownLosses();
         for (Scope scope : all()) {
-            if (keys.contains(scope.hold.key()) && scope.keepsOut(isExclusive)) {
+            if (keys.contains(scope.hold.key()) && scope.conflictsWith(isExclusive)) {
                 throw new NotAcquiredException("nested", "nested lock on \"" + scope.hold.key() + "\": this thread"
                         + " already holds it and would wait for itself. Use `Leasehold.lock` if you need a re-entrant"
                         + " lock. A reader cannot upgrade to a writer");
@@ -126,16 +126,16 @@ final class Scopes {
     }
 
     /** Throws if this thread would wait for itself on every key in a pool. */
-    void refuseNestedPool(List<String> keys, boolean isExclusive) {
-        forgetKnownLosses();
-        if (all().stream().filter(scope -> scope.keepsOut(isExclusive)).map(scope -> scope.hold.key()).toList()
+    void rejectNestedPool(List<String> keys, boolean isExclusive) {
+        releaseKnownLosses();
+        if (all().stream().filter(scope -> scope.conflictsWith(isExclusive)).map(scope -> scope.hold.key()).toList()
                 .containsAll(keys)) {
-            refuseNested(keys, isExclusive);
+            rejectNested(keys, isExclusive);
         }
     }
 
     /** Throws if this thread holds a job's key, because the job would appear to be running elsewhere. */
-    void refuseNestedJob(String key) {
+    void rejectNestedJob(String key) {
         if (has(key)) {
             throw new NotAcquiredException("nested", "job \"" + key + "\" is nested inside a lock on the same key, so"
                     + " it would never run. Give the job and the enclosing lock different keys");

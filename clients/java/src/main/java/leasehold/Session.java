@@ -36,10 +36,10 @@ import leasehold.internal.Threads;
 final class Session {
     private static final long PROTOCOL = 1;
     /** The timer sleeps on the monotonic clock, so this bounds how late it notices a resume from suspend. */
-    private static final long LONGEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long SHORTEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final int HOLDS_IN_A_QUESTION = 10_000;
-    private static final Duration TIME_TO_START = Duration.ofSeconds(30);
+    private static final long MAX_TIMER_INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MIN_TIMER_INTERVAL = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final int MAX_HOLDS_PER_REQUEST = 10_000;
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(30);
     private static final Problem REPLACED = new Problem("child-away", "the child process was restarted. Retry the"
             + " call");
 
@@ -60,11 +60,11 @@ final class Session {
     /** The store's name, or null until the child has opened it. */
     private volatile String store;
     /** The error for new requests, or null while they are accepted. */
-    private volatile Problem refusal;
+    private volatile Problem rejection;
     /** False until the first call. Before that, only {@link #awaitOpen} waits, and it has its own timeout. */
-    private volatile boolean isCalled;
+    private volatile boolean hasSentCall;
     private volatile boolean isRetired;
-    private volatile boolean hasToldItsEnd;
+    private volatile boolean hasReportedShutdown;
     private volatile boolean areAllLost;
     // Accessed only by the timer thread.
     private boolean hasHolds;
@@ -88,7 +88,7 @@ final class Session {
         wallClock = settings.wallClock();
         this.threads = threads;
         signals = new Signals(threads);
-        timer = threads.create("timer", this::keepDeadlines);
+        timer = threads.create("timer", this::runTimer);
         watchdog = new Watchdog(pipe, calls, settings.responseTimeout());
     }
 
@@ -103,30 +103,31 @@ final class Session {
             Logins.serve(session.pipe, settings.credentials());
         }
         if (telemetry.isCounting()) {
-            session.tell(Fields.op("metrics"));
+            session.sendAndForget(Fields.op("metrics"));
         }
         session.timer.start();
-        session.pipe.start(threads, session::notice, session::end);
+        session.pipe.start(threads, session::handleNotification, session::handleExit);
         return session;
     }
 
     /** Waits for the child's response to {@code open}. */
     void awaitOpen() {
-        if (!Threads.uninterruptibly(TIME_TO_START, nanos -> opening.await(nanos, TimeUnit.NANOSECONDS))) {
+        if (!Threads.uninterruptibly(STARTUP_TIMEOUT, nanos -> opening.await(nanos, TimeUnit.NANOSECONDS))) {
             open(new Problem("child-away", pipe + " timed out at startup, with no answer in "
-                    + TIME_TO_START.toSeconds() + " s"));
+                    + STARTUP_TIMEOUT.toSeconds() + " s"));
         }
         if (store == null) {
-            throw LeaseholdException.of(refusal);
+            throw LeaseholdException.of(rejection);
         }
     }
 
-    private void open(Object answer) {
-        if (answer instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol"))) {
+    private void open(Object response) {
+        if (response instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol"))) {
             store = String.valueOf(opened.get("store"));
-        } else if (refusal == null) {
-            refusal = answer instanceof Problem why ? why : pipe.unusable("does not support protocol " + PROTOCOL);
-            pipe.abort(refusal);
+        } else if (rejection == null) {
+            rejection = response instanceof Problem reason ? reason
+                    : pipe.unusable("does not support protocol " + PROTOCOL);
+            pipe.abort(rejection);
         }
         opening.countDown();
     }
@@ -135,7 +136,7 @@ final class Session {
         return pipe.hasEnded();
     }
 
-    boolean takesCalls() {
+    boolean acceptsCalls() {
         return !isRetired && !pipe.hasEnded();
     }
 
@@ -149,7 +150,7 @@ final class Session {
 
     /** Stops routing new calls to this child. It is shut down after its last hold. */
     void retire() {
-        if (takesCalls()) {
+        if (acceptsCalls()) {
             log.write("warn", pipe + " is not responding. New calls will use a new child process");
         }
         isRetired = true;
@@ -159,7 +160,7 @@ final class Session {
         return leases.values().stream().filter(lease -> lease.key().equals(key));
     }
 
-    void tell(Fields request) {
+    void sendAndForget(Fields request) {
         pipe.tell(request);
     }
 
@@ -167,26 +168,26 @@ final class Session {
         return send(request, Call::settle);
     }
 
-    private Call send(Fields request, BiConsumer<Call, Object> onAnswer) {
+    private Call send(Fields request, BiConsumer<Call, Object> onResponse) {
         Call call = Call.of(pipe, calls, request);
-        isCalled = true;
-        if (refusal != null) {
-            call.settle(refusal);
+        hasSentCall = true;
+        if (rejection != null) {
+            call.settle(rejection);
         } else {
-            call.sentAs(pipe.send(request, answer -> onAnswer.accept(call, answer)));
+            call.markSent(pipe.send(request, response -> onResponse.accept(call, response)));
         }
         return call;
     }
 
     /** Sends a request whose response may be a {@link Grant}. */
-    Call claim(Fields request, List<String> keys) {
-        Moment asked = now();
-        return send(request, (call, answer) -> {
-            if (answer instanceof Map<?, ?> grant && grant.get("holds") != null) {
-                accept(call, asked.plusMillis((Long) grant.get("waited_ms")), Json.objects(grant.get("holds")),
+    Call requestGrant(Fields request, List<String> keys) {
+        Moment requestedAt = now();
+        return send(request, (call, response) -> {
+            if (response instanceof Map<?, ?> grant && grant.get("holds") != null) {
+                accept(call, requestedAt.plusMillis((Long) grant.get("waited_ms")), Json.objects(grant.get("holds")),
                         keys, request.get("op").equals("begin"));
             } else {
-                call.settle(answer);
+                call.settle(response);
             }
         });
     }
@@ -199,28 +200,28 @@ final class Session {
     /** Sends {@code release}, {@code end} or {@code finish} for a finished lease, even if the client is closed. */
     Call finish(Lease lease, Fields request) {
         Call call = Call.of(pipe, calls, request);
-        Consumer<Object> settle = answer -> {
+        Consumer<Object> settle = response -> {
             forget(lease);
-            call.settle(answer);
+            call.settle(response);
         };
-        pipe.send(request.with("hold", lease.number()), answer -> {
-            if (request.get("failure_reason") != null && answer instanceof Problem problem
+        pipe.send(request.with("hold", lease.number()), response -> {
+            if (request.get("failure_reason") != null && response instanceof Problem problem
                     && problem.name().equals("invalid")) {
                 // A 0.2.2 child rejects the reason, and keeps the hold.
                 pipe.send(Fields.op("end").with("ok", false).with("hold", lease.number()), settle);
             } else {
-                settle.accept(answer);
+                settle.accept(response);
             }
         });
         // Fail now if the child is stalled, so that a series of releases does not wait once per key.
-        if (watchdog.isStalled() && call.isDue(System.nanoTime())) {
+        if (watchdog.isStalled() && call.isPastDeadline(System.nanoTime())) {
             call.settle(watchdog.problem());
         }
         return call;
     }
 
     /** Applies {@code reader} once the call is settled. The future completes on a thread that may run user code. */
-    <T> CompletableFuture<T> later(Call call, Function<Call, T> reader) {
+    <T> CompletableFuture<T> toFuture(Call call, Function<Call, T> reader) {
         CompletableFuture<T> future = new CompletableFuture<>();
         call.whenSettled(() -> threads.execute(() -> {
             try {
@@ -245,15 +246,15 @@ final class Session {
     }
 
     /** Fails all current waits and later requests, and signals to every holder that its lock is lost. */
-    void recall(Problem why) {
-        refuse(why);
+    void revokeAll(Problem reason) {
+        rejectCalls(reason);
         leases.values().forEach(Lease::recall);
     }
 
     /** Fails all current waits and later requests. Existing holds are kept, and a grant in flight is released. */
-    void refuse(Problem why) {
-        refusal = why;
-        calls.stream().filter(call -> !call.lasts()).forEach(call -> call.cancel(why));
+    void rejectCalls(Problem reason) {
+        rejection = reason;
+        calls.stream().filter(call -> !call.survivesClose()).forEach(call -> call.cancel(reason));
     }
 
     int openHolds() {
@@ -302,8 +303,8 @@ final class Session {
         }
         Grant grant = new Grant(all);
         Runnable deliver = () -> {
-            if (refusal != null) {
-                call.settle(refusal);
+            if (rejection != null) {
+                call.settle(rejection);
             }
             if (!call.settle(grant)) {
                 discard(grant);
@@ -312,27 +313,27 @@ final class Session {
         if (late.isEmpty()) {
             deliver.run();
         } else {
-            ask(late, deliver);
+            refreshDeadlines(late, deliver);
         }
     }
 
-    private void ask(List<Lease> some, Runnable then) {
-        Moment asked = now();
-        pipe.send(Fields.op("remaining").with("holds", some.stream().map(Lease::number).toList()), answer -> {
-            for (int i = 0; i < some.size(); i++) {
-                if (answer instanceof List<?> lefts) {
-                    extend(some.get(i), asked, (Long) lefts.get(i));
+    private void refreshDeadlines(List<Lease> batch, Runnable then) {
+        Moment requestedAt = now();
+        pipe.send(Fields.op("remaining").with("holds", batch.stream().map(Lease::number).toList()), response -> {
+            for (int i = 0; i < batch.size(); i++) {
+                if (response instanceof List<?> remainingMillis) {
+                    extend(batch.get(i), requestedAt, (Long) remainingMillis.get(i));
                 } else {
-                    some.get(i).lose(((Problem) answer).detail());
+                    batch.get(i).lose(((Problem) response).detail());
                 }
             }
             then.run();
         });
     }
 
-    private void extend(Lease lease, Moment asked, long leftMillis) {
-        lease.extend(asked, leftMillis);
-        if (TimeUnit.MILLISECONDS.toNanos(leftMillis) < 6 * LONGEST_SLEEP) {
+    private void extend(Lease lease, Moment requestedAt, long leftMillis) {
+        lease.extend(requestedAt, leftMillis);
+        if (TimeUnit.MILLISECONDS.toNanos(leftMillis) < 6 * MAX_TIMER_INTERVAL) {
             LockSupport.unpark(timer);
         }
     }
@@ -342,7 +343,7 @@ final class Session {
         LockSupport.unpark(timer);
     }
 
-    private void notice(Map<String, Object> message) {
+    private void handleNotification(Map<String, Object> message) {
         Lease lease = message.get("lost") instanceof Long number ? leases.get(number) : null;
         if (lease != null) {
             lease.lose("it expired, was force-released or reached its `maxHold`");
@@ -351,42 +352,42 @@ final class Session {
         } else if (message.get("problem") instanceof Map<?, ?> problem) {
             log.write("error", "`leasehold pipe` could not parse a request: " + problem.get("detail"));
         } else if (message.get("closed") instanceof Boolean isReleased) {
-            hasToldItsEnd = true;
+            hasReportedShutdown = true;
             if (!isReleased) {
                 log.write("error", String.valueOf(message.get("detail")));
             }
         }
     }
 
-    private void end(Problem why) {
-        leases.values().forEach(lease -> lease.lose(why.detail()));
+    private void handleExit(Problem reason) {
+        leases.values().forEach(lease -> lease.lose(reason.detail()));
         // If the child did not report whether it released its locks, rely on its exit code.
-        if (store != null && !hasToldItsEnd && !(pipe.isClosing() && pipe.exitCode(Duration.ZERO) == 0)) {
-            log.write("error", why.detail() + ". Its locks stay taken until their TTL expires");
+        if (store != null && !hasReportedShutdown && !(pipe.isClosing() && pipe.exitCode(Duration.ZERO) == 0)) {
+            log.write("error", reason.detail() + ". Its locks stay taken until their TTL expires");
         }
         areAllLost = true;
         LockSupport.unpark(timer);
     }
 
     /** The timer thread's loop. It never waits for the pipe or for user code. */
-    private void keepDeadlines() {
+    private void runTimer() {
         while (true) {
             boolean isLast = areAllLost;
             long sleep;
             try {
-                sleep = Math.min(lookAtLeases(), watchdog.look());
-                endIfUseless();
+                sleep = Math.min(checkLeases(), watchdog.check());
+                shutdownIfUnused();
                 reportLosses();
                 if (signals.dispatch()) {
-                    sleep = SHORTEST_SLEEP;
+                    sleep = MIN_TIMER_INTERVAL;
                 } else if (isLast) {
                     return;
                 }
             } catch (OutOfMemoryError e) {
                 // The application may survive running out of memory or threads, and needs this thread to signal losses.
-                sleep = LONGEST_SLEEP;
+                sleep = MAX_TIMER_INTERVAL;
             }
-            LockSupport.parkNanos(Math.max(sleep, SHORTEST_SLEEP));
+            LockSupport.parkNanos(Math.max(sleep, MIN_TIMER_INTERVAL));
             // Clear the interrupt status, or parkNanos would never sleep again.
             Thread.interrupted();
         }
@@ -397,26 +398,26 @@ final class Session {
      * until it is replaced.
      */
     private void reportLosses() {
-        while (!losses.isEmpty() && !(takesCalls() && watchdog.isStalled())) {
+        while (!losses.isEmpty() && !(acceptsCalls() && watchdog.isStalled())) {
             String key = losses.remove();
-            if (!takesCalls()) {
+            if (!acceptsCalls()) {
                 telemetry.lostWithChild(key);
             }
         }
     }
 
     /** Shuts down a child that has no holds, if it has been silent for too long or is retired and idle. */
-    private void endIfUseless() {
+    private void shutdownIfUnused() {
         if (hasHolds || !calls.isEmpty() || !isRetired) {
             busyAt = System.nanoTime();
         }
-        if (hasHolds || refusal != null || pipe.hasEnded()) {
+        if (hasHolds || rejection != null || pipe.hasEnded()) {
             return;
         }
-        if (watchdog.hasGivenUp() && (store != null || isCalled)) {
+        if (watchdog.hasStallTimedOut() && (store != null || hasSentCall)) {
             pipe.abort(watchdog.problem());
-        } else if (System.nanoTime() - busyAt >= Watchdog.STALL_LIMIT && !watchdog.isStalled()) {
-            recall(REPLACED);
+        } else if (System.nanoTime() - busyAt >= Watchdog.STALL_TIMEOUT && !watchdog.isStalled()) {
+            revokeAll(REPLACED);
             // Closing stdin would release a hold whose work may still be running.
             if (hasLostHolds || !leases.isEmpty()) {
                 pipe.abort(REPLACED);
@@ -427,9 +428,9 @@ final class Session {
     }
 
     /** Checks each lease's deadline and queries the child where due. Returns the nanoseconds until the next check. */
-    private long lookAtLeases() {
+    private long checkLeases() {
         Moment now = now();
-        long sleep = LONGEST_SLEEP;
+        long sleep = MAX_TIMER_INTERVAL;
         List<Lease> due = new ArrayList<>();
         hasHolds = false;
         for (Lease lease : leases.values()) {
@@ -438,14 +439,14 @@ final class Session {
             sleep = Math.min(sleep, next);
             if (next == 0) {
                 due.add(lease);
-            } else if (lease.whyLost() != null && refusal == null) {
+            } else if (lease.whyLost() != null && rejection == null) {
                 // If the user never releases it, the child does so once it has not been queried for a TTL.
                 hasLostHolds = true;
                 leases.remove(lease.number());
             }
         }
-        for (int from = 0; from < due.size(); from += HOLDS_IN_A_QUESTION) {
-            ask(due.subList(from, Math.min(due.size(), from + HOLDS_IN_A_QUESTION)), () -> { });
+        for (int from = 0; from < due.size(); from += MAX_HOLDS_PER_REQUEST) {
+            refreshDeadlines(due.subList(from, Math.min(due.size(), from + MAX_HOLDS_PER_REQUEST)), () -> { });
         }
         return sleep;
     }

@@ -24,7 +24,7 @@ public abstract class Answer {
 
     @Override
     public final boolean equals(Object other) {
-        return other instanceof Answer answer && getClass() == answer.getClass() && json.equals(answer.json);
+        return other instanceof Answer response && getClass() == response.getClass() && json.equals(response.json);
     }
 
     @Override

@@ -35,11 +35,11 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     /** Stops the wait. Does nothing once the lock is granted. */
     private final Runnable stop;
     /** Releases the lock, either now or when it is granted. */
-    private final Runnable giveBack;
+    private final Runnable releaseGrant;
 
-    private Pending(Runnable stop, Runnable giveBack) {
+    private Pending(Runnable stop, Runnable releaseGrant) {
         this.stop = stop;
-        this.giveBack = giveBack;
+        this.releaseGrant = releaseGrant;
     }
 
     /**
@@ -72,7 +72,7 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     @Override
     public void close() {
         stop.run();
-        giveBack.run();
+        releaseGrant.run();
     }
 
     @Override
@@ -92,7 +92,7 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new Pending<>(stop, giveBack);
+        return new Pending<>(stop, releaseGrant);
     }
 
     @Override
@@ -192,7 +192,7 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
      * stage that is already complete, which would leave the lock unreleased.
      */
     private <U> CompletableFuture<U> shield(CompletableFuture<U> stage) {
-        Pending<U> copy = new Pending<>(stop, giveBack);
+        Pending<U> copy = new Pending<>(stop, releaseGrant);
         ((Pending<U>) stage).relayTo(copy);
         return copy;
     }

@@ -20,7 +20,7 @@ import leasehold.internal.Constants;
  */
 public final class RedisFence {
     private static final Pattern TAGGED = Pattern.compile("[^{]*\\{[^}]+}");
-    private static final Pattern REFUSAL = Pattern.compile("STALEFENCE (?:fence|token) (\\d+), greatest (\\d+)");
+    private static final Pattern STALE_ERROR = Pattern.compile("STALEFENCE (?:fence|token) (\\d+), greatest (\\d+)");
 
     private RedisFence() {
     }
@@ -56,7 +56,7 @@ public final class RedisFence {
 
     /** Returns a {@link LostException} if a driver's error message reports a stale token, and otherwise empty. */
     public static Optional<LostException> refusal(String key, String message) {
-        Matcher found = REFUSAL.matcher(String.valueOf(message));
+        Matcher found = STALE_ERROR.matcher(String.valueOf(message));
         return found.find() ? Optional.of(LostException.stale("\"" + key + "\" rejected fencing token " + found.group(1)
                 + " because it has already seen " + found.group(2))) : Optional.empty();
     }

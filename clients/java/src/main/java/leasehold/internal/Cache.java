@@ -62,7 +62,8 @@ public final class Cache {
         } catch (InvalidPathException e) {
             // In the C locale, the JVM cannot represent a home directory with non-ASCII characters.
         }
-        all.add(new Cache(Path.of(System.getProperty("java.io.tmpdir"), Program.NAME + "-" + Access.user()), false));
+        all.add(new Cache(Path.of(System.getProperty("java.io.tmpdir"),
+                Program.NAME + "-" + FilePermissions.user()), false));
         return all;
     }
 
@@ -98,9 +99,9 @@ public final class Cache {
         if (!content.sha256().matches("[0-9a-f]{64}")) {
             throw new IOException("the leasehold jar is corrupt: it has no SHA-256 checksum. Download it again");
         }
-        Path own = enterFolder().resolve(content.sha256());
+        Path own = prepareDirectory().resolve(content.sha256());
         create(own, false);
-        Access.checkPrivate(own);
+        FilePermissions.checkPrivate(own);
         Path file = own.resolve(content.name());
         if (!isIntact(file, content)) {
             write(file, content);
@@ -117,28 +118,28 @@ public final class Cache {
      * Creates the directory and returns its path without symbolic links. The binary is started through this path, so
      * changing a link later has no effect.
      */
-    private Path enterFolder() throws IOException {
+    private Path prepareDirectory() throws IOException {
         Path reached = folder.getRoot();
         for (int i = 0; i < folder.getNameCount(); i++) {
             Path next = reached.resolve(folder.getName(i));
             boolean isAbove = i < folder.getNameCount() - 1;
             // The XDG specification requires a new ~/.cache to be private.
             create(next, isAbove && !isNamed);
-            reached = Access.resolve(next);
+            reached = FilePermissions.resolve(next);
             if (!isNamed || !isAbove) {
-                Access.checkOwner(next);
+                FilePermissions.checkOwner(next);
                 for (Path each = reached; each != null; each = isNamed ? null : each.getParent()) {
-                    Access.checkAbove(each);
+                    FilePermissions.checkAncestor(each);
                 }
             }
         }
         return reached;
     }
 
-    private static void create(Path path, boolean isClosed) throws IOException {
+    private static void create(Path path, boolean isOwnerOnly) throws IOException {
         if (Files.notExists(path, NOFOLLOW_LINKS)) {
             try {
-                Access.createFolder(path, isClosed);
+                FilePermissions.createDirectory(path, isOwnerOnly);
             } catch (FileAlreadyExistsException e) {
                 // Created concurrently. The caller checks the directory.
             }
@@ -147,7 +148,7 @@ public final class Cache {
 
     private static boolean isIntact(Path file, Content content) {
         try {
-            Access.checkPrivate(file);
+            FilePermissions.checkPrivate(file);
             if (!Files.isRegularFile(file, NOFOLLOW_LINKS) || !Files.isExecutable(file)) {
                 return false;
             }
@@ -163,7 +164,7 @@ public final class Cache {
     private static void write(Path file, Content content) throws IOException {
         Path part = Files.createTempFile(file.getParent(), "part-", null);
         try {
-            Access.openToReaders(part);
+            FilePermissions.makeWorldReadable(part);
             fill(part, content);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
@@ -178,7 +179,7 @@ public final class Cache {
 
     /** Writes the binary into an empty file that already has an executable mode. */
     static void fill(Path file, Content content) throws IOException {
-        if (Access.UNIX && !Files.isExecutable(file)) {
+        if (FilePermissions.UNIX && !Files.isExecutable(file)) {
             throw new IOException("files there are not executable. It may be mounted with noexec");
         }
         try (InputStream from = content.source().open(); OutputStream to = new FileOutputStream(file.toFile())) {

@@ -22,11 +22,11 @@ public final class Lease {
     /** Null until the first call to {@link #extend}. */
     private Moment deadline;
     /** When to query the child next, or null while a query is in flight. */
-    private Moment question;
+    private Moment nextRefresh;
     private String whyLost;
     private boolean hasEnded;
     private boolean isRecalled;
-    private boolean mayBeKnown;
+    private boolean mayKnowOfLoss;
     /** Cleared on loss or release, because the thread is the weak key of a map that references this lease. */
     private Thread owner;
 
@@ -70,13 +70,13 @@ public final class Lease {
             return;
         }
         deadline = asked.plusMillis(leftMillis);
-        question = now.plusMillis(TimeUnit.NANOSECONDS.toMillis(left(now)) / 3);
+        nextRefresh = now.plusMillis(TimeUnit.NANOSECONDS.toMillis(left(now)) / 3);
     }
 
     /** Returns the nanoseconds until the hold is lost. It checks the clocks, so it is accurate right after a pause. */
     public synchronized long left() {
         long left = left(clock.get());
-        mayBeKnown |= left == 0;
+        mayKnowOfLoss |= left == 0;
         return left;
     }
 
@@ -94,12 +94,12 @@ public final class Lease {
         if (left == 0) {
             return Long.MAX_VALUE;
         }
-        long next = question == null ? left : Math.max(0, now.until(question));
+        long next = nextRefresh == null ? left : Math.max(0, now.until(nextRefresh));
         if (next == 0 && owner != null && !owner.isAlive()) {
             lose("its thread exited without calling `unlock`");
             return Long.MAX_VALUE;
         }
-        question = next == 0 ? null : question;
+        nextRefresh = next == 0 ? null : nextRefresh;
         return next;
     }
 
@@ -125,7 +125,7 @@ public final class Lease {
 
     /** Whether the work has requested the loss signal or has observed the loss. */
     public synchronized boolean mayKnowOfLoss() {
-        return mayBeKnown;
+        return mayKnowOfLoss;
     }
 
     public synchronized boolean hasEnded() {
@@ -139,7 +139,7 @@ public final class Lease {
 
     public synchronized CompletableFuture<Void> lost() {
         left();
-        mayBeKnown = true;
+        mayKnowOfLoss = true;
         CompletableFuture<Void> future = whyLost == null ? new CompletableFuture<>()
                 : CompletableFuture.completedFuture(null);
         if (whyLost == null && !hasEnded) {

@@ -17,12 +17,12 @@ public final class Logins {
     }
 
     private static void serve(Pipe pipe, CredentialsProvider provider, Thread earlier) {
-        pipe.listen(Fields.op("credentials_wanted"), answer -> {
+        pipe.listen(Fields.op("credentials_wanted"), response -> {
             if (earlier != null && earlier.isAlive()) {
                 // Interrupting closes the thread's channel, which may block, so do it off the reader thread.
                 Threads.create("credentials", earlier::interrupt).start();
             }
-            if (answer instanceof Long ticket) {
+            if (response instanceof Long ticket) {
                 Fields reply = Fields.op("credentials").with("ticket", ticket);
                 Thread thread = Threads.create("credentials", () -> pipe.tell(reply.with(fetch(provider))));
                 thread.start();

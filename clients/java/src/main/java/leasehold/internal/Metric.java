@@ -14,11 +14,11 @@ public record Metric(String name, String help, String type, long startMillis, Li
     }
 
     /** Parses a {@code metrics} response, omitting metrics that have no series. */
-    static List<Metric> all(Map<String, Object> answer) {
-        List<Double> bounds = numbers(answer.get("bounds")).stream().map(Number::doubleValue).toList();
-        return Json.objects(answer.get("metrics")).stream()
+    static List<Metric> all(Map<String, Object> response) {
+        List<Double> bounds = numbers(response.get("bounds")).stream().map(Number::doubleValue).toList();
+        return Json.objects(response.get("metrics")).stream()
                 .map(each -> new Metric((String) each.get("name"), (String) each.get("help"), (String) each.get("type"),
-                        (Long) answer.get("start_ms"), bounds,
+                        (Long) response.get("start_ms"), bounds,
                         Json.objects(each.get("series")).stream().map(Metric::seriesOf).toList()))
                 .filter(metric -> !metric.series.isEmpty()).toList();
     }

@@ -21,25 +21,25 @@ import java.util.function.Function;
 
 /** Runs the child process and exchanges lines with it (see docs/pipe.md). No method blocks on a full pipe. */
 public final class Pipe {
-    private static final int LONGEST_LINE = 1 << 20;
+    private static final int MAX_LINE_BYTES = 1 << 20;
     private static final String SYSTEM = System.getProperty("os.name", "");
     private static final boolean WINDOWS = SYSTEM.startsWith("Windows");
     /** The guaranteed capacity of a pipe. Only Linux promises more than the POSIX minimum of 512 (see pipe(7)). */
-    private static final int ROOM = SYSTEM.equals("Linux") ? 4096 : 512;
+    private static final int MIN_PIPE_CAPACITY = SYSTEM.equals("Linux") ? 4096 : 512;
     /** More unacknowledged bytes than this, or about five requests, means that many callers are active. */
-    private static final int BUSY = 256;
+    private static final int BATCHING_THRESHOLD = 256;
     private static final byte[] END = {};
     private static final int EXIT_USAGE = 64;
     /** On Unix, the JVM reports death by a signal as this value plus the signal number, like a shell. */
     private static final int EXIT_SIGNAL = 128;
     /** How long to wait for the exit code after stdout closes. */
-    private static final Duration TIME_TO_EXIT = Duration.ofSeconds(1);
+    private static final Duration EXIT_CODE_TIMEOUT = Duration.ofSeconds(1);
 
     private final Program program;
     private final Process process;
-    private final Map<Long, Request> open = new ConcurrentHashMap<>();
+    private final Map<Long, Request> pending = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
-    private final ReentrantLock sending = new ReentrantLock();
+    private final ReentrantLock sendLock = new ReentrantLock();
     private final BlockingQueue<byte[]> backlog = new LinkedBlockingQueue<>();
     /** The number of lines that are queued or being written. Zero means that everything is flushed. */
     private final AtomicInteger unwritten = new AtomicInteger();
@@ -105,7 +105,7 @@ public final class Pipe {
     }
 
     public boolean owesAnswers() {
-        return open.size() > (open.containsKey(listening) ? 1 : 0);
+        return pending.size() > (pending.containsKey(listening) ? 1 : 0);
     }
 
     public long linesRead() {
@@ -116,19 +116,19 @@ public final class Pipe {
     public long send(Fields request, Consumer<Object> answer) {
         long id = ids.incrementAndGet();
         byte[] line = request.line(id).getBytes(UTF_8);
-        if (line.length > LONGEST_LINE) {
+        if (line.length > MAX_LINE_BYTES) {
             answer.accept(new Problem("invalid", "the request exceeds 1 MiB. Pass fewer or shorter strings"));
             return id;
         }
-        sending.lock();
+        sendLock.lock();
         try {
-            open.put(id, new Request(bytesSent + line.length, answer));
+            pending.put(id, new Request(bytesSent + line.length, answer));
             write(line);
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
         if (end != null) {
-            answer(id, end);
+            failRequest(id, end);
         }
         return id;
     }
@@ -140,7 +140,7 @@ public final class Pipe {
 
     /** Sends a request and ignores the response. */
     public void tell(Fields request) {
-        send(request, answer -> { });
+        send(request, response -> { });
     }
 
     public void cancel(long id) {
@@ -180,18 +180,18 @@ public final class Pipe {
      * Otherwise queues it for the writer thread, which batches lines into one system call.
      */
     private void write(byte[] line) {
-        sending.lock();
+        sendLock.lock();
         try {
             long unread = bytesSent - bytesRead;
             bytesSent += line.length;
-            if (unwritten.get() == 0 && unread <= BUSY && unread + line.length <= ROOM) {
+            if (unwritten.get() == 0 && unread <= BATCHING_THRESHOLD && unread + line.length <= MIN_PIPE_CAPACITY) {
                 put(line, true);
             } else if (end == null) {
                 unwritten.incrementAndGet();
                 backlog.add(line);
             }
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
     }
 
@@ -228,26 +228,26 @@ public final class Pipe {
     }
 
     private void read(Consumer<Map<String, Object>> onNotice, Consumer<Problem> onEnd) {
-        Problem why = new Problem("child-away", "could not read from " + this);
+        Problem reason = new Problem("child-away", "could not read from " + this);
         try (BufferedReader output = process.inputReader(UTF_8)) {
             for (String line = output.readLine(); line != null; line = abortedBy == null ? output.readLine() : null) {
                 linesRead.incrementAndGet();
                 receive(parse(line), onNotice);
             }
-            why = abortedBy != null ? abortedBy : endOf(exitCode(TIME_TO_EXIT));
+            reason = abortedBy != null ? abortedBy : exitProblem(exitCode(EXIT_CODE_TIMEOUT));
         } catch (IOException | RuntimeException e) {
-            why = new Problem(why.name(), why.detail() + " (" + e + ")");
+            reason = new Problem(reason.name(), reason.detail() + " (" + e + ")");
         } finally {
             // Kill the child in case it is alive. Closing stdin would release locks whose work may still be running.
             kill();
-            end = why;
+            end = reason;
             onEnd.accept(end);
-            open.keySet().forEach(id -> answer(id, end));
+            pending.keySet().forEach(id -> failRequest(id, end));
             backlog.add(END);
         }
     }
 
-    private Problem endOf(long code) {
+    private Problem exitProblem(long code) {
         String how = code < 0 ? "closed its output" : "terminated with exit code " + code
                 + (code > EXIT_SIGNAL && !WINDOWS ? " (signal " + (code - EXIT_SIGNAL) + ")" : "");
         if (bytesRead == 0) {
@@ -269,19 +269,19 @@ public final class Pipe {
         if (!(message.get("id") instanceof Long id)) {
             onNotice.accept(message);
         } else if (message.get("problem") != null || message.containsKey("value")) {
-            Request request = open.get(id);
+            Request request = pending.get(id);
             if (request != null) {
                 bytesRead = Math.max(bytesRead, request.endsAt());
                 Object problem = message.get("problem");
                 // If the callback throws, the request stays pending and fails along with the pipe.
                 request.answer().accept(problem == null ? message.get("value") : Problem.of(Json.object(problem)));
-                open.remove(id);
+                pending.remove(id);
             }
         }
     }
 
-    private void answer(long id, Problem problem) {
-        Request request = open.remove(id);
+    private void failRequest(long id, Problem problem) {
+        Request request = pending.remove(id);
         if (request != null) {
             request.answer().accept(problem);
         }

@@ -29,22 +29,22 @@ public final class Program {
     /** The string "leasehold", derived so that package relocation does not rewrite it. */
     static final String NAME = RESOURCE.split("/")[1];
 
-    private static final Duration LONGEST_BUSY = Duration.ofSeconds(10);
-    private static final Duration PAUSE = Duration.ofMillis(20);
+    private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(20);
     /** Matches ETXTBSY, or ERROR_SHARING_VIOLATION from a virus scanner. The JDK has the code only in the message. */
-    private static final String BUSY = "(?s).*error(=|: )" + (PLATFORM.startsWith("windows") ? 32 : 26) + "\\b.*";
-    private static final String NAME_IT = "set LEASEHOLD_PROGRAM or `Leasehold.builder().program(...)` to a leasehold"
-            + " binary, version 0.2.0 or later (see docs/install.md)";
-    private static final String NO_PACKAGE = "No jar on the class path contains the binary for " + PLATFORM + ". Add"
-            + " the dependency `leasehold:leasehold`, which covers Linux, macOS and Windows";
+    private static final String BUSY_ERROR = "(?s).*error(=|: )" + (PLATFORM.startsWith("windows") ? 32 : 26) + "\\b.*";
+    private static final String SET_PROGRAM_HINT = "set LEASEHOLD_PROGRAM or `Leasehold.builder().program(...)` to a"
+            + " leasehold binary, version 0.2.0 or later (see docs/install.md)";
+    private static final String NOT_BUNDLED_MESSAGE = "No jar on the class path contains the binary for " + PLATFORM
+            + ". Add the dependency `leasehold:leasehold`, which covers Linux, macOS and Windows";
 
     /** Null for the bundled binary. */
     private final List<String> command;
     private final Path cacheDir;
-    private final String cure;
+    private final String hint;
 
     /** An action on the binary in one cache directory. If it throws, the next directory is tried. */
-    private interface Use<T> {
+    private interface CacheAction<T> {
         T of(Cache cache, Cache.Content content) throws IOException;
     }
 
@@ -52,10 +52,10 @@ public final class Program {
         Path provide() throws IOException;
     }
 
-    private Program(List<String> command, Path cacheDir, String cure) {
+    private Program(List<String> command, Path cacheDir, String hint) {
         this.command = command;
         this.cacheDir = cacheDir;
-        this.cure = cure;
+        this.hint = hint;
     }
 
     /** Chooses the binary. The arguments are the builder's settings, and may be null. */
@@ -68,15 +68,16 @@ public final class Program {
         }
         if (isPackaged()) {
             return new Program(null, cacheDir, "Set LEASEHOLD_CACHE_DIR or `Leasehold.builder().cacheDir(...)` to a"
-                    + " directory that only this user can write to and that allows execution, or " + NAME_IT);
+                    + " directory that only this user can write to and that allows execution, or " + SET_PROGRAM_HINT);
         }
-        return new Program(List.of(NAME), null, NO_PACKAGE + ". You can also put leasehold on the PATH, or " + NAME_IT);
+        return new Program(List.of(NAME), null,
+                NOT_BUNDLED_MESSAGE + ". You can also put leasehold on the PATH, or " + SET_PROGRAM_HINT);
     }
 
     /** Unpacks the bundled binary and returns its path. */
     public static Path unpack() throws IOException {
         if (!isPackaged()) {
-            throw new IOException(NO_PACKAGE);
+            throw new IOException(NOT_BUNDLED_MESSAGE);
         }
         try {
             return inFirstCache(null, Cache::provide);
@@ -109,7 +110,7 @@ public final class Program {
     /** Returns the error message for an unusable binary. */
     public String explain(String why) {
         return (command == null ? "the bundled binary " : "the program `" + command.get(0) + "` ") + why + ". "
-                + cure;
+                + hint;
     }
 
     /** Returns the platform name for the {@code os.name} and {@code os.arch} property values. */
@@ -130,18 +131,18 @@ public final class Program {
 
     private static Process startFrom(Unpacker unpacker, Redirect errors) throws IOException {
         Path file = unpacker.provide();
-        long end = System.nanoTime() + LONGEST_BUSY.toNanos();
+        long end = System.nanoTime() + BUSY_TIMEOUT.toNanos();
         while (true) {
             try {
                 return start(List.of(file.toString()), errors);
             } catch (IOException e) {
                 // A process that another thread just forked may still have the file open for writing.
-                boolean isBusy = String.valueOf(e.getMessage()).matches(BUSY);
+                boolean isBusy = String.valueOf(e.getMessage()).matches(BUSY_ERROR);
                 if (System.nanoTime() - end > 0 || !isBusy && Files.exists(file)) {
                     throw e;
                 }
             }
-            Threads.uninterruptibly(PAUSE, nanos -> {
+            Threads.uninterruptibly(RETRY_DELAY, nanos -> {
                 TimeUnit.NANOSECONDS.sleep(nanos);
                 return true;
             });
@@ -156,7 +157,7 @@ public final class Program {
         }
     }
 
-    private static <T> T inFirstCache(Path cacheDir, Use<T> use) throws IOException {
+    private static <T> T inFirstCache(Path cacheDir, CacheAction<T> use) throws IOException {
         Cache.Content content = content();
         List<String> reasons = new ArrayList<>();
         for (Cache cache : Cache.candidates(cacheDir)) {

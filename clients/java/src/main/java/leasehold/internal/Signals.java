@@ -11,12 +11,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * futures as long as it keeps up, and the number of threads doubles whenever a future has waited too long.
  */
 public final class Signals {
-    private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long MAX_QUEUE_DELAY = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Queue<Signal> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger threads = new AtomicInteger();
     private final ThreadSet all;
-    private long lastStart = System.nanoTime() - PATIENCE;
+    private long lastStart = System.nanoTime() - MAX_QUEUE_DELAY;
 
     private record Signal(CompletableFuture<Void> future, long since) {
     }
@@ -37,9 +37,9 @@ public final class Signals {
         }
         long now = System.nanoTime();
         int busy = threads.get();
-        if (busy == 0 || now - lastStart >= PATIENCE) {
+        if (busy == 0 || now - lastStart >= MAX_QUEUE_DELAY) {
             lastStart = now;
-            int more = now - first.since() < PATIENCE ? 1 : Math.max(1, Math.min(busy, queue.size()));
+            int more = now - first.since() < MAX_QUEUE_DELAY ? 1 : Math.max(1, Math.min(busy, queue.size()));
             for (int i = 0; i < more; i++) {
                 all.create("signal", this::drain).start();
                 threads.incrementAndGet();

@@ -18,7 +18,7 @@ public final class Telemetry {
     private final ThreadSet threads;
     private final CountDownLatch closed = new CountDownLatch(1);
     /** Keys of holds that were lost along with an earlier child. */
-    private final Queue<String> orphans = new ConcurrentLinkedQueue<>();
+    private final Queue<String> uncountedLosses = new ConcurrentLinkedQueue<>();
     private final Totals totals = new Totals();
     private volatile boolean isCounting;
     private volatile boolean hasWarned;
@@ -75,7 +75,7 @@ public final class Telemetry {
     /** Queues a loss for {@link #read} to report, because the next child may not exist yet. */
     public void lostWithChild(String key) {
         if (isCounting) {
-            orphans.add(key);
+            uncountedLosses.add(key);
         }
     }
 
@@ -88,11 +88,11 @@ public final class Telemetry {
         }
         isCounting = true;
         try {
-            for (String key = orphans.poll(); key != null; key = orphans.poll()) {
+            for (String key = uncountedLosses.poll(); key != null; key = uncountedLosses.poll()) {
                 count(key, "lost");
             }
-            Map<String, Object> answer = Json.object(ask.apply(Fields.op("metrics")));
-            List<Metric> metrics = totals.with((Long) answer.get("start_ms"), Metric.all(answer));
+            Map<String, Object> response = Json.object(ask.apply(Fields.op("metrics")));
+            List<Metric> metrics = totals.with((Long) response.get("start_ms"), Metric.all(response));
             hasWarned = false;
             return metrics;
         } catch (RuntimeException e) {

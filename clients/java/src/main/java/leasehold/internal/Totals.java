@@ -12,14 +12,14 @@ import leasehold.internal.Metric.Series;
  */
 public final class Totals {
     /** How many recent children are tracked separately, because concurrent scrapes may finish in either order. */
-    private static final int RECENT = 4;
+    private static final int MAX_RECENT_CHILDREN = 4;
     private final Map<Long, List<Metric>> recent = new LinkedHashMap<>();
     private final Map<String, Metric> past = new LinkedHashMap<>();
 
     /** Adds the metrics of the child identified by {@code start}, and returns totals with only that child's gauges. */
     public synchronized List<Metric> with(long start, List<Metric> metrics) {
         recent.put(start, metrics.stream().filter(metric -> !metric.type().equals("gauge")).toList());
-        if (recent.size() > RECENT) {
+        if (recent.size() > MAX_RECENT_CHILDREN) {
             add(past, recent.remove(recent.keySet().iterator().next()));
         }
         Map<String, Metric> total = new LinkedHashMap<>(past);

@@ -33,12 +33,12 @@ final class UnlinkedFile {
         }
         String name = Program.NAME + "-" + UUID.randomUUID();
         Closeable writer = Files.newByteChannel(folder.resolve(name), Set.of(CREATE_NEW, WRITE),
-                PosixFilePermissions.asFileAttribute(Access.CLOSED));
+                PosixFilePermissions.asFileAttribute(FilePermissions.OWNER_ONLY));
         try (writer) {
             Files.delete(folder.resolve(name));
             // Check more than the name, which another user could have given to a different file that the JVM has open.
             Path written = find(each -> Files.readSymbolicLink(each).toString().contains(name)
-                    && Access.isOwnAndClosed(each) && Files.size(each) == 0);
+                    && FilePermissions.isOwnerOnly(each) && Files.size(each) == 0);
             Cache.fill(written, content);
             // Reopen it read-only, because Linux cannot execute a file that is open for writing.
             reader = new FileInputStream(written.toFile());

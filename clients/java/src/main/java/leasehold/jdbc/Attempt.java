@@ -86,9 +86,9 @@ final class Attempt<T> {
         Adapter adapter = adapters.apply(statements);
         Statements.Done done;
         try {
-            statements.refuseOpenTransaction(adapter);
+            statements.rejectOpenTransaction(adapter);
             lock();
-            statements.refuseOpenTransaction(adapter);
+            statements.rejectOpenTransaction(adapter);
             Transaction transaction = new Transaction(adapter.begin(), holds);
             done = lookUp(transaction);
             if (done == null) {
@@ -152,7 +152,7 @@ final class Attempt<T> {
         try {
             checkHolds(false);
             result = apply(work, transaction);
-            refuseLazy(result);
+            rejectLazy(result);
             commit(adapter, result);
         } catch (LeaseholdException.NoResult e) {
             throw isCommitting ? e : BRIDGE.notDone((id == null ? keys : ids).get(0), e);
@@ -181,9 +181,9 @@ final class Attempt<T> {
         }
     }
 
-    private void refuseLazy(Object result) {
+    private void rejectLazy(Object result) {
         if (result instanceof CompletableFuture<?> future && future.isDone()) {
-            refuseLazy(future.join());
+            rejectLazy(future.join());
             return;
         }
         for (Object part : Contents.of(result)) {
@@ -205,7 +205,7 @@ final class Attempt<T> {
             });
         } catch (SQLException | RuntimeException e) {
             if (isCommitting && !adapter.knowsOutcome(e)) {
-                statements.judgeCommit(e);
+                statements.classifyCommitError(e);
             }
             throw e;
         } finally {

@@ -84,7 +84,7 @@ final class DriverAdapter implements Adapter {
         if (pool != null) {
             connection = pool.getConnection();
             // A framework's DataSource may return the connection of the caller's open transaction.
-            statements.refuseOpenTransaction(this);
+            statements.rejectOpenTransaction(this);
         }
         hadAutoCommit = connection.getAutoCommit();
         needsRollback = true;

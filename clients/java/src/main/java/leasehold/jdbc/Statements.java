@@ -23,7 +23,7 @@ import leasehold.internal.Problem;
 
 /** Runs the statements in {@link Sql} for one transaction, and interprets their results and errors. */
 final class Statements {
-    private static final int LONGEST_CHAIN = 32;
+    private static final int MAX_CAUSE_DEPTH = 32;
 
     private final List<String> ids;
     private final List<String> keys;
@@ -61,7 +61,7 @@ final class Statements {
         return dialect.storesNul();
     }
 
-    void refuseOpenTransaction(Adapter adapter) throws SQLException {
+    void rejectOpenTransaction(Adapter adapter) throws SQLException {
         if (adapter.isInTransaction()) {
             throw Bridge.get().exception(row("open").kind(),
                     new Problem("open", problem("open").getMessage() + ". " + adapter.cure()), null);
@@ -121,14 +121,14 @@ final class Statements {
     private Done run(String phase, List<Sql.Statement> statements) throws SQLException {
         for (Sql.Statement statement : statements) {
             for (String key : subjects(statement.each())) {
-                String[] answer = execute(phase, statement, key).split(" ", 2);
-                String detail = answer.length == 2 ? answer[1] : "";
-                if (!answer[0].equals("ok")) {
-                    return switch (answer[0]) {
+                String[] status = execute(phase, statement, key).split(" ", 2);
+                String detail = status.length == 2 ? status[1] : "";
+                if (!status[0].equals("ok")) {
+                    return switch (status[0]) {
                         case "done" -> new Done(detail);
                         case "done-hex" -> new Done(new String(HexFormat.of().parseHex(detail), UTF_8));
                         case "no-result" -> new Done(null);
-                        default -> throw problem(answer[0], key, detail, null, null);
+                        default -> throw problem(status[0], key, detail, null, null);
                     };
                 }
             }
@@ -174,7 +174,7 @@ final class Statements {
     }
 
     /** Classifies a commit error. Returns only if it proves a rejected commit and should reach the caller unchanged. */
-    void judgeCommit(Exception error) {
+    void classifyCommitError(Exception error) {
         throwIfKnown("commit", error, null);
         if (dialect.refusedCommits().stream().noneMatch(describe(error)::contains)) {
             throw problem("commit-unknown", null, "", null, error);
@@ -183,7 +183,7 @@ final class Statements {
 
     /** Formats the driver's error, which a framework may have wrapped. The limit guards against cyclic causes. */
     private String describe(Throwable error) {
-        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
+        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSE_DEPTH)
                 .filter(SQLException.class::isInstance).map(SQLException.class::cast).findFirst()
                 .map(e -> "[" + (isDialect("postgres") ? e.getSQLState() : e.getErrorCode()) + "] " + e.getMessage())
                 .orElse("");

@@ -19,7 +19,7 @@ import leasehold.internal.Telemetry;
 /** Exports a client's metrics to Micrometer: {@code new LeaseholdMetrics(client).bindTo(registry)}. */
 public final class LeaseholdMetrics implements MeterBinder {
     private static final String PROMETHEUS = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
-    private static final Duration POLL_EVERY = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     private final Telemetry telemetry;
     private final Tags tags;
@@ -53,9 +53,10 @@ public final class LeaseholdMetrics implements MeterBinder {
             composite.getRegistries().forEach(member -> bind(member, Tags.of(probe.getId().getTags())));
         } else if (Stream.<Class<?>>iterate(registry.getClass(), Objects::nonNull, Class::getSuperclass)
                 .anyMatch(type -> type.getName().equals(PROMETHEUS))) {
-            Scraped.add(registry, probe.getId().getConventionTags(registry.config().namingConvention()), telemetry);
+            PrometheusCollector.add(registry, probe.getId().getConventionTags(registry.config().namingConvention()),
+                    telemetry);
         } else {
-            telemetry.poll(POLL_EVERY, new Polled(registry, own)::update);
+            telemetry.poll(POLL_INTERVAL, new PollingExporter(registry, own)::update);
         }
     }
 }

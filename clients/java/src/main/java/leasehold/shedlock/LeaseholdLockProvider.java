@@ -30,7 +30,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  */
 public final class LeaseholdLockProvider implements LockProvider {
     /** Added to {@code maxHold}, whose loss signal comes a twentieth of the TTL early, so a task gets its full time. */
-    private static final Duration MARGIN = Duration.ofSeconds(2);
+    private static final Duration MAX_HOLD_MARGIN = Duration.ofSeconds(2);
     /** Not a {@code ThreadLocal}, which would let a pooled thread retain an undeployed application's class loader. */
     private static final Map<Thread, List<TaskLock>> LOCKS = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -101,7 +101,7 @@ public final class LeaseholdLockProvider implements LockProvider {
         LockOptions options = LockOptions.defaults();
         try {
             return client.begin(task.getName(), schedule, keepsAlive ? options
-                    : options.maxHold(task.getLockAtMostFor().plus(MARGIN))).map(this::open);
+                    : options.maxHold(task.getLockAtMostFor().plus(MAX_HOLD_MARGIN))).map(this::open);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.empty();

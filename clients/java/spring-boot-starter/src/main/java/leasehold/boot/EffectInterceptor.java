@@ -53,7 +53,7 @@ final class EffectInterceptor extends Interceptor {
                 meters().record(Meters.WAIT, method, "acquired", start);
                 begun.set(System.nanoTime());
                 Supplier<Object> body = () -> proceed(holds, call, method);
-                return plan.hasOwnTransaction() ? Transactions.refuseSilentRollback(method, body) : body.get();
+                return plan.hasOwnTransaction() ? Transactions.rejectSilentRollback(method, body) : body.get();
             });
         } catch (Throwable e) {
             failure = e;

@@ -24,7 +24,7 @@ class HealthConfiguration {
                 LeaseholdProperties properties) {
             StoreProbe probe = new StoreProbe(client, properties.healthTimeout());
             return () -> {
-                StoreProbe.Result result = probe.ask();
+                StoreProbe.Result result = probe.check();
                 return org.springframework.boot.actuate.health.Health.status(result.status())
                         .withDetails(result.details()).build();
             };
@@ -42,7 +42,7 @@ class HealthConfiguration {
                 LeaseholdProperties properties) {
             StoreProbe probe = new StoreProbe(client, properties.healthTimeout());
             return () -> {
-                StoreProbe.Result result = probe.ask();
+                StoreProbe.Result result = probe.check();
                 return org.springframework.boot.health.contributor.Health.status(result.status())
                         .withDetails(result.details()).build();
             };

@@ -114,7 +114,7 @@ final class Key {
             keys = keys.stream().flatMap(start -> texts.stream().map(start::concat)).toList();
         }
         if (keys.size() == 1 && keys.get(0).isBlank()) {
-            throw new IllegalArgumentException(refusal("it is empty"));
+            throw new IllegalArgumentException(invalidKeyMessage("it is empty"));
         }
         return keys.stream().filter(key -> !key.isBlank()).toList();
     }
@@ -125,10 +125,10 @@ final class Key {
         try {
             value = node.getValue(new ExpressionState(context));
         } catch (ExpressionException e) {
-            throw new IllegalArgumentException(refusal(e.getMessage()), e);
+            throw new IllegalArgumentException(invalidKeyMessage(e.getMessage()), e);
         }
         if (value == null) {
-            throw new IllegalArgumentException(refusal(name + " is null"));
+            throw new IllegalArgumentException(invalidKeyMessage(name + " is null"));
         }
         Collection<?> elements = elementsOf(value);
         // An array has no useful toString(), so a list that contains one cannot be a composite key.
@@ -143,7 +143,8 @@ final class Key {
             return List.of(textOf(name, value));
         }
         if (form == Form.ID && (elements != null || value instanceof Map || ObjectUtils.isEmpty(value))) {
-            throw new IllegalArgumentException(refusal(name + " is empty or a collection. Use one id per message"));
+            throw new IllegalArgumentException(invalidKeyMessage(
+                    name + " is empty or a collection. Use one id per message"));
         }
         return splits ? textsOf(name, value) : List.of(textOf(name, elements == null ? value : elements));
     }
@@ -186,13 +187,13 @@ final class Key {
             all.forEach(each -> requireToString(name, each));
         } else if (value != null && String.valueOf(value).startsWith(value.getClass().getName() + "@")
                 && ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass() == Object.class) {
-            throw new IllegalArgumentException(refusal(name + " is or contains an object without `toString`, so equal"
-                    + " objects would get different keys. Use its id instead"));
+            throw new IllegalArgumentException(invalidKeyMessage(name + " is or contains an object without `toString`,"
+                    + " so equal objects would get different keys. Use its id instead"));
         }
     }
 
-    private String refusal(String why) {
-        return Plans.nameOf(method) + " was not called, because its key \"" + source + "\" is invalid: " + why;
+    private String invalidKeyMessage(String reason) {
+        return Plans.nameOf(method) + " was not called, because its key \"" + source + "\" is invalid: " + reason;
     }
 
     private void add(Expression expression) {

@@ -43,7 +43,7 @@ final class Periods {
         }
         if (!cron.isEmpty()) {
             String zone = placeholders.apply(scheduled.zone());
-            return Optional.of(Schedule.cron(inOurDialect(cron),
+            return Optional.of(Schedule.cron(translateCron(cron),
                     zone.isBlank() ? ZoneId.systemDefault() : StringUtils.parseTimeZoneString(zone).toZoneId()));
         }
         ChronoUnit unit = scheduled.timeUnit().toChronoUnit();
@@ -60,7 +60,7 @@ final class Periods {
      * Converts Spring's cron dialect to leasehold's (see docs/job.md for the differences). If the two disagreed, a
      * trigger could find its period already done.
      */
-    private static String inOurDialect(String cron) {
+    private static String translateCron(String cron) {
         if (cron.contains("#{")) {
             throw new IllegalArgumentException("its cron uses SpEL, which is not supported. Use a literal cron"
                     + " expression or a ${property}");

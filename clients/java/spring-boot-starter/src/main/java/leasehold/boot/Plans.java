@@ -57,7 +57,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             Idempotent.class);
 
     private final Environment environment;
-    private final Map<Class<?>, List<Use>> uses = new ConcurrentHashMap<>();
+    private final Map<Class<?>, List<AnnotatedMethod>> uses = new ConcurrentHashMap<>();
     /** The annotated beans that were created during startup. */
     private final Set<String> names = ConcurrentHashMap.newKeySet();
     private final Map<Method, Lock> locks = new ConcurrentHashMap<>();
@@ -66,7 +66,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private final Map<MethodClassKey, Effect> effects = new ConcurrentHashMap<>();
     /** The bean and method that own each job key. */
     private final Map<String, String> jobOwners = new ConcurrentHashMap<>();
-    private final Set<Use> judgedByEngine = ConcurrentHashMap.newKeySet();
+    private final Set<AnnotatedMethod> validatedByEngine = ConcurrentHashMap.newKeySet();
     private final Warnings warnings = new Warnings();
     private ConfigurableListableBeanFactory beans;
     private volatile boolean hasStarted;
@@ -113,10 +113,10 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     /** One of the annotations on a method. */
-    private record Use(Method method, Class<?> bean, Class<? extends Annotation> type) {
-        IllegalStateException refusal(RuntimeException why) {
+    private record AnnotatedMethod(Method method, Class<?> bean, Class<? extends Annotation> type) {
+        IllegalStateException startupError(RuntimeException reason) {
             return new IllegalStateException("@" + type.getSimpleName() + " does not work on " + nameOf(method) + ": "
-                    + why.getMessage(), why);
+                    + reason.getMessage(), reason);
         }
     }
 
@@ -133,7 +133,8 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     static boolean hasOuterRetry(Method method, Class<?> bean) {
-        return Placement.annotations(bean).isPresent(RETRYABLE) || Placement.annotations(method).isPresent(RETRYABLE);
+        return PlacementChecks.annotations(bean).isPresent(RETRYABLE)
+                || PlacementChecks.annotations(method).isPresent(RETRYABLE);
     }
 
     Warnings warnings() {
@@ -153,13 +154,13 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         Class<?> type = ClassUtils.getUserClass(bean);
-        for (Use use : uses.computeIfAbsent(type, this::readAll)) {
+        for (AnnotatedMethod use : uses.computeIfAbsent(type, this::readAll)) {
             // The bean is already a proxy if a second definition returns a fully initialized bean.
             if (beans.containsBeanDefinition(name) && !AopUtils.isAopProxy(bean)) {
                 checkBean(use, name);
             }
             if (hasStarted) {
-                askEngine(use);
+                validateWithEngine(use);
             } else {
                 names.add(name);
             }
@@ -177,34 +178,34 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
                         + " or a dependency of a BeanPostProcessor");
             }
         }
-        uses.values().forEach(ofClass -> ofClass.forEach(this::askEngine));
+        uses.values().forEach(ofClass -> ofClass.forEach(this::validateWithEngine));
     }
 
-    private List<Use> readAll(Class<?> bean) {
+    private List<AnnotatedMethod> readAll(Class<?> bean) {
         if (!AnnotationUtils.isCandidateClass(bean, Locked.class)) {
             return List.of();
         }
-        TYPES.forEach(type -> Placement.annotations(bean).stream(type).forEach(found -> warnings.once("@"
+        TYPES.forEach(type -> PlacementChecks.annotations(bean).stream(type).forEach(found -> warnings.once("@"
                 + type.getSimpleName() + " has no effect on " + bean + ", because only methods take locks. Move @"
                 + found.getRoot().getType().getSimpleName() + " to its methods")));
-        List<Use> all = new ArrayList<>();
+        List<AnnotatedMethod> all = new ArrayList<>();
         for (Method method : ReflectionUtils.getUniqueDeclaredMethods(bean, ReflectionUtils.USER_DECLARED_METHODS)) {
-            TYPES.stream().filter(Placement.annotations(method)::isPresent)
-                    .forEach(type -> all.add(new Use(method, bean, type)));
+            TYPES.stream().filter(PlacementChecks.annotations(method)::isPresent)
+                    .forEach(type -> all.add(new AnnotatedMethod(method, bean, type)));
         }
-        all.forEach(use -> Placement.checkMethod(use.method(), bean, use.type(), warner(use)));
+        all.forEach(use -> PlacementChecks.checkMethod(use.method(), bean, use.type(), warner(use)));
         // The advice does not see a repeated annotation.
         all.removeIf(use -> !AnnotatedElementUtils.hasAnnotation(use.method(), use.type()));
         all.forEach(this::checkMethod);
         return all;
     }
 
-    private Consumer<String> warner(Use use) {
-        return why -> warnings.once("@" + use.type().getSimpleName() + " may not work on " + nameOf(use.method()) + ": "
-                + why);
+    private Consumer<String> warner(AnnotatedMethod use) {
+        return reason -> warnings.once("@" + use.type().getSimpleName() + " may not work on " + nameOf(use.method())
+                + ": " + reason);
     }
 
-    private void checkMethod(Use use) {
+    private void checkMethod(AnnotatedMethod use) {
         Method method = use.method();
         if (use.type() == Locked.class) {
             lock(method);
@@ -216,9 +217,9 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
     }
 
-    private void checkBean(Use use, String name) {
+    private void checkBean(AnnotatedMethod use, String name) {
         if (beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition) {
-            Placement.checkDefinition(use.method(), use.bean(), definition, warner(use));
+            PlacementChecks.checkDefinition(use.method(), use.bean(), definition, warner(use));
         }
         if (use.type() == OncePerPeriod.class && job(use.method()).schedule().isPresent()) {
             String key = job(use.method()).key();
@@ -231,8 +232,9 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
     }
 
-    private void askEngine(Use use) {
-        Leasehold client = judgedByEngine.contains(use) ? null : beans.getBeanProvider(Leasehold.class).getIfUnique();
+    private void validateWithEngine(AnnotatedMethod use) {
+        Leasehold client = validatedByEngine.contains(use) ? null
+                : beans.getBeanProvider(Leasehold.class).getIfUnique();
         if (client == null) {
             return;
         }
@@ -249,12 +251,12 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             }
         } catch (IllegalArgumentException e) {
             if (isEffect) {
-                throw use.refusal(e);
+                throw use.startupError(e);
             }
             // Only warn, because the rest of the application works and may never call this method.
             warner(use).accept("every call will fail: " + e.getMessage());
         }
-        judgedByEngine.add(use);
+        validatedByEngine.add(use);
     }
 
     /**
@@ -303,7 +305,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     private Effect readEffect(Method method, Class<?> bean) {
-        MergedAnnotations own = Placement.annotations(method);
+        MergedAnnotations own = PlacementChecks.annotations(method);
         Id id = own.isPresent(Idempotent.class) ? id(method) : null;
         Serializer<Object> serializer = id == null ? null : Serializers.of(method, bean, beans, warnings);
         if (!isFenced(method)) {
@@ -313,7 +315,8 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         if (!LockedInterceptor.has("org.springframework.jdbc.core.JdbcTemplate")) {
             throw new IllegalArgumentException("`transaction` requires spring-jdbc. Add spring-boot-starter-jdbc");
         }
-        if (INNER_RETRIES.stream().anyMatch(it -> own.isPresent(it) || Placement.annotations(bean).isPresent(it))) {
+        if (INNER_RETRIES.stream()
+                .anyMatch(it -> own.isPresent(it) || PlacementChecks.annotations(bean).isPresent(it))) {
             throw new IllegalArgumentException("its retries would run inside one transaction, which would commit the"
                     + " writes of every attempt. Move the retry to the calling bean");
         }
@@ -340,7 +343,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             Results.checkDeclared(method, isEffect(method), warnings);
             return reader.apply(method, AnnotatedElementUtils.findMergedAnnotation(method, type));
         } catch (IllegalArgumentException | ExpressionException e) {
-            throw new Use(method, method.getDeclaringClass(), type).refusal(e);
+            throw new AnnotatedMethod(method, method.getDeclaringClass(), type).startupError(e);
         }
     }
 
@@ -356,17 +359,18 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             throw new IllegalArgumentException("a fenced transaction needs exclusive locks. Remove `shared`");
         }
         return new Lock(keys, locked.shared() ? options.shared() : options, isFenced(method),
-                Placement.annotations(method).isPresent(Idempotent.class), warnings);
+                PlacementChecks.annotations(method).isPresent(Idempotent.class), warnings);
     }
 
     private Id readId(Method method, Idempotent id) {
-        if (Placement.annotations(method).isPresent(OncePerPeriod.class)) {
+        if (PlacementChecks.annotations(method).isPresent(OncePerPeriod.class)) {
             throw new IllegalArgumentException("it also has @OncePerPeriod. Remove one of the two");
         }
         Key key = new Key(method, id.key(), environment, Key.Form.ID, warnings);
         Locked locked = isFenced(method) ? AnnotatedElementUtils.findMergedAnnotation(method, Locked.class) : null;
         LockOptions options = locked == null ? options(id.waitAtMost(), id.ttl(), id.maxHold())
-                : options(either("waitAtMost", id, locked), either("ttl", id, locked), either("maxHold", id, locked));
+                : options(sharedAttribute("waitAtMost", id, locked), sharedAttribute("ttl", id, locked),
+                        sharedAttribute("maxHold", id, locked));
         Duration keep = resolve(id.keep()).isEmpty() ? null : time("keep", resolve(id.keep()));
         // The engine validates this only for a valid key, so a dry run cannot check it.
         if (keep != null && (keep.toMillis() < 100 || keep.compareTo(Duration.ofDays(3653)) > 0)) {
@@ -377,20 +381,20 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     /** A transaction's id and keys share one wait and one TTL, which either annotation may set. */
-    private static String either(String name, Idempotent id, Locked locked) {
-        Object usual = AnnotationUtils.getDefaultValue(id, name);
+    private static String sharedAttribute(String name, Idempotent id, Locked locked) {
+        Object defaultValue = AnnotationUtils.getDefaultValue(id, name);
         return (String) Stream.of(id, locked).map(annotation -> AnnotationUtils.getValue(annotation, name))
-                .filter(value -> !value.equals(usual)).distinct().reduce((first, second) -> {
+                .filter(value -> !value.equals(defaultValue)).distinct().reduce((first, second) -> {
                     throw new IllegalArgumentException("its @Locked sets a different `" + name + "`. Set it on only one"
                             + " annotation");
-                }).orElse(usual);
+                }).orElse(defaultValue);
     }
 
     private Job readJob(Method method, OncePerPeriod job) {
         if (method.getReturnType() != void.class) {
             throw new IllegalArgumentException("it must return void, because a skipped run has no result");
         }
-        if (Placement.annotations(method).isPresent(SCHEDULER_LOCK)) {
+        if (PlacementChecks.annotations(method).isPresent(SCHEDULER_LOCK)) {
             throw new IllegalArgumentException("it also has @SchedulerLock. Remove one of the two");
         }
         String key = resolve(job.key());

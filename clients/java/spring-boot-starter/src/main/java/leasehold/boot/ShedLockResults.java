@@ -54,7 +54,8 @@ final class ShedLockResults implements SmartInstantiationAwareBeanPostProcessor 
 
     private void warnOfRetries(Class<?> bean) {
         for (Method method : ReflectionUtils.getUniqueDeclaredMethods(bean, ReflectionUtils.USER_DECLARED_METHODS)) {
-            if (Placement.annotations(method).isPresent(Plans.SCHEDULER_LOCK) && Plans.hasOuterRetry(method, bean)) {
+            if (PlacementChecks.annotations(method).isPresent(Plans.SCHEDULER_LOCK)
+                    && Plans.hasOuterRetry(method, bean)) {
                 beans.getBean(Plans.class).warnings().once("If " + Plans.nameOf(method) + " has a `lockAtLeastFor`, a"
                         + " retry by @Retryable is skipped during that time, which hides the exception. Move @Retryable"
                         + " to another bean that this method calls");

@@ -29,7 +29,7 @@ final class StoreProbe {
         this.timeout = timeout;
     }
 
-    Result ask() {
+    Result check() {
         try {
             return request().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {

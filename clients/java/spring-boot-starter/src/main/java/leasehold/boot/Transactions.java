@@ -45,7 +45,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
     /**
      * Throws after {@code setRollbackOnly}, because a {@code @Transactional} method then returns as if it succeeded.
      */
-    static Object refuseSilentRollback(Method method, Supplier<Object> body) {
+    static Object rejectSilentRollback(Method method, Supplier<Object> body) {
         boolean isOutermost = WAS_ROLLED_BACK.get() == null;
         WAS_ROLLED_BACK.set(false);
         try {
@@ -134,15 +134,15 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
 
     @Override
     public void afterCommit(TransactionExecution transaction, Throwable failure) {
-        noteEnd(false);
+        recordOutcome(false);
     }
 
     @Override
     public void afterRollback(TransactionExecution transaction, Throwable failure) {
-        noteEnd(true);
+        recordOutcome(true);
     }
 
-    private static void noteEnd(boolean isRollback) {
+    private static void recordOutcome(boolean isRollback) {
         if (WAS_ROLLED_BACK.get() != null) {
             WAS_ROLLED_BACK.set(isRollback);
         }

@@ -51,7 +51,7 @@ public record Address(String url, String user, String password) {
     }
 
     /** Rejects a custom JVM trust store, because the child process would use the system's authorities instead. */
-    static void refuseOwnTrustStore(String option) {
+    static void rejectCustomTrustStore(String option) {
         require(System.getProperty("javax.net.ssl.trustStore") == null, "javax.net.ssl.trustStore is not supported."
                 + " Pass the CA certificate as a PEM file in the option `" + option + "`");
     }

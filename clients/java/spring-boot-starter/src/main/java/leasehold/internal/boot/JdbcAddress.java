@@ -24,7 +24,7 @@ public final class JdbcAddress {
     private static final Pattern URL = Pattern.compile("jdbc:(?<driver>postgresql|mysql|mariadb)://(?<hosts>"
             + Address.HOSTS + ")/(?<database>[^?/;@#]+)\\??(?<query>(?<=\\?).*|)");
     /** pgJDBC options that are irrelevant to locks. The store has its own schema and timeouts. */
-    private static final Set<String> WITHOUT_EFFECT = Set.of(("ApplicationName assumeMinServerVersion autosave"
+    private static final Set<String> IGNORED_OPTIONS = Set.of(("ApplicationName assumeMinServerVersion autosave"
             + " binaryTransfer cancelSignalTimeout cleanupSavepoints connectTimeout currentSchema defaultRowFetchSize"
             + " escapeSyntaxCallMode hostRecheckSeconds loadBalanceHosts logServerErrorDetail loggerLevel loginTimeout"
             + " preferQueryMode prepareThreshold preparedStatementCacheQueries preparedStatementCacheSizeMiB"
@@ -90,7 +90,7 @@ public final class JdbcAddress {
             given.putIfAbsent("sslrootcert", folder.resolve("root.crt").toString());
         }
         require(given.getOrDefault("sslkey", ".pem").matches(".*\\.(pem|key)"), "`sslkey` must be a PEM file");
-        given.keySet().removeAll(WITHOUT_EFFECT);
+        given.keySet().removeAll(IGNORED_OPTIONS);
         Map<String, String> options = new TreeMap<>();
         given.forEach((name, value) -> {
             require(LIBPQ.containsKey(name), "the spring.datasource option `" + name + "` is not supported");
@@ -120,7 +120,7 @@ public final class JdbcAddress {
         });
         String query = Address.query(options);
         if (query.matches("(?i).*(mode=verify|verify\\w+=true).*") && !options.containsKey("serverSslCert")) {
-            Address.refuseOwnTrustStore("ssl-ca");
+            Address.rejectCustomTrustStore("ssl-ca");
         }
         return query;
     }

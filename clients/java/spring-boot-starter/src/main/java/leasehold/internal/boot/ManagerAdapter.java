@@ -26,7 +26,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
     private Connection connection;
     private boolean isCommitted;
     /** The exception that prevented the commit. It is saved because Spring replaces it if the rollback fails. */
-    private RuntimeException refusal;
+    private RuntimeException commitFailure;
 
     ManagerAdapter(PlatformTransactionManager manager, DataSource source, TransactionDefinition definition) {
         this.manager = manager;
@@ -66,20 +66,20 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
 
     @Override
     public void commit(LastStep lastStep) {
-        refuseRollbackOnly();
+        rejectRollbackOnly();
         // Register this last, so that it runs after the application's callbacks, which may still write.
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean isReadOnly) {
                 try {
-                    refuseRollbackOnly();
+                    rejectRollbackOnly();
                     status.flush();
                     lastStep.run();
                 } catch (SQLException e) {
-                    refusal = FencedMethod.translate(definition, e);
-                    throw refusal;
+                    commitFailure = FencedMethod.translate(definition, e);
+                    throw commitFailure;
                 } catch (RuntimeException e) {
-                    refusal = e;
+                    commitFailure = e;
                     throw e;
                 }
             }
@@ -92,11 +92,11 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
                 throw new IllegalStateException("The transaction in " + definition.getName() + " is committed, but a"
                         + " callback failed afterwards. Do not repeat the work", e);
             }
-            throw refusal != null ? refusal : e;
+            throw commitFailure != null ? commitFailure : e;
         }
     }
 
-    private void refuseRollbackOnly() {
+    private void rejectRollbackOnly() {
         if (status.isRollbackOnly()) {
             throw new UnexpectedRollbackException("The transaction in " + definition.getName() + " was marked as"
                     + " rollback-only, so its work is not done. Throw an exception instead of calling setRollbackOnly");

@@ -48,7 +48,7 @@ public final class RedisAddress {
 
     private static String url(Binder binder, boolean hasTls, String server, String database) {
         if (hasTls) {
-            Address.refuseOwnTrustStore("ca");
+            Address.rejectCustomTrustStore("ca");
         }
         String scheme = hasTls ? "rediss" : "redis";
         String sentinels = nodes(binder, "sentinel");

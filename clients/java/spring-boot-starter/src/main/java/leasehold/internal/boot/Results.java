@@ -49,7 +49,7 @@ public final class Results {
             return LAZY.contains(type.getName()) || inherited.contains(Kind.LAZY) ? Kind.LAZY : Kind.FINISHED;
         }
     };
-    private static final String CURE = ", so its work could continue after the lock is released. Do the work in a"
+    private static final String HINT = ", so its work could continue after the lock is released. Do the work in a"
             + " blocking method, and return a finished value such as a List";
 
     private enum Kind { FINISHED, LAZY, ASYNCHRONOUS }
@@ -61,7 +61,7 @@ public final class Results {
         Class<?>[] parameters = method.getParameterTypes();
         if (parameters.length > 0 && parameters[parameters.length - 1].getName()
                 .equals("kotlin.coroutines.Continuation")) {
-            throw new IllegalArgumentException("it is a suspend function" + CURE);
+            throw new IllegalArgumentException("it is a suspend function" + HINT);
         }
         // An @Async method acquires the lock on its executor's thread, and returns a completed future.
         boolean isAsync = Future.class.isAssignableFrom(method.getReturnType())
@@ -72,7 +72,7 @@ public final class Results {
         deferredIn(isAsync ? result.as(Future.class).getGeneric() : result, new HashSet<>()).findFirst()
                 .ifPresent(type -> {
                     if (isEffect || isCertain) {
-                        throw new IllegalArgumentException("it returns a " + type.getSimpleName() + CURE);
+                        throw new IllegalArgumentException("it returns a " + type.getSimpleName() + HINT);
                     }
                     warn(method, warnings);
                 });
@@ -104,7 +104,7 @@ public final class Results {
             Kind kind = part instanceof Future<?> task && task.isDone() ? Kind.FINISHED : KINDS.get(part.getClass());
             if (kind == Kind.ASYNCHRONOUS && (part == result || isEffect)) {
                 throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
-                        + part.getClass().getName() + CURE);
+                        + part.getClass().getName() + HINT);
             } else if (kind != Kind.FINISHED) {
                 warn(method, warnings);
             }
@@ -116,6 +116,6 @@ public final class Results {
     }
 
     private static void warn(Method method, Warnings warnings) {
-        warnings.once("The result of " + ClassUtils.getQualifiedMethodName(method) + " may be lazy" + CURE);
+        warnings.once("The result of " + ClassUtils.getQualifiedMethodName(method) + " may be lazy" + HINT);
     }
 }

@@ -16,7 +16,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /** Warns about annotations in places where the bean's proxy may not apply them. */
-final class Placement {
+final class PlacementChecks {
     private static final List<String> CALLBACKS = List.of("jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy", "jakarta.annotation.Resource", "jakarta.inject.Inject",
             "org.springframework.beans.factory.annotation.Autowired",
@@ -24,7 +24,7 @@ final class Placement {
     private static final String NO_PROXY = "Spring calls it without the proxy when it creates or destroys the bean, and"
             + " that call takes no lock. Move the work and the annotation to another bean, and call that bean here";
 
-    private Placement() {
+    private PlacementChecks() {
     }
 
     /** Returns the element's annotations, including inherited, composed and repeated ones. */

@@ -22,18 +22,19 @@ import leasehold.internal.Metric;
 import leasehold.internal.Telemetry;
 
 /** A Prometheus collector for the metrics, because Micrometer has no meter for externally aggregated histograms. */
-final class Scraped implements MultiCollector {
+final class PrometheusCollector implements MultiCollector {
     /** One collector per registry, because two with the same metric names would fail the whole scrape. */
-    private static final Map<PrometheusRegistry, Scraped> ALL = new WeakHashMap<>();
+    private static final Map<PrometheusRegistry, PrometheusCollector> ALL = new WeakHashMap<>();
 
     private final Map<List<Tag>, Telemetry> clients = new ConcurrentHashMap<>();
 
     static synchronized void add(MeterRegistry registry, List<Tag> tags, Telemetry client) {
-        Scraped collector = ALL.computeIfAbsent(((PrometheusMeterRegistry) registry).getPrometheusRegistry(), own -> {
-            Scraped first = new Scraped();
-            own.register(first);
-            return first;
-        });
+        PrometheusCollector collector = ALL.computeIfAbsent(
+                ((PrometheusMeterRegistry) registry).getPrometheusRegistry(), own -> {
+                    PrometheusCollector first = new PrometheusCollector();
+                    own.register(first);
+                    return first;
+                });
         Telemetry earlier = collector.clients.put(tags, client);
         if (earlier != null && earlier != client && !earlier.isClosed()) {
             client.log().write("warn", "this client's metrics overwrite another client's. Pass different tags to each"

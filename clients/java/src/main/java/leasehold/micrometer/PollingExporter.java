@@ -10,17 +10,17 @@ import java.util.Map;
 import leasehold.internal.Metric;
 
 /** Copies polled metrics into a non-Prometheus registry. Each histogram becomes two counters. */
-final class Polled {
+final class PollingExporter {
     private final MeterRegistry registry;
     private final Tags common;
     private final Map<Id, Double> counted = new HashMap<>();
     private final Map<Id, Gauge> gauges = new HashMap<>();
-    private volatile Map<Id, Double> levels = Map.of();
+    private volatile Map<Id, Double> gaugeValues = Map.of();
 
     private record Id(String name, Tags tags) {
     }
 
-    Polled(MeterRegistry registry, Tags common) {
+    PollingExporter(MeterRegistry registry, Tags common) {
         this.registry = registry;
         this.common = common;
     }
@@ -33,23 +33,24 @@ final class Polled {
                 Tags tags = common.and(series.labels().entrySet().stream()
                         .map(label -> Tag.of(label.getKey(), label.getValue())).toList());
                 switch (metric.type()) {
-                    case "counter" -> raise(name, tags, series.value());
+                    case "counter" -> advanceCounter(name, tags, series.value());
                     case "gauge" -> present.put(new Id(name, tags), series.value());
                     default -> {
-                        raise(name + ".sum", tags, series.value());
-                        raise(name + ".count", tags, series.counts().stream().mapToLong(Long::longValue).sum());
+                        advanceCounter(name + ".sum", tags, series.value());
+                        advanceCounter(name + ".count", tags,
+                                series.counts().stream().mapToLong(Long::longValue).sum());
                     }
                 }
             }
         }
-        levels = present;
+        gaugeValues = present;
         List.copyOf(gauges.keySet()).stream().filter(id -> !present.containsKey(id))
                 .forEach(id -> registry.remove(gauges.remove(id)));
         present.keySet().forEach(each -> gauges.computeIfAbsent(each,
-                id -> Gauge.builder(id.name, () -> levels.get(id)).tags(id.tags).register(registry)));
+                id -> Gauge.builder(id.name, () -> gaugeValues.get(id)).tags(id.tags).register(registry)));
     }
 
-    private void raise(String name, Tags tags, double total) {
+    private void advanceCounter(String name, Tags tags, double total) {
         Double before = counted.put(new Id(name, tags), total);
         registry.counter(name, tags).increment(before == null ? total : total - before);
     }

@@ -14,16 +14,16 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /** Checks file ownership and modes on Unix. On Windows, files inherit their directory's rights and all checks pass. */
-final class Access {
+final class FilePermissions {
     static final boolean UNIX = FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
-    static final Set<PosixFilePermission> CLOSED = PosixFilePermissions.fromString("rwx------");
+    static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
     private static final int OTHERS_WRITE = 0022;
     private static final int STICKY = 01000;
     private static final Set<PosixFilePermission> READABLE = PosixFilePermissions.fromString("rwxr-xr-x");
     private static volatile String user;
 
-    private Access() {
+    private FilePermissions() {
     }
 
     /** Returns this process's effective user id, or the user name on Windows. */
@@ -63,27 +63,27 @@ final class Access {
      * Creates a directory with an explicit mode. The umask must neither make it writable by others, nor lock a
      * container's user out of a directory that root created.
      */
-    static void createFolder(Path path, boolean isClosed) throws IOException {
+    static void createDirectory(Path path, boolean isOwnerOnly) throws IOException {
         if (!UNIX) {
             Files.createDirectory(path);
             return;
         }
-        Files.createDirectory(path, PosixFilePermissions.asFileAttribute(CLOSED));
-        if (!isClosed) {
-            openToReaders(path);
+        Files.createDirectory(path, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+        if (!isOwnerOnly) {
+            makeWorldReadable(path);
         }
     }
 
-    static void openToReaders(Path path) throws IOException {
+    static void makeWorldReadable(Path path) throws IOException {
         if (UNIX) {
             Files.setPosixFilePermissions(path, READABLE);
         }
     }
 
     /** Whether the link's target is accessible only to this user. */
-    static boolean isOwnAndClosed(Path link) throws IOException {
+    static boolean isOwnerOnly(Path link) throws IOException {
         return Integer.toUnsignedString((Integer) Files.getAttribute(link, "unix:uid")).equals(user())
-                && Files.getPosixFilePermissions(link).equals(CLOSED);
+                && Files.getPosixFilePermissions(link).equals(OWNER_ONLY);
     }
 
     /** Throws unless the file, directory or link belongs to this user or to root. */
@@ -103,14 +103,14 @@ final class Access {
     }
 
     /** Throws if another user can replace this user's entries in the directory. */
-    static void checkAbove(Path folder) throws IOException {
+    static void checkAncestor(Path folder) throws IOException {
         check(folder, STICKY);
     }
 
-    private static void check(Path path, int excuse) throws IOException {
+    private static void check(Path path, int exemptingBits) throws IOException {
         checkOwner(path);
         int mode = UNIX ? (Integer) Files.getAttribute(path, "unix:mode", NOFOLLOW_LINKS) : 0;
-        if ((mode & OTHERS_WRITE) != 0 && (mode & excuse) == 0) {
+        if ((mode & OTHERS_WRITE) != 0 && (mode & exemptingBits) == 0) {
             throw new IOException(path + " has the mode " + Integer.toOctalString(mode & 07777) + ", so other users"
                     + " could replace the binary. Run `chmod go-w` on it or, if there are no other users, choose a new"
                     + " directory inside it");
