@@ -113,12 +113,22 @@ func (l *Leadership) Proclaim(ctx context.Context, note string) error {
 }
 
 // Leader returns the election's current leader, or nil if there is none.
+//
+//	leader, err := client.Leader(ctx, "scheduler")
+//	if err == nil && leader != nil {
+//		log.Println("the leader is at", leader.Note)
+//	}
 func (c *Client) Leader(ctx context.Context, key string) (*Party, error) {
 	return query[*Party](ctx, c, onKey("leader", key))
 }
 
 // Observe calls handle for each event in an election: "leads", "vacant", "missed" or "trouble". It
 // blocks and returns like [Client.Watch].
+//
+//	err := client.Observe(ctx, "scheduler", func(event leasehold.Event) error {
+//		log.Println(event.Kind, event.Note)
+//		return nil
+//	})
 func (c *Client) Observe(ctx context.Context, key string, handle func(Event) error) error {
 	return c.follow(ctx, onKey("observe", key), handle)
 }

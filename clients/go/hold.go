@@ -188,6 +188,17 @@ func (h *Hold) end(isResult bool, notify func(began time.Time) error) error {
 //
 // Detach returns [ErrLost] if the lock is no longer held. If ctx is done while the request is in
 // flight, the token cannot be returned, so the lock is released.
+//
+//	hold, err := client.Acquire(ctx, "orders/42", leasehold.Detached())
+//	if err != nil {
+//		return err
+//	}
+//	defer hold.Release() // does nothing after a successful Detach
+//	token, err := hold.Detach(ctx)
+//	if err != nil {
+//		return err
+//	}
+//	return enqueue(token)
 func (h *Hold) Detach(ctx context.Context) (token string, err error) {
 	if err = h.Err(); err == nil {
 		err = ctx.Err()

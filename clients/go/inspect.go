@@ -43,6 +43,12 @@ func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.Millisec
 
 // Inspect returns a key's holders and waiters. The result is a snapshot, and may already be out of
 // date when the call returns.
+//
+//	status, err := client.Inspect(ctx, "orders/42")
+//	if err != nil {
+//		return err
+//	}
+//	log.Println(len(status.Holders), "holding,", len(status.Waiters), "waiting")
 func (c *Client) Inspect(ctx context.Context, key string) (Status, error) {
 	status, err := query[Status](ctx, c, onKey("inspect", key))
 	status.InQuarantine = status.Quarantine != nil
@@ -88,6 +94,8 @@ func (c *Client) Break(ctx context.Context, key, reason string) ([]Party, error)
 //
 // If the call returns the context's error or [ErrUnavailable], the freeze may still have taken
 // effect.
+//
+//	_, err := client.Freeze(ctx, "deploy", "incident 17", leasehold.For(time.Hour))
 func (c *Client) Freeze(ctx context.Context, key, reason string, options ...Option) (Frozen, error) {
 	return query[Frozen](ctx, c, onKey("freeze", key, field{"reason", reason}), options...)
 }

@@ -83,6 +83,13 @@ func (c *Client) TryAcquire(ctx context.Context, key string, options ...Option) 
 // AcquireAll waits for the locks on all keys, and returns a single [Hold] for them. It acquires
 // either all keys or none. It returns [ErrInvalid] if keys is empty, and otherwise behaves like
 // [Client.Acquire].
+//
+//	hold, err := client.AcquireAll(ctx, []string{"accounts/1", "accounts/2"})
+//	if err != nil {
+//		return err
+//	}
+//	defer hold.Release()
+//	return transfer(hold.Context(), hold.Fences())
 func (c *Client) AcquireAll(ctx context.Context, keys []string, options ...Option) (*Hold, error) {
 	return c.acquire(ctx, acquireAll(keys), options)
 }
@@ -108,6 +115,13 @@ func (c *Client) WithAny(ctx context.Context, keys []string, work func(ctx conte
 
 // AcquireAny locks the first available key in a pool, and returns a [Hold] whose [Hold.Key] is that
 // key. It waits like [Client.WithAny], and otherwise behaves like [Client.Acquire].
+//
+//	hold, err := client.AcquireAny(ctx, []string{"staging-1", "staging-2"})
+//	if err != nil {
+//		return err
+//	}
+//	defer hold.Release()
+//	return runTests(hold.Context(), hold.Key(), hold.Fence())
 func (c *Client) AcquireAny(ctx context.Context, keys []string, options ...Option) (*Hold, error) {
 	return c.acquire(ctx, acquireAny(keys), options)
 }
@@ -118,6 +132,13 @@ func acquireAny(keys []string) *request {
 
 // Adopt takes over a detached lock, using the token from [Hold.Detach], and resumes renewing it. It
 // returns [ErrLost] if the lock is no longer held.
+//
+//	hold, err := client.Adopt(ctx, "orders/42", token)
+//	if err != nil {
+//		return err
+//	}
+//	defer hold.Release()
+//	return ship(hold.Context(), hold.Fence())
 func (c *Client) Adopt(ctx context.Context, key, token string) (*Hold, error) {
 	return c.acquire(ctx, onKey("adopt", key, field{"token", token}), nil)
 }
