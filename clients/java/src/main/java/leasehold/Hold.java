@@ -100,6 +100,15 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
      * Stops renewing a lock that was acquired with {@link LockOptions#detached}, and returns a secret token. Another
      * process must use the token to {@linkplain Leasehold#adopt adopt} the lock within one TTL.
      *
+     * <pre>{@code
+     * String token = client.acquire("orders/42", LockOptions.defaults().detached()).detach();
+     *
+     * // In the other process:
+     * try (Hold hold = client.adopt("orders/42", token)) {
+     *     ship(hold.fence());
+     * }
+     * }</pre>
+     *
      * @throws LostException if the lock is no longer held
      */
     public final String detach() {

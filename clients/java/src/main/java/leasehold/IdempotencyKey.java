@@ -247,6 +247,11 @@ public final class IdempotencyKey {
     /**
      * Runs asynchronous work or returns its stored result, like {@link #run(LockOptions, Leasehold.Block)}. Cancelling
      * the returned future stops the wait, but work that has started continues and is recorded.
+     *
+     * <pre>{@code
+     * CompletableFuture<String> receipt = client.idempotencyKey("webhooks/evt_42")
+     *         .runAsync(LockOptions.defaults(), hold -> chargeAsync("evt_42"));
+     * }</pre>
      */
     public CompletableFuture<String> runAsync(LockOptions options,
             Function<? super Hold, ? extends CompletionStage<String>> work) {
