@@ -1,6 +1,7 @@
-//! The state machine that takes a claim from its first request to a grant.
+//! The state machine that takes a claim (one attempt to get a lock) from its start to a grant.
 //!
-//! Claims made by tasks and detached claims follow the same steps. The caller performs the I/O.
+//! A task's claim is renewed by its client's session. A *detached* claim can outlive its process,
+//! and is resumed from a token. Both follow the same steps. The caller performs the I/O.
 //!
 //! ```text
 //!           ┌── waiting ──▶ Wait ── a hint, or no message in time ──▶ Ask
@@ -19,7 +20,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use crate::{Ahead, Enter, Fence, Place, Together, Waiting};
 
-/// The maximum attempts for a try-lock whose outcome stays unknown. It also limits how often an
+/// The maximum attempts for a try-lock whose outcome stays unknown. This is also how often an
 /// expired session is replaced without reporting an error.
 const MAX_ATTEMPTS: u32 = 4;
 
@@ -207,7 +208,7 @@ impl Course {
             Setback::Lapsed | Setback::Disagrees | Setback::Final => false,
         };
         self.attempts = self.attempts.saturating_add(1);
-        // The store may just be slow, so allow the full timeout.
+        // The store may just be slow, so the retry gets the full timeout.
         self.question.is_brief = false;
         should_retry.then_some(ClaimStep::Pause)
     }

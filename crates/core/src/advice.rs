@@ -233,7 +233,7 @@ impl Experience {
     #[must_use]
     pub fn max_hold(&self) -> Option<Duration> {
         let holds = self.lengths.count();
-        // The last bucket is unbounded.
+        // Skip the last bucket, which has no upper bound.
         let mut ends = (0..Durations::GROUPS - 1).map(bucket_upper_bound);
         let usual = ends.find(|end| self.lengths.count_above(*end) <= holds / 100)?;
         (holds >= Self::MIN_HOLD_SAMPLES).then_some(usual * 2)

@@ -1,4 +1,4 @@
-//! Derives a key's events by comparing two snapshots of its queue.
+//! Derives a key's events by comparing two snapshots of its holders and waiters (its *parties*).
 
 use std::collections::HashSet;
 

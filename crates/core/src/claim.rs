@@ -1,4 +1,6 @@
-//! Claims and sessions. A claim is one request for units of a key, and belongs to a session.
+//! Claims and sessions. A *claim* is one request for units of a key, from waiting to release.
+//!
+//! Every claim belongs to a *session*, which has the TTL and is kept alive by renewals.
 
 use std::fmt;
 use std::num::NonZeroU32;
@@ -210,8 +212,8 @@ impl Claim {
         Self { owner, ..self }
     }
 
-    /// Marks the claim as unnecessary if its key has a record. A store that supports sealing then
-    /// rejects a try-lock on such a key.
+    /// Marks the claim as unnecessary if its key has a record. A store that implements
+    /// `Store::seal` then rejects a try-lock on such a key.
     #[must_use]
     pub fn unless_recorded(self, unless_recorded: bool) -> Self {
         Self { unless_recorded, ..self }

@@ -96,7 +96,7 @@ pub(crate) fn nanos(text: &str) -> Option<u128> {
     }
 }
 
-/// The units must be strictly decreasing.
+/// Sums parts such as `1h30m`, in nanoseconds. Each unit must be smaller than the one before.
 fn sum_parts(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     let (mut total, mut last) = (0, u128::MAX);
     loop {
@@ -115,7 +115,7 @@ fn sum_parts(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128
     }
 }
 
-/// Rounds down.
+/// Multiplies a decimal such as `1.5` by `length`, rounding down.
 fn multiply_decimal(number: &str, length: u128) -> Option<u128> {
     let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
     let whole =

@@ -1,21 +1,22 @@
 //! The rules for a job run: whether a caller runs, skips or fails, and what the job's record says
 //! afterwards.
 //!
-//! Front ends only report facts and leave the decisions to this module. `tests/job.rs` models the
-//! rules, and `clients/cases/runs.table` checks them on every front end.
+//! Front ends, such as the library, CLI and gateway, only report facts and leave the decisions to
+//! this module. `tests/job.rs` models the rules, and `clients/cases/runs.table` checks them on
+//! every front end.
 
 use crate::schedule::Due;
 
-/// What a caller does when it neither gets to run the job nor receives an error.
+/// What a caller needs from a job, which determines whether a skipped run is an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Purpose {
-    /// It tries again at its next trigger. This is the default for a periodic job.
+    /// The caller tries again at its next trigger. This is the default for a periodic job.
     Periodic,
-    /// It leaves the version to the client that ran it or is running it. This is the default for a
-    /// versioned job.
+    /// The caller leaves the version to the client that ran it or is running it. This is the
+    /// default for a versioned job.
     Version,
-    /// It depends on the work, so the version must have completed.
+    /// The caller depends on the work, so the version must have completed.
     Migration,
 }
 

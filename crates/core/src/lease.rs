@@ -108,7 +108,8 @@ impl Timing {
     pub const MIN_TTL: Duration = Duration::from_millis(20);
     /// The maximum TTL.
     pub const MAX_TTL: Duration = Duration::from_hours(24);
-    /// The maximum length of a freeze, which is a session with a long TTL that is never renewed.
+    /// The maximum length of a freeze: an operator's claim that blocks new holders, in a session
+    /// with a long TTL that is never renewed.
     pub const MAX_FREEZE: Duration = Duration::from_hours(24 * 366);
 
     /// The minimum grace period. Timers have millisecond resolution, so with a shorter one the loss
@@ -159,9 +160,10 @@ impl Timing {
         .checked()
     }
 
-    /// Returns how long a store handle trusts a lease, measured from when it sent the request.
-    /// After that, another client may hold the lock. The rest of the TTL is the default drift
-    /// margin of [`Timing::new`].
+    /// Returns how long a `Store` implementation trusts a lease, measured from when it sent the
+    /// request. After that, another client may hold the lock.
+    ///
+    /// The rest of the TTL is the default drift margin of [`Timing::new`].
     #[must_use]
     pub fn trusted(ttl: Duration) -> Duration {
         ttl * 9 / 10

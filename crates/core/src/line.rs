@@ -1,10 +1,10 @@
 //! The queue rule: *a claim holds when the units ahead of it, plus its own, fit within the limit.*
 //!
-//! A *line* is the queue of claims on one key, in arrival order. A new claim is rejected if its
-//! limit conflicts with a claim ahead of it ([`disagreement`]). Some stores cannot read and join
-//! the queue atomically, so a mismatched claim can still get in. The smallest limit from the front
-//! of the queue up to and including that claim then applies. For example, a semaphore claim cannot
-//! hold together with a mutex claim that is ahead of it.
+//! A *line* is the queue of claims (lock requests) on one key, in arrival order. A new claim is
+//! rejected if its limit conflicts with a claim ahead of it ([`disagreement`]). Some stores cannot
+//! read and join the queue atomically, so a mismatched claim can still get in. The smallest limit
+//! from the front of the queue up to and including that claim then applies. For example, a
+//! semaphore claim cannot hold together with a mutex claim that is ahead of it.
 //!
 //! Along the queue, the sum of units only grows and the smallest limit only shrinks, so the holders
 //! are always a prefix of the queue. This makes it fair: small claims cannot starve a large one.

@@ -1,4 +1,5 @@
-//! Store responses: a claim's status, the results of releases and renewals, and queue snapshots.
+//! Store responses: the status of a claim (one lock request), the results of releases and renewals,
+//! and queue snapshots.
 
 use std::time::Duration;
 
@@ -76,7 +77,10 @@ impl Ahead {
     }
 
     /// Returns the remaining quarantine time, if the store's quarantine blocks the claim and no
-    /// holder does. In that case `holder` is [`Party::forgotten`] and not a real client.
+    /// holder does.
+    ///
+    /// A quarantine is a pause in grants after the store may have lost track of holders. When this
+    /// returns `Some`, `holder` is [`Party::forgotten`] and not a real client.
     #[must_use]
     pub fn quarantine(&self) -> Option<Duration> {
         self.holder.as_ref().filter(|holder| holder.is_forgotten)?.left

@@ -47,7 +47,8 @@ pub use self::linger::{IdleStep, LINGER_PATIENCE};
 use crate::Moment;
 use crate::line::{self, Share};
 
-/// Only readers and semaphores can reach this limit, because two mutex requests never fit together.
+/// The most requests in flight for one key. Only readers and semaphores can reach this, because two
+/// mutex requests never fit together.
 const MAX_PENDING_REQUESTS: usize = 64;
 
 /// Identifies a task in its queue. Tickets increase in arrival order.
@@ -138,7 +139,8 @@ impl<W> Queue<W> {
     /// Adds a hold that the store granted to a task that bypassed the queue.
     pub fn join_holding(&mut self, share: Share, now: Moment) -> Ticket {
         let ticket = self.next_ticket();
-        // Otherwise repeated try-locks could keep waiting tasks from ever sending a request.
+        // The hold gets no quantum if tasks are waiting. Otherwise repeated try-locks could keep
+        // them from ever sending a request.
         let end = if self.waiting.is_empty() { now + self.quantum } else { now };
         self.insert(ticket, QueuedClaim { share, stage: Stage::Holding(end) });
         ticket
@@ -245,7 +247,7 @@ impl<W> Queue<W> {
             linger.nobody_waited(asked);
         }
         let end = asked + self.quantum;
-        // Each update moves the first hold behind those that end before `end`.
+        // `set_stage` keeps `in_quantum` sorted, so the next hold to extend is always the first.
         for _ in 0..self.in_quantum.partition_point(|(before, _)| *before < end) {
             let (_, ticket) = self.in_quantum[0];
             self.set_stage(ticket, Stage::Holding(end));
@@ -366,7 +368,7 @@ impl<W> Queue<W> {
 }
 
 /// A claim for all units excludes every other claim regardless of that claim's limit, so its weight
-/// exceeds every limit.
+/// exceeds every limit. Any other claim weighs its units.
 fn weight(share: Share) -> u64 {
     if share.units == share.limit { 1 << 40 } else { u64::from(share.units) }
 }

@@ -2,13 +2,14 @@
 //!
 //! A client reads the register, calls [`decide`], and writes the result on condition that the
 //! version is unchanged. The write validates the read, so a stale read never produces two holders.
+//! The register contains the key's queue of claims (lock requests) and its record.
 //!
 //! A claim expires on either of two proofs, and neither uses a client's wall clock:
 //!
 //! - **Watched:** its beat (a random number that each renewal changes) stayed the same for its TTL,
 //!   on the observer's monotonic clock.
-//! - **Aged:** the server's time has passed its `until` plus the skew. This serves processes that
-//!   are too short-lived to watch.
+//! - **Aged:** the server's time has passed its `until` (its stored expiry) plus the maximum skew
+//!   between the service's clocks. This serves processes that are too short-lived to watch.
 //!
 //! The caller must meet five requirements. `tests/register` shows that each of them, and each rule
 //! in this module, is necessary.

@@ -1,6 +1,7 @@
 //! Decides whether a job is due, allowing at most one successful run per period or version.
 //!
-//! Times are durations since 1970, from the store's clock if it has one.
+//! A *trigger* is one host's attempt to start the job, for example from cron. Times are durations
+//! since 1970, from the store's clock if it has one.
 
 use std::time::Duration;
 
@@ -109,7 +110,8 @@ impl LastRun<'_> {
         self.period != period.name && self.started > now.saturating_add(period.tolerance())
     }
 
-    /// Without this backoff, hosts that trigger at the same time would use up all retries at once.
+    /// The remaining delay before a failed run may be retried. Without it, hosts that trigger at
+    /// the same time would use up all retries at once.
     fn remaining_backoff(&self, now: Duration, period: &Period) -> Option<Duration> {
         // A new period ignores the previous period's failure. Versions have no such boundary, and
         // two of them may fail alternately.

@@ -31,7 +31,8 @@ pub fn tag(key: &str) -> &'static str {
 static TAGS: LazyLock<Vec<[u8; 4]>> = LazyLock::new(|| {
     let mut tags = vec![[0; 4]; usize::from(SLOTS)];
     let mut missing = SLOTS;
-    // Even short-lived processes pay for this search, so 36 numbers share their prefix's checksum.
+    // Even short-lived processes run this search, so it computes a prefix's checksum once for all
+    // 36 final digits.
     for tens in 0_u32.. {
         let mut tag = base36(tens * 36);
         let beginning = trimmed(&tag);

@@ -1,6 +1,7 @@
 //! Single-claim sessions, which open with the claim's first request and close with its last.
 //!
-//! Acquiring and releasing a lock then takes two requests instead of four. This relies on two
+//! A *claim* is one request for a lock, and its *session* carries the lease. With a single-claim
+//! session, acquiring and releasing a lock takes two requests instead of four. This relies on two
 //! rules, which `tests/sole.rs` models.
 //!
 //! **Only one request that can reach the store opens the session and joins the queue.** A second
@@ -17,7 +18,7 @@ use std::collections::HashMap;
 
 use crate::{ClaimId, SessionId, Terms};
 
-/// Tracks a store handle's single-claim sessions until they are closed.
+/// Tracks one `Store` instance's single-claim sessions until they are closed.
 #[derive(Debug, Clone, Default)]
 pub struct SoleSessions(HashMap<SessionId, (ClaimId, SoleStage)>);
 

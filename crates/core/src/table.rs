@@ -1,4 +1,5 @@
-//! The queue rule as a plain data structure: sessions, and one queue per key.
+//! A whole lock store as a plain data structure: sessions, records, and one queue of claims (lock
+//! requests) per key.
 //!
 //! It backs the in-memory store, and is the reference that tests compare other stores against. The
 //! caller passes in the time, which must never go backwards.
@@ -340,7 +341,6 @@ impl Table {
             let version = Version::new(self.last_version);
             let written = Written { value: record.value().into(), version };
             self.records.insert(key.clone(), KeptRecord { written, until: now + record.keep() });
-            // Scanning all records on every write would be too slow.
             if self.records.len() >= self.sweep_from {
                 self.records.retain(|_, kept| kept.until > now);
                 self.sweep_from = MIN_SWEEP_SIZE.max(self.records.len() * 2);

@@ -6,9 +6,10 @@
 //!
 //! - **The store shortens a lease only while no hold depends on it**, and checks this atomically. A
 //!   delayed request therefore never cuts a hold short.
-//! - **A client uses a grant only once its lease has the full TTL again.** With per-claim leases,
-//!   the client queries its position and does not trust notifications. With a per-session lease, it
-//!   renews the session after each grant, for as long as [`ShortLease`] requires.
+//! - **A client uses a grant only once its lease has the full TTL again.** If each claim has its
+//!   own lease, the client queries its position and does not trust notifications. If a session's
+//!   claims share one lease, it renews the session after each grant, for as long as [`ShortLease`]
+//!   requires.
 //!
 //! `tests/waiter.rs` models these rules.
 
@@ -30,7 +31,7 @@ pub const HEARTBEAT: Duration = Duration::from_secs(5);
 pub struct ShortLease {
     /// Heartbeats that got no response, and may arrive at any time.
     unanswered: u64,
-    /// Heartbeats that shortened the lease. `lengthened` counts those followed by a renewal.
+    /// Heartbeats that shortened the lease. `lengthened` is how many of them a renewal has undone.
     shortened: u64,
     lengthened: u64,
 }

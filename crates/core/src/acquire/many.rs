@@ -1,8 +1,8 @@
-//! Decides which locks a caller keeps while it waits for another of its keys.
+//! When a caller acquires several keys, decides which locks it keeps while it waits for the next.
 //!
 //! A lock that the caller cannot use yet blocks others, but a caller that keeps nothing may never
-//! find all its keys free. It therefore keeps nothing at first, and more after it has been passed
-//! over. It keeps a lock indefinitely only while it waits for a greater key. Every leasehold
+//! find all its keys free. It therefore keeps nothing at first, and keeps more after repeated
+//! waits. It keeps a lock indefinitely only while it waits for a greater key. Every leasehold
 //! version waits in this order, so callers cannot deadlock.
 
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::Key;
 /// Until it has waited this many times, a caller keeps its locks only briefly.
 const BRIEF_KEEP_WAITS: u32 = 3;
 
-/// This is enough for a key that others hold for milliseconds.
+/// The upper limit for "briefly". It is enough to wait for a key that others hold for milliseconds.
 const MAX_BRIEF_KEEP: Duration = Duration::from_secs(1);
 
 /// The initial and maximum time that a caller keeps a mutex while it waits for a semaphore with a
@@ -25,8 +25,8 @@ const KEY_ORDER_ONLY_AFTER: u32 = 15;
 
 /// A lock's position in the acquisition order.
 ///
-/// Semaphores come last, because others may need an idle slot for any work, but an idle mutex only
-/// for the same work.
+/// Semaphores come last, because an unused semaphore slot can block unrelated work, while an unused
+/// mutex blocks only the same work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank<'a> {
     /// Whether the lock is a semaphore.

@@ -3,11 +3,13 @@
 //! - A hold lingers only if no other local task is waiting or requesting, and only one hold per key
 //!   at a time. It is released as soon as a task arrives that cannot take it.
 //! - As with handoffs, the client checks the store for other waiting clients. If there are any, the
-//!   hold is released at the end of its quantum.
+//!   hold is released at the end of its *quantum*, the time slice in which local tasks may reuse
+//!   it.
 //! - The hold stays while that check is in flight, even past its quantum. Otherwise it could never
 //!   linger if the task or the round trip took longer than a quantum.
 //! - Checks become less frequent while a hold stays idle, because no task benefits from them.
-//! - A task uses the hold only [after a recent check](Queue::is_confirmed). Freezes rely on this.
+//! - A task uses the hold only [after a recent check](Queue::is_confirmed). A freeze (an operator's
+//!   block on new holders) relies on this to know when reuse has stopped.
 
 use std::time::Duration;
 
@@ -15,8 +17,8 @@ use super::{Queue, QueuedClaim, Stage, Ticket};
 use crate::Moment;
 use crate::line::Share;
 
-/// How long a hold lingers while a check for other waiting clients gets no response. A response is
-/// valid for the same time, measured from its request.
+/// How long a hold lingers while a check for other waiting clients gets no response. A check's
+/// result is valid for the same time, measured from when it was sent.
 pub const LINGER_PATIENCE: Duration = Duration::from_millis(250);
 
 const MIN_IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);

@@ -1,4 +1,7 @@
-//! Acquires one claim on a majority of servers.
+//! Acquires a lock on a majority of servers, and gets their counters to agree on one value. That
+//! value is the grant's fencing token, or *fence*.
+//!
+//! *Token* alone means the random value that marks the lock's owner on a server.
 
 use super::{Vote, majority};
 use crate::Fence;

@@ -1,4 +1,8 @@
 //! Renews a hold on a majority of servers.
+//!
+//! A *token* is the random value that marks the lock's owner on a server, and a *tenure* is one
+//! uninterrupted stay of a token there. The *fence* is the hold's fencing token, which comes from
+//! the servers' counters. A round *proves* the hold if a majority has kept the token throughout.
 
 use super::{Beat, majority, proposal};
 use crate::Fence;

@@ -1,4 +1,8 @@
-//! Server responses, and the counter values that a client may request.
+//! One server's responses in a majority lock, and the fencing tokens (*fences*) that a client may
+//! request.
+//!
+//! A server stores a *token*, the random value that marks the lock's owner, and a *counter*, from
+//! which fences are taken. Counters are in microseconds since 1970, and follow the clock.
 
 use std::num::NonZeroU32;
 
@@ -8,39 +12,42 @@ use crate::{Fence, Fences};
 /// one client with a bad clock from exhausting the numbers.
 pub const PROPOSAL_AHEAD: u64 = 10_000_000;
 
-/// How far a client's reserved fences may be ahead of its proposals. Without this margin, it could
-/// not reserve fences after a client whose clock is slightly ahead.
+/// How far a client's reserved fences may be ahead of its own proposal. Without this margin, it
+/// could not reserve any if the previous holder's clock was slightly ahead of its own.
 const RESERVE_MARGIN_MICROS: u64 = 1_000_000;
 
 /// A server's response to an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Vote {
-    /// The server has the token, and its counter has this value.
+    /// The server has our token. The value is its counter.
     Granted(u64),
-    /// The server has a different token. A raise is also denied if the server has no token.
+    /// The server has another client's token. A request to raise the counter is also denied if the
+    /// server has no token.
     Denied,
 }
 
 /// A server's response to a renewal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Beat {
-    /// The server has the token and restarted its TTL. The counter has this value.
+    /// The server has our token and restarted its TTL. The value is its counter.
     Extended(u64),
-    /// The server does not have the token.
+    /// The server does not have our token.
     Gone,
 }
 
 /// Returns the counter that a client proposes, given its clock in microseconds since 1970.
 ///
-/// One round trip is enough if all servers start at the same number, so the proposal is ahead of
-/// the clock by half of [`PROPOSAL_AHEAD`]. This tolerates server clocks that are up to that much
-/// ahead of or behind the client's.
+/// A server sets its counter to the proposal if that exceeds its earlier numbers and is between its
+/// clock and [`PROPOSAL_AHEAD`] beyond it. If a majority does so, no second round trip is needed to
+/// make the counters equal. The proposal is 5 s ahead, in the middle of that range, so a server's
+/// clock may be up to 5 s ahead of or behind the client's.
 #[must_use]
 pub const fn proposal(clock: u64) -> u64 {
     clock.saturating_add(PROPOSAL_AHEAD / 2)
 }
 
-/// Returns the next block of at most `count` fences for a hold to reserve.
+/// Returns the next block of at most `count` fences for a hold to reserve. A hold that is handed
+/// from task to task needs a new fence for each task.
 ///
 /// `last` is the greatest number that the hold has had or requested, and `clock` is the client's
 /// clock in microseconds since 1970. Returns `None` if the numbers are too far ahead of the clock,

@@ -1,4 +1,5 @@
-//! One process's local stock of permits, and its last known state of the shared meter.
+//! One process's local stock of rate limiter permits, which it takes from the store in batches, and
+//! its last known state of the shared meter.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use crate::Moment;
 
 const MIN_RETRY_AFTER: Duration = Duration::from_nanos(1);
 
-/// Below this many calls per batch interval, the process takes exactly what callers request.
+/// Below this many calls per batch interval, the process prefetches no permits.
 const PREFETCH_MIN_CALLS: u32 = 8;
 
 /// How long a process relies on the last state that it saw in the store. After that, another client
@@ -34,7 +35,7 @@ pub struct Batch {
     demand: Demand,
 }
 
-/// The store's meter at some point after the request started.
+/// The store's meter, as it was at some point after the request started at `began`.
 #[derive(Debug, Clone, Copy)]
 struct SeenMeter {
     meter: Meter,
@@ -140,8 +141,8 @@ impl Batch {
         pressure.min(self.accrued_per_interval()).min(self.quota.burst() / 2)
     }
 
-    /// How long a batch should last: half its window. A slow response takes just as long, so the
-    /// next batch accrues while it is in flight.
+    /// The *batch interval*: how long a batch should last, which is half the time that it stays
+    /// valid. A slow response takes just as long, so the next batch accrues while it is in flight.
     fn interval(&self) -> Duration {
         window(self.response_time) / 2
     }

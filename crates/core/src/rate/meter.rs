@@ -110,7 +110,8 @@ impl Meter {
         }
         let debt = convert_debt(stands.debt, from, to);
         if debt > quota.burst_debt() && from.is_faster_than(to) {
-            // No permit is available, so only clients with the old rate write the record.
+            // The debt exceeds the new burst, so this client takes nothing and does not write. The
+            // record keeps the faster rate, which pays off the excess.
             return (Self { quota, debt: quota.burst_debt(), ..stands }, false);
         }
         (Self { quota, debt, ..stands }, true)
@@ -237,7 +238,7 @@ impl Meter {
     }
 }
 
-/// Keeps the number of permits owed, rounding up.
+/// Converts a debt to another rate's units, so that the same number of permits is owed. Rounds up.
 fn convert_debt(debt: u128, from: Rate, to: Rate) -> u128 {
     let (from, to) = (u128::from(from.period), u128::from(to.period));
     // Convert whole permits first, because debt × period could overflow. Another program can write

@@ -1,4 +1,4 @@
-//! A request for permits, in a form that a store can execute atomically.
+//! A request for a rate limiter's permits, in a form that a store can execute atomically.
 //!
 //! [`Order::fill`] is the reference implementation. A store that implements it in Lua or SQL uses
 //! [`Order::numbers`], and the tests compare that implementation with `fill`.
@@ -96,7 +96,7 @@ impl Order {
         (order, covered)
     }
 
-    /// Takes `permits` even if they have not accrued yet.
+    /// Builds an order that takes `permits` even if they have not accrued yet.
     pub(super) fn reserving(quota: Quota, permits: u32) -> Self {
         Self { quota, offers: vec![Offer { take: permits, step: 1, room: 0, stride: 1, more: 0 }] }
     }

@@ -188,7 +188,7 @@ impl Quota {
         self.rate.permits_in(window(slowest_answer) + clocks_apart).saturating_add(1)
     }
 
-    /// The result is in [`Meter`](super::Meter) units.
+    /// The debt for a full burst, in [`Meter`](super::Meter) units.
     pub(super) fn burst_debt(self) -> u128 {
         self.cost(self.burst)
     }
@@ -208,7 +208,6 @@ impl Quota {
     }
 }
 
-/// `u64::MAX` nanoseconds is over 500 years.
 pub(super) fn saturating_u64(number: u128) -> u64 {
     u64::try_from(number).unwrap_or(u64::MAX)
 }

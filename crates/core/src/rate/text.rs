@@ -1,4 +1,4 @@
-//! Serializes a meter as a record.
+//! Serializes a rate limiter's shared state (its meter) as the JSON record that the store keeps.
 //!
 //! The numbers come last and are below 2^53, so Redis's Lua, which has only doubles, can read and
 //! write them exactly.

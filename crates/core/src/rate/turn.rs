@@ -1,4 +1,5 @@
-//! Reservations, which keep other processes from starving a waiter.
+//! Reservations, which keep other processes from starving a call that waits for a rate limiter's
+//! permits.
 //!
 //! Small calls take each permit as soon as it accrues, so a large call might never find enough at
 //! once. An overtaken waiter therefore *reserves* its permits by adding them to the debt, beyond
@@ -9,7 +10,7 @@
 //! If the waiter crashes, its permits are lost and everyone else waits until they have accrued. To
 //! bound this cost, **a waiter reserves no further ahead than it has already waited.** It also
 //! reserves only if it was overtaken, will still be waiting when its permits accrue, and joins a
-//! short backlog.
+//! short *backlog*: the time until all earlier reservations have accrued.
 
 use std::time::Duration;
 
@@ -19,14 +20,16 @@ use super::order::{Drawn, Order};
 use super::quota::{ANSWER, Quota, WINDOW};
 use crate::{Moment, Record};
 
-/// This is measured from when the call reaches the front of its queue.
+/// How long a call must wait at the front of its process's queue before it may reserve.
 const MIN_WAIT_TO_RESERVE: Duration = Duration::from_millis(250);
 /// The longest backlog of other reservations that a waiter may join. Several killed waiters
 /// therefore block the key for up to this much longer than one would.
 const MAX_BACKLOG: Duration = Duration::from_secs(10);
-/// Time spent behind other reservations earns credit this many times more slowly. It must earn
-/// some, or a stream of small reservations would starve a large one. With this value, a process in
-/// a crash loop leaves the others about half of the rate.
+/// Waiting earns *credit*: how far ahead the waiter may reserve. Time spent behind other
+/// reservations earns it this many times more slowly.
+///
+/// That time must earn some credit, or a stream of small reservations would starve a large one.
+/// With this value, a process in a crash loop leaves the others about half of the rate.
 const BLOCKED_DISCOUNT: u32 = 8;
 /// The longest wait that may be reserved without a compare-and-set. If waiters reserve at the same
 /// instant and are then killed, each can block the key for this much longer, but no more than it
@@ -40,8 +43,10 @@ pub struct Turn {
     seen: Option<(Meter, Moment)>,
     since: Option<Moment>,
     /// How long the meter had no backlog during this wait, up to the last response. This is the
-    /// main source of credit. Otherwise crash-looping processes would each reserve just as
-    /// another's reservation ran out, and starve everyone else.
+    /// main source of credit.
+    ///
+    /// If blocked time counted fully, crash-looping processes would each reserve just as another's
+    /// reservation ran out, and starve everyone else.
     unblocked: Duration,
     is_overtaken: bool,
     reservation: Option<Reservation>,
@@ -198,7 +203,8 @@ fn max_group_permits(quota: Quota) -> u32 {
         .min(quota.burst())
 }
 
-/// The result grows towards [`MAX_BACKLOG`], so older waiters reserve first.
+/// The longest backlog that a call may join. It grows with the wait towards [`MAX_BACKLOG`], so
+/// older waiters reserve first.
 fn allowed_backlog(waited: Duration) -> Duration {
     MAX_BACKLOG.mul_f64(waited.div_duration_f64(waited + MAX_BACKLOG))
 }

@@ -1,9 +1,11 @@
 //! Spreads partitions evenly over a group of workers, without a coordinator.
 //!
 //! Each partition is a mutex, so it has one owner regardless of what the workers believe. Workers
-//! are ranked by join order. Each releases the partitions above its [`quota`], and takes free ones
-//! while it is below it. A join never raises another worker's quota and a departure never lowers
-//! one, so only the joining or departing worker's partitions move.
+//! join by holding the group's key as readers, publish their state in that claim's *note*, and are
+//! ranked by join order. They act in *steps*, with a pause in between. Each worker releases the
+//! partitions above its [`quota`], and takes free ones while it is below it. A join never raises
+//! another worker's quota and a departure never lowers one, so only the joining or departing
+//! worker's partitions move.
 //!
 //! A crashed worker stays in the group for its TTL, so a worker that restarts often is listed many
 //! times. Each join therefore starts a new *generation*, which live workers confirm in their notes.
@@ -23,7 +25,7 @@ use crate::{Line, Party};
 
 /// A handover that takes this long is reported.
 pub const STUCK: Duration = Duration::from_secs(10);
-/// This applies separately to each kind of warning.
+/// The minimum time between two warnings of the same kind.
 const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 /// If a partition stays free for this many pauses, another worker adopts it, even beyond its quota.
 /// The worker that lacks it may be blocked, for example by old work that still runs after a loss.
@@ -73,7 +75,7 @@ impl<'a> Member<'a> {
 /// One worker's view of its group, read from the queue of the group's key.
 #[derive(Debug)]
 pub struct Group<'a> {
-    /// A freeze or writer that prevents workers from joining.
+    /// An operator's freeze, or a writer, that prevents workers from joining.
     pub obstacle: Option<&'a Party>,
     /// This worker's entry as it should be listed.
     own: Member<'a>,
@@ -92,8 +94,8 @@ impl<'a> Group<'a> {
         readers.sort_by_key(|party| (party.fence, party.note.as_str()));
         let mut listed: Vec<_> = readers.iter().map(|it| Member::of(it.note.as_str())).collect();
         let newest = listed.iter().map(|member| member.generation).max().unwrap_or_default();
-        // A worker that predates generations ranks all claims by fencing token, and all workers
-        // must agree.
+        // A worker from a release without generations ranks claims by fencing token. If one is
+        // listed, all workers use that ranking, because they must agree.
         let is_mixed = listed.iter().any(|member| member.joined == 0);
         if !is_mixed {
             // If a worker has several claims, use the last.
@@ -261,7 +263,7 @@ impl Worker {
             let own = Member { needs_help, ..group.own };
             plan.join = (!now.is_joined || !group.listed.contains(&own)).then(|| own.note());
         }
-        // In these cases, another warning explains the shortfall.
+        // Restart the `Starved` timer if the quota is met, or another warning explains why not.
         if !lacks || is_blind || frozen.is_some() || open.is_none() || self.blocked.is_some() {
             self.content = self.age;
         }

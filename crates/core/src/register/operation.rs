@@ -1,4 +1,5 @@
-//! Operations on a register, and their responses.
+//! Operations on a register (the compare-and-set value that holds a key's state), and their
+//! responses.
 
 use std::num::NonZeroU32;
 
@@ -18,7 +19,8 @@ pub struct ClaimTicket {
 /// A store operation on one key.
 #[derive(Debug, Clone)]
 pub enum Operation {
-    /// Joins the queue, or finds and renews an existing position. Joining requires terms.
+    /// Joins the queue, or finds and renews an existing position. Joining requires the session's
+    /// terms.
     Enter(ClaimTicket, Enter, Option<Terms>),
     /// Renews a holding or waiting claim.
     Renew(ClaimTicket),

@@ -1,8 +1,9 @@
 //! Delays other clients' writes so that a holder's renewal can succeed.
 //!
-//! A write succeeds only if no other write lands after its read, so without pacing the client
-//! nearest to the server would win. These rules only delay writes, and mutual exclusion does not
-//! depend on them.
+//! All clients of a key update one compare-and-set value. A write succeeds only if no other write
+//! lands after its read, so without pacing the client nearest to the server would win. When a
+//! holder's renewal is late, the others therefore stop writing for a *quiet window*. These rules
+//! only delay writes, and mutual exclusion does not depend on them.
 //!
 //! ```text
 //!  the holder asked       due   late                                  lapse
@@ -20,7 +21,7 @@ use super::view::{Bounds, View};
 use super::writer::Writer;
 use crate::Moment;
 
-/// A holder that is far from its server gets two round trips more.
+/// The maximum base length of a quiet window. Two round trips are added, for a distant holder.
 const MAX_QUIET_WINDOW: Duration = Duration::from_secs(3);
 /// This many sessions may queue regardless of how slow their writes are, so that one service stall
 /// does not break the order of a short queue.
@@ -48,11 +49,14 @@ impl Writer {
         ends.max()
     }
 
-    /// Whether the service has write capacity for another waiter. Renewals by queued waiters use at
-    /// most about half of that capacity.
+    /// Whether the service has write capacity for another waiter: renewals by the waiters that are
+    /// already queued must use less than a third of it.
+    ///
+    /// The new waiter is not counted, so it can take the total above a third. For example, at one
+    /// write per second, two waiting sessions with a 15 s TTL are admitted and use 44%.
     pub(super) fn has_writes_left(&self, view: &View, state: &RegisterState) -> bool {
         let waiters = state.line.iter().filter(|entry| entry.fence.is_none());
-        // One write renews all claims of a session.
+        // One write renews all claims of a session, on average every 0.3 of its TTL.
         let sessions: BTreeMap<_, _> = waiters.map(|entry| (entry.session, entry.ttl)).collect();
         let trips = state.line.iter().map(|entry| view.pace(entry.beat).trip);
         let measured =
@@ -63,8 +67,8 @@ impl Writer {
     }
 }
 
-/// Returns the quiet window that contains `age`. A holder renews after a third of its TTL, and is
-/// late after two fifths.
+/// Returns the quiet window that contains `age`, the time since the holder's last renewal. A holder
+/// renews after a third of its TTL, and is late after two fifths.
 ///
 /// The first window opens early for a slow holder, which has time for only a few attempts. There
 /// are gaps between the windows, because the holder may have crashed.

@@ -1,4 +1,5 @@
-//! The contents of a register. All timestamps are the server's time since 1970.
+//! The contents of a register: the compare-and-set value that holds one key's queue and record. All
+//! timestamps are the server's time since 1970.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use crate::{ClaimId, Fence, Note};
 
 /// A queue of this size and a record together fit in a 256 KiB Kubernetes object.
 const MAX_QUEUE_BYTES: usize = 128 * 1024;
-/// This excludes the claim's strings.
+/// The maximum encoded size of a claim, excluding its owner name and note.
 const MAX_ENTRY_BYTES: usize = 320;
 /// The maximum size of one string byte after JSON escaping.
 const ESCAPED_BYTE_SIZE: usize = 6;
@@ -152,7 +153,6 @@ impl RegisterState {
 }
 
 impl Foreign {
-    /// Identifies its current renewal.
     pub(super) fn renewal(&self) -> String {
         format!("{} {}", self.identity, self.beat)
     }

@@ -1,4 +1,6 @@
 //! One atomic register update: removes expired claims, applies operations, and grants what fits.
+//!
+//! A register is the compare-and-set value that holds one key's queue and record.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use crate::table::NoEntry;
 use crate::waiter::LEASE;
 use crate::{Ahead, ClaimId, Enter, Fence, Fences, Left, Line, Moment, Place, Terms, Waiting};
 
-/// A waiter learns of its turn by reading, but re-enters after this time at the latest.
+/// A waiter polls the register to learn of its turn, but repeats `Enter` at least this often.
 const REENTER_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The result of [`decide`].
@@ -24,8 +26,9 @@ pub enum Plan {
     Answer(Vec<Response>),
     /// These responses are valid once the write is acknowledged.
     Write(Update, Vec<Response>),
-    /// The register does not exist. Create this empty one, then decide again. Absence is a version
-    /// that can recur, so a delayed create must not carry a claim.
+    /// The register does not exist. Create this empty one, then decide again. A create must not
+    /// carry a claim, because if it is delayed, it can still succeed after the register has been
+    /// deleted again.
     Create(Update),
 }
 
@@ -88,7 +91,8 @@ pub fn turn(view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
 }
 
 impl Writer {
-    /// Applies `operations` in order to the register in `view`. `beat` must be a new random number.
+    /// Applies `operations` in order to the register in `view`. `beat` marks the claims that this
+    /// write renews, and must be a new random number.
     #[must_use]
     pub fn decide<'a>(
         &self,
@@ -179,7 +183,8 @@ impl<'a> Transaction<'a> {
     ) -> Self {
         let mut state = view.state.clone().unwrap_or_default();
         state.line.retain(|entry| view.lapses_at(entry, bounds) > now);
-        // The owner was never told that such a claim expired, so the claim rejoins.
+        // Drop this client's waiters whose lease expired while they yielded to a holder. Their
+        // owners were never told, so each rejoins at its saved position.
         state.line.retain(|entry| view.is_usable(entry) || writer.kept_place(entry.id).is_none());
         if view.is_overwritten(bounds) {
             state.line.iter_mut().for_each(|entry| entry.is_ousted = entry.fence.is_some());
@@ -287,7 +292,7 @@ impl<'a> Transaction<'a> {
                 Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: REENTER_INTERVAL })
             }
         };
-        // The caller measures its lease from this request, so the response needs a write.
+        // The caller measures its lease from this request, so the claim is renewed.
         self.renew(at);
         Ok(Response::Place(place))
     }
@@ -399,9 +404,11 @@ impl<'a> Transaction<'a> {
         }
     }
 
-    /// Issues up to `count` fencing tokens. They end at a time that the server's clock has shown,
-    /// so tokens issued after a deletion are greater. A coarse clock's reading covers its whole
-    /// tick.
+    /// Issues up to `count` fencing tokens.
+    ///
+    /// They follow the server's clock in microseconds, and end at a time that it has shown, so
+    /// tokens issued after the register is deleted are greater. A coarse clock's reading covers its
+    /// whole tick.
     fn issue_fences(&mut self, count: NonZeroU32) -> Fences {
         let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or_default();
         let time = micros(self.writer.presumed_time.unwrap_or(self.view.stamp.time));

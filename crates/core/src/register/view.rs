@@ -1,4 +1,9 @@
-//! One client's view of a register and of its server's clock.
+//! One client's view of a register (the compare-and-set value that holds a key's state) and of its
+//! server's clock.
+//!
+//! A claim's *beat* is a random number that each renewal changes. A claim has expired once the
+//! client has *watched* the same beat for a whole TTL, or once it has *aged* out by the server's
+//! clock.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -9,7 +14,8 @@ use crate::{ClaimId, Moment, Note, Party};
 /// How long a register is kept after it was last needed.
 pub const IDLE: Duration = Duration::from_mins(10);
 
-/// This bound is an assumption. Cleanup never deletes a register this soon.
+/// How far a stale read is assumed to lag at most. Cleanup never deletes a register this soon after
+/// a write.
 const MAX_READ_STALENESS: Duration = Duration::from_mins(5);
 
 /// The limits of a service that the rules depend on.

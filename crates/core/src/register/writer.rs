@@ -1,4 +1,5 @@
-//! The client state that a decision depends on, apart from the view of the register.
+//! What a client knows about its own writes to a register (a key's compare-and-set value), which
+//! the next update depends on.
 
 use std::time::Duration;
 
@@ -8,8 +9,8 @@ use crate::ClaimId;
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Writer {
-    /// Whether an earlier write from this client may still arrive. If so, the step always writes,
-    /// because the new version invalidates the earlier write.
+    /// Whether an earlier write from this client may still arrive. If so, the next decision always
+    /// writes, because the new version invalidates the earlier write.
     pub is_in_doubt: bool,
     /// Whether the view may be stale, so that responses are valid only after a write.
     pub must_confirm: bool,
@@ -21,8 +22,8 @@ pub struct Writer {
     pub write_interval: Duration,
     /// The duration of one of this client's recent writes.
     pub trip: Duration,
-    /// This client's waiters that yielded, each with the claims that were ahead of it. If such a
-    /// waiter's lease has expired, it gets its position back.
+    /// This client's waiters that delayed their writes for a late holder, each with the claims that
+    /// were ahead of it. If such a waiter's lease has expired, it gets its position back.
     pub kept_places: Vec<(ClaimId, Vec<ClaimId>)>,
     /// The indexes of operations that must not affect a claim that holds: a
     /// [`Revoke`](super::Operation::Revoke), or a [`Renew`](super::Operation::Renew) that sets the
