@@ -1,4 +1,5 @@
-//! Limits a handle's concurrent requests, and decides when to batch them.
+//! Limits the concurrent requests of a handle (one `RegisterStore` and its clones), and decides
+//! when to batch them.
 
 use std::time::Duration;
 
@@ -7,13 +8,14 @@ use leasehold_store::clock;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// This limits unbatched requests. Renewals have a separate limit of the same size.
+/// The maximum number of unbatched requests in flight. Renewals have a separate limit of the same
+/// size.
 pub(crate) const MAX_CONCURRENT: usize = 32;
 const MAX_CONCURRENT_BATCHED: usize = 256;
 /// Up to this many requests are faster in parallel than in sequential batches.
 const BATCHING_THRESHOLD: usize = 8;
-/// A batch's callers all resume together, so without this grace period the first of them would see
-/// no requests in flight.
+/// How long batching continues after the handle was last busy. A batch's callers all resume
+/// together, so without this delay the first of them would see no requests in flight.
 const STAY_BUSY_FOR: Duration = Duration::from_millis(50);
 
 /// How a request is sent to the service.

@@ -1,4 +1,5 @@
-//! The `doctor` checks that all register backends share.
+//! The checks that `leasehold doctor` runs on every register backend: clock skew, and whether
+//! conditional writes are atomic.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::register::{Loaded, Profile, Register, Swapped, Value};
 use crate::service::nonce;
 use crate::throttle::retry_if_throttled;
 
-/// The key is fixed, because some services cannot delete it.
+/// Every run reuses this key, because some services cannot delete it.
 const RACE_KEY: &str = "leasehold:doctor";
 const CONCURRENT_WRITES: usize = 8;
 

@@ -1,5 +1,5 @@
-//! Detects changes to a key by polling, and with a watch if the service supports one. All of a
-//! handle's tasks share each new snapshot.
+//! Lets waiters and holders detect changes to a key, by polling and with a watch if the service
+//! supports one. All tasks that use the same `RegisterStore` share each new snapshot.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,7 @@
-//! The versioned JSON format of a register. Times are in microseconds. Random numbers are hex
-//! strings, because many JSON parsers only have doubles.
+//! The versioned JSON format of a register, the value that holds all of one key's state.
+//!
+//! Times are in microseconds. Random numbers are hex strings, because many JSON parsers only have
+//! doubles.
 
 use std::time::Duration;
 
@@ -17,15 +19,14 @@ use crate::register::ServerTime;
 const FORMAT: u64 = 1;
 /// No clock reaches this fencing token, so a greater one is corrupt and could overflow.
 const FENCE_LIMIT: u64 = 1 << 62;
-/// The register remembers about this many writers.
 const MAX_NONCES: usize = 16;
-/// Smaller hints are omitted. Hints are stored in milliseconds.
+/// Latency hints below this are omitted. They are stored in milliseconds.
 const MIN_LATENCY_HINT: Duration = Duration::from_millis(20);
-/// This excludes the length of the key.
+/// A lower bound on the size of a value that contains a claim, excluding the length of the key.
 const MIN_BYTES_WITH_CLAIM: u64 = 290;
 
-/// The latest write nonces, oldest first and roughly one per writer. They make each value unique,
-/// and show whether an unacknowledged write was applied.
+/// The nonces (random ids) of the latest writes, oldest first and roughly one per writer. They make
+/// each value unique, and show whether an unacknowledged write was applied.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Nonces(Vec<u64>);
 

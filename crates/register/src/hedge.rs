@@ -18,11 +18,13 @@ pub(crate) struct FirstResponse<T> {
     pub(crate) may_arrive_again: bool,
 }
 
-/// Sends the request for `batch` and returns the first response. A slow request is resent for each
-/// renewal that it blocks, because a new connection may save the hold. Copies of a write share a
-/// condition, so at most one succeeds.
+/// Sends the request for `batch` and returns the first response.
 ///
-/// Returns `None` if newer requests are waiting and either all callers or a renewal gave up.
+/// If the request is slow, it is resent whenever a new renewal queues behind it, because a new
+/// connection may save the hold. Copies of a write share a condition, so at most one succeeds.
+///
+/// Abandons the request and returns `None` if newer requests are waiting, and either all of its
+/// callers have given up or the caller of any renewal has.
 pub(crate) async fn send_hedged<V, T, F: Future<Output = T>>(
     context: &KeyContext<V>,
     batch: &[Pending],

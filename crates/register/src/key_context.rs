@@ -1,4 +1,5 @@
-//! A handle's context for one key: pending requests and the latest snapshot.
+//! What a handle (one `RegisterStore` and its clones) keeps in memory for each key: pending
+//! requests and the latest snapshot of the key's stored value.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use crate::service::Snapshot;
 use crate::throttle::{ReadBackoff, Throttling};
 
 const MIN_PRUNE_SIZE: usize = 256;
-/// A key without claims is safe from pruning for this long.
+/// A key's context is kept for at least this long after its latest snapshot.
 const MIN_RETENTION: Duration = Duration::from_mins(1);
 const LATENCY_SAMPLE_TTL: Duration = Duration::from_secs(10);
 
@@ -40,7 +41,7 @@ impl ClaimScope {
 }
 
 pub(crate) struct Request {
-    /// `None` only requests a snapshot that is newer than the request.
+    /// `None` only refreshes the snapshot, so that it is newer than the request.
     pub(crate) operation: Option<Operation>,
     pub(crate) scope: ClaimScope,
     pub(crate) created: Moment,

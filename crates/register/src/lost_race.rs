@@ -1,5 +1,7 @@
-//! Detects that a slow write has lost a race. Some services keep the loser waiting for seconds, so
-//! a read can reveal the conflict sooner.
+//! Detects that a slow compare-and-set write has lost a race, because another client wrote first.
+//!
+//! Some backends take seconds to report the conflict. Reading the key's value (its *register*)
+//! while the write is in flight can reveal it sooner.
 
 use std::time::Duration;
 
@@ -14,15 +16,17 @@ use crate::service::{Service, Snapshot};
 
 /// What a read reveals about an in-flight write.
 pub(crate) enum LostRace {
-    /// Its expected version is gone, so it can only conflict.
+    /// The version that the write expects has been replaced, so the write can only conflict.
     Certain,
     /// The register has changed, but the read may be stale.
     Probable,
 }
 
-/// Polls the register during the write with `nonce`, if a caller cannot wait for a slow conflict: a
-/// holder would lose its lease, and a rate limiter would mistake contention for an outage. Returns
+/// Polls the register while the write with `nonce`, which replaces `base`, is in flight. Returns
 /// `None` if only the write's response can settle the outcome.
+///
+/// It polls only for callers that cannot wait for a slow conflict: a holder would lose its lease,
+/// and a rate limiter would mistake contention for an outage.
 pub(crate) async fn watch<R: Register>(
     service: &Service<R>,
     key: &Key,
@@ -38,7 +42,8 @@ pub(crate) async fn watch<R: Register>(
         None => return None,
     };
     let sent = base.view.estimate(clock::now());
-    // A handle's first write starts with `prepare`, which would otherwise be cancelled every time.
+    // The first write also runs `prepare`. Let that finish, because a result from this function
+    // cancels the write, and a slow `prepare` would then never complete.
     service.prepare().await.ok()?;
     tokio::time::sleep(initial_delay).await;
     loop {
@@ -61,9 +66,10 @@ pub(crate) async fn watch<R: Register>(
 /// Whether `read` shows a later version than `base`, with no cleanup since the write was `sent` (in
 /// server time).
 ///
-/// Each record write issues a fencing token, so a stale read cannot show a greater one. However,
-/// cleanup resets a register's token and nonces. It waits for [`IDLE`] after the last write, so
-/// both writes must be recent.
+/// Writing the key's record advances the register's `fence` counter, so a greater counter normally
+/// proves that the read is newer. Cleanup breaks this by deleting the register with its counter and
+/// nonces, but only after [`IDLE`] without a write. Both our write and the one that `read` shows
+/// must therefore be recent.
 fn follows(read: &View, base: &View, sent: Duration) -> bool {
     read.state().is_some_and(|state| {
         base.state().is_none_or(|base| state.fence > base.fence)
@@ -71,7 +77,11 @@ fn follows(read: &View, base: &View, sent: Duration) -> bool {
     })
 }
 
-/// Includes reads, because a read may need a write to confirm it.
+/// Whether the request competes with other clients for the key's record (the data that jobs and
+/// limiters store).
+///
+/// Reads count too, because a possibly stale read is confirmed with a conditional write, which can
+/// lose the race.
 const fn races_for_the_record(pending: &Pending) -> bool {
     use Operation::{Read, Write};
     matches!(pending.operation(), Some(Read | Write(Condition::Unchanged(_), _)))

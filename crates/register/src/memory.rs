@@ -1,4 +1,4 @@
-//! An in-memory register, which serves as the example backend.
+//! The example backend: a `Register` (one compare-and-set value per key) that is kept in memory.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,5 +1,7 @@
-//! Waiters whose lease exists only in this handle, either because the queue had no room or because
-//! they are yielding to a holder and their stored lease may expire.
+//! Waiters whose lease is tracked only in this handle (one `RegisterStore` and its clones).
+//!
+//! Either the stored queue had no room for them, or they are delaying their writes for a late
+//! holder and their stored lease may expire.
 //!
 //! Their renewals succeed without a write. This is safe because the owner only learns of a grant
 //! through a later write by the same task.
@@ -48,8 +50,8 @@ impl OutsideWaiters {
         self.0.get(&id).is_some_and(|it| !it.was_sent)
     }
 
-    /// Records the rules' response, and returns the response for the caller. `was_sent` is true if
-    /// an earlier write included the operation.
+    /// Records the response from `Writer::decide`, and returns the response for the caller.
+    /// `was_sent` is true if an earlier write included the operation.
     pub(crate) fn record_response(
         &mut self,
         operation: &Operation,

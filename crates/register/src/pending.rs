@@ -1,4 +1,6 @@
-//! A request that a key's worker has dequeued, and the rules for its priority.
+//! A request that a key's worker task has dequeued, and the rules for its priority.
+//!
+//! A request *yields* by delaying its write, so that another client's late renewal can succeed.
 
 use std::time::Duration;
 
@@ -13,7 +15,7 @@ use crate::format::Nonces;
 use crate::key_context::{ClaimScope, Reply, Request};
 use crate::throttle::Priority;
 
-/// This limit applies however many holders are late.
+/// The longest that a request yields, however many holders are late.
 const MAX_YIELD: Duration = Duration::from_secs(4);
 /// How long a key is assumed to stay busy after a snapshot showed a queue.
 const ASSUME_BUSY_FOR: Duration = Duration::from_secs(5);
@@ -131,7 +133,6 @@ impl Request {
         matches!(self.operation, Some(Operation::Renew(_) | Operation::RenewHold(_)))
     }
 
-    /// The TTL of an entering claim.
     pub(crate) fn ttl(&self) -> Option<Duration> {
         match &self.operation {
             Some(Operation::Enter(_, _, terms)) => terms.as_ref().map(|terms| terms.ttl),
@@ -164,9 +165,11 @@ impl Request {
         line.iter().any(|it| it.id == ticket.claim.id && it.fence.is_some())
     }
 
-    /// Whether it can be delayed while reads are throttled. The delay ignores the caller's
-    /// deadline, so it only applies if the key was just seen busy, and never to the first waiter in
-    /// the queue. Another handle's claim may be a hold that this handle has not seen yet.
+    /// Whether the request can be delayed while reads are throttled.
+    ///
+    /// The delay ignores the caller's deadline, so it only applies if the key was just seen busy,
+    /// and never to the first waiter in the queue. A claim that other `RegisterStore` instances may
+    /// use is exempt too, because it may be a hold that this one has not seen yet.
     fn can_back_off(&self, view: &View) -> bool {
         let line = view.state().map_or(&[][..], |state| &state.line);
         let is_next =
@@ -201,7 +204,8 @@ impl Request {
         }
     }
 
-    /// A claim's lease keeps running while it yields, so the deadline depends on its TTL.
+    /// When the request stops yielding. A claim's lease keeps running meanwhile, so the deadline
+    /// depends on its TTL.
     pub(crate) fn yield_deadline(&self, view: &View) -> Moment {
         let share = self.entry(view).map(|entry| entry.ttl / 8).or(self.ttl().map(|ttl| ttl / 2));
         self.created + share.map_or(MAX_YIELD, |share| share.min(MAX_YIELD))

@@ -1,4 +1,6 @@
-//! The trait that backends implement: one versioned value per key.
+//! The trait that backends implement: one versioned value, or *register*, per key.
+//!
+//! A *handle* is one `RegisterStore` on top of a backend, together with its clones.
 
 use std::fmt;
 use std::time::Duration;
@@ -50,9 +52,9 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
 
     /// Lists the keys that start with `prefix` and have a value, in any order.
     ///
-    /// It may omit keys that have not been written for 25 hours, because only a freeze lasts that
-    /// long. If the server can filter, it should omit keys without claims, whose value contains
-    /// `"line":[]`.
+    /// It may omit keys that have not been written for 25 hours, because only a freeze (an
+    /// operator's block on a key) lasts that long. If the server can filter, it should omit keys
+    /// without claims, whose value contains `"line":[]`.
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<Self::Version>>, Failure>;
 
     /// Lists all keys that start with `prefix` and whose value is still needed. It may include
@@ -125,7 +127,7 @@ pub struct Profile {
     pub poll: Duration,
     /// Whether the backend implements [`Register::changed`].
     pub watches: bool,
-    /// How long a holder goes without seeing its key before it reads it to detect a revocation.
+    /// How old a holder's last snapshot may get before it reads the key to detect a revocation.
     pub look: Duration,
     /// Whether a read may miss an acknowledged write. If set, the store confirms every response
     /// with a write. If not set, no response is older than the handle's last write, but a stale

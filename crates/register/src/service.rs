@@ -1,4 +1,5 @@
-//! Sends a handle's reads and writes to the backend, and deletes idle registers.
+//! Sends the reads and writes of a handle (one `RegisterStore` and its clones) to the backend, and
+//! deletes idle registers. A register is the value that holds one key's state.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
@@ -23,7 +24,8 @@ const EXPIRY_STEP_MICROS: u64 = 600_000_000;
 /// Cleanup runs on a handle's first new key, and then after every this many. Each run deletes up to
 /// twice as many registers, so it keeps up with any creation rate.
 const CREATIONS_PER_CLEANUP: usize = 16;
-/// A short-lived process creates fewer registers than this.
+/// How many deletions a cleanup runs at once, and how many a handle's first new key waits for. A
+/// short-lived process creates fewer registers than this.
 const CONCURRENT_DELETIONS: usize = 4;
 /// A merged cleanup scales its limits by the number of cleanups that it replaces.
 const MAX_MERGED_CLEANUPS: usize = 16;
@@ -97,7 +99,8 @@ impl<R: Register> Service<R> {
         self.has_updated.load(Ordering::Relaxed)
     }
 
-    /// Reads a register. `earlier` records when each beat was first seen.
+    /// Reads a register. `earlier` is the previous view, which knows when each claim's last renewal
+    /// was first seen.
     pub(crate) async fn read(
         &self,
         key: &Key,

@@ -1,5 +1,7 @@
-//! A handle's sessions. The service does not store them, because each claim has its own lease. The
-//! handle keeps their terms for new claims, and their claims for `close`.
+//! The sessions of a handle (one `RegisterStore` and its clones).
+//!
+//! The service does not store sessions, because each claim has its own lease. The handle keeps
+//! their terms for new claims, and their claims for `close`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -37,7 +39,7 @@ impl Sessions {
         self.by_id.insert(id, Session { terms, is_closed: false, used, claims: BTreeMap::new() });
     }
 
-    /// Returns the terms if the session is open in this handle.
+    /// Adds the claim to its session and returns the terms, if the session is open in this handle.
     pub(crate) fn record_enter(&mut self, id: &SessionId, claim: &Claim) -> Option<Terms> {
         let session = self.by_id.get_mut(id).filter(|session| !session.is_closed)?;
         session.used = clock::now();
@@ -45,7 +47,7 @@ impl Sessions {
         Some(session.terms.clone())
     }
 
-    /// Returns whether the claim was granted.
+    /// Marks the session as used, and returns whether the claim is known to hold.
     pub(crate) fn record_renewal(&mut self, id: &SessionId, claim: ClaimId) -> bool {
         let Some(session) = self.by_id.get_mut(id) else { return false };
         session.used = clock::now();

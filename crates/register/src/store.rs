@@ -1,4 +1,5 @@
-//! Implements the [`Store`] contract on top of a register.
+//! Implements the [`Store`] contract on top of a `Register`, which stores one compare-and-set value
+//! per key. Operations on a key go through that key's worker task.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -27,9 +28,9 @@ use crate::sessions::{Sessions, ticket};
 use crate::throttle::retry_if_throttled;
 use crate::{follow, worker};
 
-/// A session's other holds detect a revocation when they renew.
+/// How many of a session's holds are watched for revocation. The rest find out when they renew.
 const MAX_WATCHED_HOLDS: usize = 16;
-/// Holds that are shorter than this usually avoid the cost of a watch.
+/// How often new holds start being watched. Shorter holds usually avoid the cost of a watch.
 const WATCH_START_INTERVAL: Duration = Duration::from_secs(1);
 /// A claim outside the queue polls for room, but re-enters after this time at the latest.
 const OUTSIDE_REENTER_INTERVAL: Duration = Duration::from_secs(20);
@@ -41,7 +42,7 @@ pub struct RegisterStore<R: Register> {
     sessions: Arc<Mutex<Sessions>>,
 }
 
-/// Unwraps a response variant. The rules return one fixed variant for each operation.
+/// Unwraps a response variant. `Writer::decide` returns one fixed variant for each operation.
 macro_rules! expect_response {
     ($kind:ident, $response:expr) => {
         match $response {
@@ -109,7 +110,7 @@ impl<R: Register> RegisterStore<R> {
     }
 
     async fn renew_one(&self, session: &SessionId, claim: &Claim, is_hold: bool) -> Result<bool> {
-        // After a failover, the service may show a hold as waiting again.
+        // A known hold is renewed only as a hold, because a failover may show it as waiting again.
         let is_hold = self.sessions.lock().record_renewal(session, claim.id) || is_hold;
         let renew = if is_hold { Operation::RenewHold } else { Operation::Renew };
         let scope = ClaimScope::claim(self.sessions.lock().is_local(session));
@@ -348,7 +349,7 @@ impl<R: Register> Store for RegisterStore<R> {
 
     async fn inspect(&self, key: &Key) -> Result<Line> {
         match self.submit("inspect", key, Operation::Inspect).await {
-            // A read-only user cannot remove expired claims.
+            // An inspection writes to remove expired claims. If it cannot, fall back to a read.
             Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Full) => {
                 let read = self.service.read(key, &View::default()).await.map_err(|_| error)?;
                 let bounds = self.service.bounds();

@@ -1,4 +1,4 @@
-//! Retries and backoff for throttled requests.
+//! Retries and backoff for requests that the service throttles (rate limits).
 
 use std::fmt;
 use std::time::Duration;
@@ -7,13 +7,14 @@ use leasehold_core::Moment;
 use leasehold_store::failure::Failure;
 use leasehold_store::random;
 
-/// The worker restarts this count when another client changes the register.
+/// Retries per throttled request. The worker restarts its count when another client changes the
+/// register.
 pub(crate) const MAX_THROTTLE_RETRIES: u32 = 4;
 /// A longer `Retry-After` fails the request.
 pub(crate) const MAX_RETRY_AFTER: Duration = Duration::from_secs(5);
 /// The per-key write interval of Google Cloud Storage and R2.
 const ASSUMED_WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// Two throttled writes within this window indicate a per-key limit, which is assumed for as long.
+/// A key is assumed to have a write limit while two of its throttled writes are this recent.
 const THROTTLING_WINDOW: Duration = Duration::from_mins(2);
 /// A holder's retry count and maximum delay for a throttled request.
 pub(crate) const HOLDER_RETRIES: (u32, Duration) = (30, Duration::from_millis(150));

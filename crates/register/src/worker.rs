@@ -1,5 +1,8 @@
-//! The worker task for one key. It merges all pending operations into one write, retries after a
-//! conflict, and exits when no requests are left.
+//! The worker task for one key. It merges all pending operations into one compare-and-set write,
+//! retries after a conflict, and exits when no requests are left.
+//!
+//! The value that it writes is the key's *register*. Each write adds a *nonce* (a random id), from
+//! which a later read can tell whether the write was applied.
 
 mod backoff;
 
@@ -25,7 +28,7 @@ const MAX_UNKNOWN_RETRIES: u32 = 2;
 /// If several sessions are queued, a snapshot older than this is probably outdated.
 const MAX_SHARED_SNAPSHOT_AGE: Duration = Duration::from_millis(50);
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
-/// A rate limiter needs its response within a second.
+/// The longest that a request waits for a cleanup. A rate limiter needs its response within 1 s.
 const MAX_CLEANUP_WAIT: Duration = Duration::from_millis(400);
 /// A service is considered broken after rejecting its current version this often and for this long.
 const MAX_CONFLICT_STREAK: (u32, Duration) = (4, Duration::from_secs(5));
@@ -133,7 +136,8 @@ impl<R: Register> Worker<R> {
         let state = &mut *self.context.state.lock();
         self.batch.extend(state.queue.drain(..).map(Pending::new));
         self.batch.retain(|pending| !pending.request.reply.is_closed());
-        // An earlier request may be about to add the claim to the queue.
+        // A `Leave` skips its write only if it is the only request, because an earlier request may
+        // be about to add its claim to the queue.
         let is_alone = self.batch.len() == 1;
         for pending in std::mem::take(&mut self.batch) {
             match pending.operation() {
@@ -174,7 +178,8 @@ impl<R: Register> Worker<R> {
             let (nonce, bounds, now) = (service::nonce()?, profile.bounds(), clock::now());
             let mut writer = self.writer();
             writer.must_confirm = must_confirm;
-            // The time in an old response may be behind a fencing token that the service has lost.
+            // Without a fresh read, the last reported time may be behind a fencing token that the
+            // service lost in a rollback. Propose a time that the service verifies instead.
             let presumed = (profile.checks_time && !is_read).then(|| base.view.presumed(now));
             writer.presumed_time = presumed.as_ref().map(|it| it.start);
             let plan = writer.decide(&base.view, self.operations(), &bounds, now, nonce);
@@ -267,7 +272,8 @@ impl<R: Register> Worker<R> {
         let ttl = self.requests().filter_map(Request::ttl).min().unwrap_or(Duration::MAX);
         let (now, line) = (clock::now(), last.view.state().map_or(&[][..], |state| &state.line));
         let is_shared = line.iter().any(|entry| entry.session != line[0].session);
-        // Retrying the same requests is no different from a write that was delayed on its way.
+        // A holder's throttled write is retried without a read. That is no different from the
+        // original write being delayed on its way.
         let is_retry = self.skips_read && self.batch.iter().all(|pending| pending.is_retried);
         (is_retry && now < last.view.answered() + throttle::MAX_RETRY_AFTER)
             || (self.context.state.lock().is_current
@@ -306,7 +312,8 @@ impl<R: Register> Worker<R> {
             // writer's nonce.
             self.context.state.lock().nonce = Some(*nonce);
         }
-        // A write that is applied but always fails would otherwise be retried forever.
+        // Only another client's write resets the count. Otherwise a write that is applied but
+        // always reported as throttled would be retried forever.
         let is_own = read.nonces.all().last().copied() == self.context.state.lock().nonce;
         if read.digest != last.digest && !is_own {
             self.throttles = 0;
@@ -529,7 +536,8 @@ impl<R: Register> Worker<R> {
         snapshot
     }
 
-    /// Completes the requests that need no write, and delays the rest.
+    /// Lets another client's late holder renew: completes the requests that need no write, and
+    /// delays the rest.
     fn yield_to_holder(
         &mut self,
         writer: &Writer,

@@ -1,4 +1,4 @@
-//! The worker's delays after a conflict or a throttled request.
+//! How long a key's worker task waits after a write conflict or a throttled request.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ impl<R: Register> Worker<R> {
     pub(super) fn priority(&self) -> Priority {
         let has_interval = !self.service.register.profile().write_interval.is_zero();
         match priority(&self.batch, &self.context.last().view) {
-            // Such a service would reject the quick retries anyway.
+            // A service with a minimum write interval would reject a holder's quick retries anyway.
             Priority::Holder if has_interval => Priority::Normal,
             priority => priority,
         }
@@ -65,7 +65,7 @@ impl<R: Register> Worker<R> {
         let longest = if self.has_only_waiters() {
             doubled(conflicts).min(MAX_BACKOFF)
         } else if repeated > 1 {
-            // The reads are stale.
+            // Repeated conflicts on the same version mean that the reads are stale.
             doubled(repeated).min(SLOW_REQUEST)
         } else if conflicts < HOLDER_BACKOFF_AFTER || (renews && holders == 1) {
             return;
