@@ -1,8 +1,9 @@
 //! Combines concurrent requests into one.
 //!
-//! Starting a script or statement costs a server more than taking a free key, so a busy handle
-//! sends its claims and releases in *batches*. A batch serves only requests that need no queue. Any
-//! other request is then sent individually, as it is when the handle is not busy.
+//! Starting a script or statement costs a server more than taking a free key, so a busy `Store`
+//! instance sends its claims (lock requests) and releases in *batches*. A batch serves only
+//! requests that need no queue. Any other request is then sent individually, as it is when the
+//! instance is not busy.
 //!
 //! A batch is sent once the other ready tasks have run, without a timer. It runs as a separate
 //! task, so a caller that is not being polled cannot block the others.
@@ -28,7 +29,8 @@ use tokio_util::task::AbortOnDropHandle;
 use super::failure::Failure;
 use crate::error::ErrorKind;
 
-/// The next request is batched if this many are in flight, or if the last batch was useful.
+/// The next request is batched if this many are in flight, or if the last batch had several
+/// responses.
 const BUSY_THRESHOLD: usize = 2;
 /// Below this size, individual requests cost the server less than a batch.
 const MIN_BATCH_SIZE: usize = 4;
@@ -64,7 +66,8 @@ pub struct Batches<Q, A, S> {
 }
 
 struct Batch<Q, A, S> {
-    /// The runtime of the batch's task. Another caller's runtime may be stalled.
+    /// The runtime of the batch's task. Callers on other runtimes do not join the batch, because
+    /// this runtime may be stalled.
     runtime: Id,
     claims: Vec<ClaimId>,
     /// Cancelled when the task finishes or all callers have given up.
@@ -132,9 +135,9 @@ where
 
     /// Creates batches for a server that responds to a backlog one request at a time.
     ///
-    /// The follow-up requests would then also arrive one at a time and never form a batch. These
-    /// batches therefore take turns while many requests are in flight, except after a full batch. A
-    /// batch must never wait for a key.
+    /// The follow-up requests would then also arrive one at a time and never form a batch. While
+    /// many requests are in flight, each batch therefore waits for the previous one, unless that
+    /// one is full. A batch must never wait for a key.
     #[must_use]
     pub fn in_turns_behind_backlog(most: usize) -> Self {
         Self { wait_policy: WaitPolicy::BehindBacklog, ..Self::of_at_most(most) }
@@ -219,7 +222,8 @@ where
         let takes_turn = match self.wait_policy {
             WaitPolicy::Never => false,
             WaitPolicy::BehindBacklog => {
-                // One batch per round trip would leave a distant server idle.
+                // Do not wait behind a full batch, because one batch per round trip would leave a
+                // distant server idle.
                 before = before.filter(|batch| batch.claims.len() < self.most);
                 self.in_flight.load(Ordering::Relaxed) >= BACKLOG_THRESHOLD
             }
@@ -260,7 +264,7 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
             if let Some(BatchTurn { after: Some(after), failed }) = &turn {
                 failed.run_until_cancelled(after.cancelled()).await;
             }
-            // Tokio runs a new task before the other ready tasks, which may have requests too.
+            // Tokio runs a new task first, so yield to let other ready tasks add their requests.
             yield_now().await;
             let requests = own.requests.lock().take().unwrap_or_default();
             let responses = if requests.len() < MIN_BATCH_SIZE && turn.is_none() {
@@ -272,7 +276,8 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
             if let (Err(_), Some(turn)) = (&responses, &turn) {
                 turn.failed.cancel();
             }
-            // Yield instead of queueing, so that a stalled runtime cannot block the others.
+            // Let the callers of earlier completed batches run first. This yields once per batch
+            // instead of waiting in a queue, so that a stalled runtime cannot block the others.
             let (ahead, _counted) = (Arc::weak_count(&completed), Arc::downgrade(&completed));
             for _ in 0..ahead {
                 yield_now().await;

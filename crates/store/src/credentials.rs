@@ -1,4 +1,4 @@
-//! Credentials that may change while the process runs.
+//! Store credentials that may change while the process runs.
 //!
 //! The application supplies a [`CredentialsProvider`], or the URL names a file. A store performs
 //! every login through its [`Authenticator`].

@@ -42,8 +42,7 @@ pub struct Failure<S = ()> {
     pub sign: S,
 }
 
-/// Marks a store's sign type, so that a failure without a sign converts to the store's failure
-/// type.
+/// Marks a store's sign type, so that `?` converts a plain `Failure` to a `Failure<S>`.
 pub trait Sign: Default {}
 
 impl<S: Default> Failure<S> {

@@ -1,4 +1,5 @@
-//! Server checks, which report the guarantees that do and do not hold in a deployment.
+//! Server checks for `leasehold doctor`, which report the guarantees that do and do not hold in a
+//! deployment.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use async_trait::async_trait;
 use crate::clock;
 use crate::error::Result;
 
-/// This is enough for a median, but few enough for a server on another continent.
+/// Enough samples for a median, but few enough for a server on another continent.
 const ROUND_TRIP_SAMPLES: u32 = 8;
 
 /// Lets a store check its own servers.

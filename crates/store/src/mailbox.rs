@@ -1,4 +1,5 @@
-//! Buffers server notifications for a store handle's claims and sessions until a waiter reads them.
+//! Buffers server notifications for one `Store` instance's claims (lock requests) and sessions
+//! until a waiter reads them.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use leasehold_core::{ClaimId, Place, SessionId};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The pending notifications for a store handle's waiting claims and sessions.
+/// The pending notifications for one `Store` instance's waiting claims and sessions.
 #[derive(Debug, Default)]
 pub struct Mailbox {
     claims: Mutex<HashMap<ClaimId, Arc<Slot>>>,
@@ -55,7 +56,8 @@ impl Mailbox {
     ///
     /// Drop it after the response to the release, or when giving up because the server is
     /// unreachable. Dropping it wakes any other task that is waiting for the claim, and that task
-    /// sends `enter` again. Before the release, this could put the claim back in the queue.
+    /// sends `enter` again. If the guard is dropped before the release, that `enter` could put the
+    /// claim back in the queue.
     pub const fn leaving(&self, claim: ClaimId) -> LeavingClaim<'_> {
         LeavingClaim(self, claim)
     }

@@ -1,4 +1,5 @@
-//! Findings about the members of a cluster that needs a majority, such as etcd or ZooKeeper.
+//! `leasehold doctor` findings about the members of a cluster that needs a majority, such as etcd
+//! or ZooKeeper.
 
 use crate::findings::Finding;
 

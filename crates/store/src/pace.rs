@@ -1,8 +1,8 @@
-//! Throttles a store handle's connection attempts to a server that accepts connections but serves
-//! no requests, such as a proxy without a backend or a server with too many clients.
+//! Throttles connection attempts to a server that accepts connections but serves no requests, such
+//! as a proxy without a backend or a server with too many clients.
 //!
-//! Each caller has its own backoff, but a handle has many callers and background tasks, so it also
-//! throttles the connections themselves.
+//! Each caller has its own backoff, but a handle (one `Store` instance) has many callers and
+//! background tasks, so it also throttles the connections themselves.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ const UNTHROTTLED_ATTEMPTS: u32 = 3;
 
 const BACKOFF_RANGE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// This applies while a hold depends on the connection.
+/// The longest delay during a *hurry*, that is, while a hold depends on the connection.
 const MAX_URGENT_DELAY: Duration = Duration::from_millis(20);
 
 /// If no new connection was needed for this long, the last one is assumed to have worked.

@@ -83,7 +83,7 @@ pub fn seed() -> u64 {
         let _ = fill(&mut bytes);
         u64::from_le_bytes(bytes)
     });
-    // The time makes seeds differ between forked processes, and if `fill` failed.
+    // The time keeps seeds distinct in forked processes, and if `fill` failed.
     let calls = CALLS.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
     first.wrapping_add(calls) ^ clock::now().as_nanos()
 }

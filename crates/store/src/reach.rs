@@ -10,7 +10,7 @@ mod port;
 
 pub use port::Port;
 
-/// RFC 8305, section 5, recommends this value.
+/// How long an attempt runs before the next address is tried too (RFC 8305, section 5).
 const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 /// Connects to any responsive address of `host`. The caller is responsible for the timeout.

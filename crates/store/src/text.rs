@@ -5,11 +5,12 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 use crate::error::{Error, ErrorKind, Result};
 use crate::input;
 
-/// The encoding set for URLs. It escapes all but a few safe characters, because any other could
-/// terminate a URL component or control a terminal.
+/// The characters to percent-encode in a URL: everything except letters, digits and `-_./`. These
+/// could terminate a URL component or control a terminal.
 pub const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'/');
 
-/// Trims a URL and rejects stray text such as a trailing comment.
+/// Extracts the URL from a line of configuration: trims it, and rejects stray text such as a
+/// trailing comment.
 ///
 /// Many URLs end with a path, prefix or database name. Extra text after it would select a different
 /// store, whose locks would not exclude the intended clients.

@@ -1,8 +1,9 @@
 //! The shared parser for store URLs:
 //! `SCHEME://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]…][/PATH][?OPTION=VALUE&…]`.
 //!
-//! A password that is not percent-encoded is cut short, and the rest looks like another part of the
-//! URL. Errors therefore never quote the URL, and mention only known option names and positions.
+//! A password with an unencoded `/` or `?` is cut short there, and the rest looks like another part
+//! of the URL. Errors therefore never quote the URL, and mention only known option names and
+//! positions.
 
 mod deprecated;
 mod hint;

@@ -1,4 +1,5 @@
-//! Performs a store handle's logins, and decides whether a rejection is transient.
+//! Performs the logins of a handle (one `Store` instance), and decides whether a rejection is
+//! transient.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -47,7 +47,7 @@ pub(super) struct Cache {
     pub(super) failure: Option<Failure>,
     pub(super) schedule: Schedule,
     fetching: Option<(Moment, Flight<()>)>,
-    /// Cancelled if rejections start while a fetch is in flight.
+    /// Cancelled if the server starts rejecting the credentials while a fetch is in flight.
     invalidated: CancellationToken,
 }
 

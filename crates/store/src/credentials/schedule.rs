@@ -1,4 +1,6 @@
 //! Decides when to fetch credentials. These rules perform no I/O and read no clock.
+//!
+//! A *rejection* is a failed login. A *denial* is a permission error on a request after a login.
 
 use std::time::Duration;
 
@@ -7,9 +9,10 @@ use leasehold_core::Moment;
 /// The delay between fetches while logins or fetches are failing.
 const RETRY_DELAY_RANGE: (Duration, Duration) =
     (Duration::from_millis(100), Duration::from_secs(30));
-/// These delays are longer, because most denials are intentional.
+/// The delay between fetches after denials. It is longer, because most denials are intentional.
 const DENIAL_DELAY_RANGE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(1));
-/// Some tools return the same token until it expires, so its lifetime shrinks with each fetch.
+/// Keeps refreshes from getting ever more frequent. Some tools return the same token until it
+/// expires, so its remaining lifetime shrinks with each fetch.
 const MIN_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// For a first login, credentials this recent are assumed not to be expired or replaced.
 const MAX_FRESH_AGE: Duration = Duration::from_secs(10);

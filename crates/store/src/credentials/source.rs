@@ -22,9 +22,10 @@ use crate::input::{self, shown};
 use crate::{clock, url};
 
 const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
-/// A thread that is stuck in a read cannot be killed.
+/// Limits a source's threads, because one that is stuck in a read cannot be killed.
 const MAX_THREADS: usize = 16;
-/// Written after a command exits, because a background helper may keep the pipe open.
+/// Written to the output pipe after a command exits, to stop the reader. The pipe may never close,
+/// because a background process that the command started can keep it open.
 const END_MARKER: &[u8] = b"\0the command has exited\n";
 
 pub(super) type Outcome = Result<Credentials, Box<dyn std::error::Error + Send + Sync>>;
@@ -170,7 +171,8 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
                     "it failed ({status}). Run it manually to see its error output"
                 ));
             }
-            // The application may reap all children itself. The server then validates the output.
+            // The status is unavailable if the application reaps all children itself. The output is
+            // then used anyway, and the server rejects it if it is wrong.
             _ => break,
         }
     }

@@ -23,8 +23,8 @@ use crate::url;
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A probe takes up to three connections. Without a cache, a server that closes every connection
-/// would be probed on every attempt.
+/// How long a probe's result is reused. A probe takes up to three connections, and without a cache,
+/// a server that closes every connection would be probed on every attempt.
 const CACHE_TTL: Duration = Duration::from_secs(30);
 
 /// A protocol's name, and the prefix of its URL schemes.

@@ -138,7 +138,7 @@ impl Options {
                 Err(invalid(format!("`ca`, `cert` and `key` require the TLS scheme {secure}:")))
             }
             Some((true, _)) => Ok(Some(tls)),
-            // This store selects TLS in another way.
+            // No TLS options are set, or this store does not select TLS by its scheme.
             _ => Ok(Some(tls).filter(|tls| *tls != Tls::default())),
         }
     }
