@@ -63,7 +63,7 @@ use crate::why::{WaitGraph, Why};
 #[derive(Debug, Clone)]
 pub struct Client {
     store: Arc<dyn Store>,
-    /// One per shard.
+    /// One session handle per shard.
     handles: Arc<[Arc<Handle>]>,
     ended: Arc<[CancellationToken]>,
     limiters: Arc<Limiters>,
@@ -285,8 +285,8 @@ impl Client {
         Limiter::new(self.store(), &self.limiters, key, rate, away)
     }
 
-    /// Fails if a demanded property relies on processes restoring their holds after a store crash.
-    /// No process restores the record of a job or a limiter.
+    /// Checks that a job or a limiter can have the demanded properties. Some rely on processes
+    /// restoring their holds after a store crash, and no process restores a record.
     pub(crate) fn check_record(&self, attempt: &'static str, key: &Key) -> Result<()> {
         let missing = self.settings().demand.common(self.store.guarantees().put_back);
         if missing.is_empty() {
@@ -405,7 +405,6 @@ impl Client {
         self.recorder.as_ref()
     }
 
-    /// All sessions have the same settings.
     pub(crate) fn settings(&self) -> &Settings {
         self.handles[0].settings()
     }

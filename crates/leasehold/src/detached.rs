@@ -23,7 +23,8 @@ pub use claim::Claimed;
 /// No retry starts later than this, however long the TTL is.
 const MAX_RETRY_WINDOW: Duration = Duration::from_secs(5);
 
-/// Applies to all but the last attempt. It is below [`MAX_RETRY_WINDOW`], so a retry always fits.
+/// The timeout for all but the last attempt. It is below [`MAX_RETRY_WINDOW`], so a retry always
+/// fits.
 const MAX_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 
 fn attempt_timeout(ttl: Duration) -> Duration {
@@ -157,7 +158,7 @@ impl Client {
         Err(error.about(grant.key()).outcome_unknown())
     }
 
-    /// Retries a request, as the session task does for ordinary holds.
+    /// Retries a request, as the renewal task does for ordinary holds.
     ///
     /// A store may fail briefly during a leader election, or one of its servers may hang. Some
     /// stores only switch servers when the caller times out, so each attempt gets at most a quarter

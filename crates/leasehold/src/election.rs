@@ -230,8 +230,8 @@ impl Election {
     }
 }
 
-/// See [`Store::inspect`](crate::store::Store::inspect) for claims with neither a fencing token nor
-/// an age.
+/// A freeze is not a leader. Nor is a claim with neither a fencing token nor an age, because its
+/// client has not noticed the grant yet and may have crashed.
 fn is_leader(holder: &Party) -> bool {
     !holder.is_freeze()
         && (holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some())
@@ -306,7 +306,8 @@ impl Leader {
         self.guard.release().await
     }
 
-    /// Only succeeds while the lock is still held.
+    /// Appends this leader to the election's record. The write only succeeds while the lock is
+    /// held.
     async fn record_leadership(&self) -> Result<()> {
         let Some(record) = self.history_with(false).await? else { return Ok(()) };
         self.guard.write(&record).await.map(drop)

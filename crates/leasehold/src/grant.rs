@@ -1,4 +1,5 @@
-//! [`Grant`], the handle to a detached lock, and the token that carries it between processes.
+//! [`Grant`], the handle to a detached lock (one that outlives its process), and the token string
+//! that carries it between processes.
 
 use std::time::Duration;
 
@@ -76,8 +77,8 @@ impl Grant {
         }
     }
 
-    /// Picks this hold's fencing token if the store cannot tell which release created `holder`.
-    /// Release 0.0.1 uses the lower token.
+    /// Returns this hold's fencing token. A store that cannot tell which release created `holder`
+    /// reports two, and release 0.0.1 uses the lower one.
     pub(crate) fn fence_of(&self, holder: &Party) -> Option<Fence> {
         if self.is_former { holder.fences().min() } else { holder.fences().max() }
     }
@@ -169,8 +170,8 @@ impl Grant {
     }
 }
 
-/// The checksum catches a caller that mixes up its tokens, and would otherwise release a lock it is
-/// still using or trust one it is not renewing.
+/// A token includes its key's checksum. This catches a caller that mixes up its tokens, and would
+/// otherwise release a lock it is still using or trust one it is not renewing.
 fn key_checksum(key: &Key) -> String {
     format!("{:08x}", hash(key.as_str()) >> 32)
 }

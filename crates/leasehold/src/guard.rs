@@ -81,7 +81,6 @@ impl Guard {
         Self { alarm: OnceLock::new(), recorded, hold, note }
     }
 
-    /// Records an event if history is enabled.
     pub(crate) fn record(&self, update: impl FnOnce(&RecordedHold)) {
         if let Some(recorded) = &self.recorded {
             update(recorded);

@@ -1,4 +1,5 @@
-//! Indexes of job and election keys, kept in records because not every store can list its records.
+//! The lists of all job and election keys. They are kept in records (small values in the store),
+//! because not every store can enumerate its records.
 //!
 //! Older releases only know a list's first record, so it is filled first. Other keys overflow into
 //! pages chosen by key hash, and a directory record lists the existing pages.
@@ -35,7 +36,7 @@ const SPILL_THRESHOLD: usize = 15 * 1024;
 const MAX_FIRST_RECORD_ATTEMPTS: usize = 4;
 /// Checking this many keys on each insertion keeps stale keys to at most a quarter.
 const PRUNE_SAMPLE_SIZE: usize = 4;
-/// Applies after a list has rejected a key.
+/// A full page that rejects a key is reported as incomplete for at least this long.
 pub(crate) const MIN_INCOMPLETE_TIME: Duration = Duration::from_hours(24 * 8);
 
 /// The entries of a list, with any reasons why it may be incomplete.
@@ -98,7 +99,7 @@ pub(crate) struct KeyList {
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct AddOptions {
-    /// The time until the key is next added.
+    /// How soon a client will try to add the key again, such as a job's period.
     pub(crate) period: Duration,
     /// Whether another client may be pruning the key. If so, the record is rewritten even if it
     /// contains the key, so that the other client's compare-and-set fails.
@@ -220,7 +221,8 @@ impl KeyList {
         })
     }
 
-    /// The election list is part of the history, which a leader needs no permission to write.
+    /// A permission error on the election list is expected, because that list is part of the
+    /// history, which a leader need not be allowed to write.
     fn may_be_denied(self, error: &Error) -> bool {
         self.key == records::OFFICES && error.kind() == ErrorKind::Denied
     }
@@ -267,7 +269,8 @@ impl KeyList {
             let count = match (fits(part), part.kind) {
                 (true, _) => PRUNE_SAMPLE_SIZE,
                 (false, PAGE_KIND) => MAX_CONCURRENT_READS,
-                // Skip pruning, because every run of every overflowed job gets here.
+                // Do not prune a full first record, because every run of every job that is listed
+                // in a page gets here.
                 (false, _) => return Ok(AddResult::Full),
             };
             if let Some(is_stale) = self.is_stale {
@@ -283,7 +286,7 @@ impl KeyList {
         Ok(if part.write(handle).await? { AddResult::Added } else { AddResult::Conflict })
     }
 
-    /// Returns `false` and marks the page incomplete if it is full.
+    /// Adds the key to its page. If the page is full, marks it as incomplete and returns `false`.
     async fn add_to_page(self, handle: &Handle, key: &Key, options: AddOptions) -> Result<bool> {
         let (number, directory) = (page_of(key.as_str()), self.name(handle, ":pages")?);
         let with_page = |found: Option<Directory>| {
@@ -301,7 +304,8 @@ impl KeyList {
                 AddResult::Added => return Ok(true),
                 AddResult::Conflict => {}
                 AddResult::Full => {
-                    // By then, the key will have been listed or rejected again.
+                    // Mark the page for two periods or more. By then, the key will have been listed
+                    // or rejected again.
                     let lasts = options.period.saturating_mul(2).max(MIN_INCOMPLETE_TIME);
                     let until = Some(millis(page.now.saturating_add(lasts)));
                     page.listed.incomplete_until = page.listed.incomplete_until.max(until);

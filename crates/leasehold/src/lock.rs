@@ -134,7 +134,6 @@ impl Lock {
         self.recorder.as_ref()
     }
 
-    /// Notifies the recorder, if any, that an acquisition is starting, and returns the start time.
     pub(crate) fn begin_recording(&self) -> Option<Moment> {
         self.recorder()?.on_claim_start(&self.key);
         Some(clock::now())
@@ -153,7 +152,8 @@ impl Lock {
         Self { slots: Some(slots), ..self.clone() }
     }
 
-    /// Transient errors are retried if the caller waits.
+    /// For a lock on stored slots, reads the slot count and returns the lock with its resulting
+    /// share. Transient errors are retried if the caller waits.
     pub(crate) async fn with_current_share(&self, enter: Enter) -> Result<Self> {
         let Some(slots) = self.slots else { return Ok(self.clone()) };
         let read = || slot_count::share(&self.handle, &self.key, slots);
@@ -167,7 +167,6 @@ impl Lock {
         Ok(Self { share, slots: None, ..self.clone() })
     }
 
-    /// Returns `None` unless this lock uses stored slots.
     pub(crate) fn slot_share(
         &self,
         share: Share,
@@ -176,7 +175,8 @@ impl Lock {
         Some(SlotShare { handle: &self.handle, key: &self.key, units: self.slots?, share, read_at })
     }
 
-    /// Pins a lock on stored slots to a known share.
+    /// Fixes the share of a lock on stored slots, so that acquiring it does not read the slot
+    /// count.
     pub(crate) fn as_claimed(&self, share: Share) -> Self {
         match self.slots {
             Some(_) => Self { share, slots: None, ..self.clone() },
@@ -184,8 +184,8 @@ impl Lock {
         }
     }
 
-    /// Elections and jobs need this, because they compare the store's fencing token for a hold with
-    /// the one they recorded.
+    /// Stops this lock from taking over another local task's hold. Elections and jobs need this,
+    /// because they compare the store's fencing token for a hold with the one they recorded.
     pub(crate) fn without_handoff(self) -> Self {
         Self { accepts_handoff: false, ..self }
     }
@@ -509,7 +509,8 @@ impl Lock {
         Ok(Attempt::Held(self.guard(hold, asked)))
     }
 
-    /// A store cannot change a waiter's share, so a new slot count needs a new claim.
+    /// Acquires stored slots. A store cannot change a waiter's share, so this submits a new claim
+    /// whenever the slot count changes.
     async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         let present = self.with_current_share(enter).await?;
         let wanted = self.slot_share(present.share, Some(clock::now()));
@@ -534,7 +535,8 @@ impl Lock {
         }
     }
 
-    /// A try-lock does not announce itself, because a failed attempt must not supersede a waiter.
+    /// Acquires a `newest_wins` lock. A try-lock does not announce itself as the newest waiter,
+    /// because a failed attempt must not supersede one.
     async fn acquire_as_newest(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         let plain = Self { contest: None, ..self.clone() };
         let contender = Contender::of(self, &random::claim_id()?);

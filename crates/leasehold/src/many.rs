@@ -19,7 +19,8 @@ use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
 use crate::session::{self, Acquired, HEALTHY_LATENCY, Hold, Request};
 
-/// Above this many locks, one request per lock costs more than a rejected atomic attempt.
+/// Only calls with at most this many locks acquire hot keys in order. With more, one request per
+/// lock costs more than a rejected atomic attempt.
 const MAX_ORDERED_LOCKS: usize = 4;
 
 /// The result of trying to acquire several locks.
@@ -81,7 +82,7 @@ impl Client {
         let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
         let (began, few) =
             (clock::now(), if locks.len() <= MAX_ORDERED_LOCKS { locks } else { &[] });
-        // One cold key is enough, because its holder may keep it for a long time.
+        // Use the coldest key's heat, because a cold key's holder may keep it for a long time.
         let heat = few.iter().map(|lock| self.hot_keys.heat(lock.key(), began)).min();
         let tried = match heat {
             Some(Heat::Busy) => Ok(Together::Apart),
@@ -101,7 +102,8 @@ impl Client {
         let guards = tokio::select! {
             biased;
             () = clock::sleep_until(brief_until) => {
-                // Otherwise each new call would keep the earlier keys for its own `MAX_BRIEF_WAIT`.
+                // The wait is no longer brief, so mark the keys as cold now. Otherwise each new
+                // call would keep the earlier keys for its own `MAX_BRIEF_WAIT`.
                 drop(cold_on_drop);
                 waiting.await?
             }
@@ -435,7 +437,6 @@ async fn release_all(held: Vec<Guard>) {
     join_all(held.into_iter().map(Guard::release)).await;
 }
 
-/// Tries each key in turn, and releases everything if one is busy.
 async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
     let mut held = Vec::with_capacity(locks.len());
     for lock in order.iter().map(|at| &locks[*at]) {
@@ -451,7 +452,7 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
         release_all(held).await;
         return given_up;
     }
-    // The store may have been slow to respond for the later keys.
+    // An earlier lock may have been lost while the store responded for the later keys.
     for guard in &held {
         guard.check()?;
     }
@@ -466,7 +467,7 @@ fn in_caller_order(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
     named.into_iter().map(|(_, guard)| guard).collect()
 }
 
-/// Keys compare bytewise, so all machines agree on the order.
+/// Returns the lock indexes in key order. Keys compare bytewise, so all machines agree on it.
 fn key_order(locks: &[Lock]) -> Result<Vec<usize>> {
     locks.iter().try_for_each(Lock::ensure_no_contest)?;
     let mut order: Vec<usize> = (0..locks.len()).collect();

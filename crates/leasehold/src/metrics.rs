@@ -367,8 +367,8 @@ pub(crate) fn ran(groups: &KeyGroups, key: &Key, ok: Option<bool>) {
     counter!("leasehold_runs_total", "key" => groups.of(key), "result" => result).increment(1);
 }
 
-/// Uses a gauge, because a counter restarts at zero in each process and would hide a crash-looping
-/// leader.
+/// Records a leader's term. It is a gauge, because a counter restarts at zero in each process and
+/// would hide a crash-looping leader.
 #[expect(clippy::cast_precision_loss, reason = "only the change of the number counts")]
 pub(crate) fn leads(groups: &KeyGroups, key: &Key, term: Fence) {
     gauge!("leasehold_term", "key" => groups.of(key)).set(term.get() as f64);

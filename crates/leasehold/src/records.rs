@@ -1,4 +1,5 @@
-//! Reading and writing records, which are JSON tagged with the primitive that owns them.
+//! Reading and writing records: small JSON values kept in the store under a key, such as a job's
+//! last run. Each is tagged with the primitive that owns it.
 
 use std::sync::Arc;
 use std::time::Duration;

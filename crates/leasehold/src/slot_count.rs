@@ -1,4 +1,5 @@
-//! Reads a key's stored slot count, and keeps waiters' shares in sync when it changes.
+//! Reads the slot count (the limit) of a `Slots` semaphore from the store, and keeps waiters'
+//! shares in sync when it changes. A share is the fraction of the key that a request takes.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -13,7 +14,7 @@ use crate::{clock, records};
 
 pub(crate) const KIND: &str = "slots/1";
 
-/// Also caps the timeout of the read in [`SlotShare::outdated`].
+/// How often waiters reread the count. Also caps the read timeout in [`SlotShare::outdated`].
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A grant within this time of a read does not need another read.
@@ -99,7 +100,7 @@ impl SlotShare<'_> {
         slots.ok()?.ok()?.filter(|slots| self.differs(*slots))
     }
 
-    /// Fails if the units no longer fit.
+    /// Recomputes the share for a new slot count. Fails if the requested units no longer fit.
     pub(crate) fn follow(&mut self, slots: u32) -> Result<()> {
         self.share = share_of(self.handle, self.key, self.units, Some(slots))?;
         self.read_at = Some(clock::now());

@@ -7,7 +7,7 @@ use leasehold_store::error::ErrorKind;
 use tracing::field::{Empty, debug};
 use tracing::{Span, debug_span, info_span};
 
-/// The full claim ID is not shown, because it would allow releasing the lock.
+/// Spans only show a prefix of the claim ID, because the full ID would allow releasing the lock.
 const CLAIM_ID_DIGITS: usize = 8;
 
 fn short(claim: &ClaimId) -> String {
@@ -81,7 +81,6 @@ pub(crate) struct HoldSpan {
 }
 
 impl HoldSpan {
-    /// Returns `None` if the span is disabled.
     pub(crate) fn begin(claim: &Claim, fence: Fence) -> Option<Box<Self>> {
         let key = claim.key.as_str();
         let span =

@@ -40,9 +40,7 @@ pub struct ClientBuilder {
     groups: KeyGroups,
     /// `None` records only job runs.
     history: Option<bool>,
-    /// Set by `history_of`.
     recorder: Option<Arc<Recorder>>,
-    /// Set by `session_of`.
     hosts: Option<Arc<[Arc<Handle>]>>,
 }
 
@@ -303,11 +301,13 @@ impl ClientBuilder {
             }
             _ => handles_of(&store, &settings),
         };
-        // The recorder gets separate, sessionless handles, so that its tasks keep no holds alive.
+        // The history writer gets its own handles, which open no session, so that its tasks keep no
+        // holds alive.
         let records = self.history != Some(false) && store.guarantees().has(Property::Records);
         let writing = records.then(|| handles_of(&store, &settings));
         let scope = if self.history == Some(true) { Scope::Everything } else { Scope::Runs };
-        // Shutdown need not wait for job entries, because each run has waited for its own.
+        // Shutdown only waits for the history writer if it records holds. A job run has already
+        // waited for its own entry.
         let awaited = writing.iter().filter(|_| scope == Scope::Everything);
         let all = handles.iter().chain(awaited.flat_map(|handles| handles.iter()));
         let ended = all.map(|handle| handle.ended()).collect();
@@ -394,7 +394,7 @@ fn check_demand(
     }
     let mut says = vec![stores::describe_missing(missing, detached)];
     let longest = ttl.max(ClientBuilder::DEFAULT_TTL);
-    // Only suggest the option, because every client of the store must set it.
+    // Suggest the URL option instead of applying it, because every client of the store must set it.
     let option = url.and_then(|url| stores::lacking_option(url, demand, detached, longest));
     says.extend(option.map(|option| {
         format!("this store also provides it if every client adds `{option}` to the end of its URL")

@@ -10,11 +10,11 @@ use std::time::Duration;
 use leasehold_core::{Key, Moment};
 use parking_lot::Mutex;
 
-/// Also limits how long a caller that acquires hot keys in order keeps its earlier keys, measured
-/// from the start of the call.
+/// The longest wait that counts as brief. A call that acquires hot keys in order also keeps its
+/// earlier keys for at most this long after it starts.
 pub(crate) const MAX_BRIEF_WAIT: Duration = Duration::from_millis(250);
 
-/// Both durations start when [`HotKeys::remember`] is called, at the end of a brief wait.
+/// How long a key stays busy or hot, measured from the end of its last brief wait.
 const BUSY_DURATION: Duration = Duration::from_millis(100);
 
 const HOT_DURATION: Duration = Duration::from_secs(5);

@@ -115,8 +115,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if no job has run under `key`, `end` is in the past, or `reason`
-    /// exceeds 1024 bytes. Also any error from [`Client::job_list`].
+    /// [`ErrorKind::Invalid`] if no job has run under `key`, `end` is in the past or more than ten
+    /// years ahead, or `reason` exceeds 1024 bytes. Also any error from [`Client::job_list`].
     pub async fn pause_job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,

@@ -20,7 +20,7 @@ const MAX_STEP_ATTEMPTS: u32 = 5;
 /// One claim or key may need an attempt, a record read, and a retry of each.
 const RESPONSES_PER_CLAIM: u64 = 4;
 
-/// This is longer because it includes connecting.
+/// The default for a client's first request is longer, because it includes connecting.
 const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Client {
@@ -47,8 +47,8 @@ impl Client {
     ) -> Result<T> {
         let Some(first) = keys.first() else { return request.await };
         let handle = self.handle_of(first);
-        // Tokio's cooperative budget would make a task with thousands of these poll them
-        // repeatedly.
+        // Bypass Tokio's cooperative budget, which would make a task that awaits thousands of these
+        // calls poll them repeatedly.
         let Some(_admitted) = unconstrained(handle.shared.admission.admit()).await else {
             return Err(timeout_error(
                 handle,
@@ -77,7 +77,8 @@ impl Client {
         let response_count = || handles.iter().map(|handle| handle.response_count()).sum::<u64>();
         let mut seen = response_count();
         let timeout = timeout.unwrap_or(default_timeout(seen));
-        // Responses beyond this count belong to later requests, so they do not restart the timeout.
+        // The response count by which this request should have been served. Responses beyond it
+        // belong to later requests, so they do not restart the timeout.
         let mut last = None;
         let quiet_since = loop {
             let began_with = seen;
@@ -132,8 +133,9 @@ async fn step(length: Duration) {
     }
 }
 
-/// Resolves if a slow store responds to a separate read, which shows that it is alive. A register
-/// store may delay a try-lock for seconds to let the holder write.
+/// Resolves if a slow store responds to a separate read, which shows that it is alive. A store
+/// built on compare-and-set (a register store) may delay a try-lock for seconds to let the holder
+/// write.
 async fn probe(handle: &Handle, key: &Key, timeout: Duration) {
     if handle.store().guarantees().answers_slowly {
         sleep(timeout / 4).await;

@@ -1,5 +1,7 @@
-//! Acquiring detached locks. Each claim has its own session, so its lease expires independently and
-//! any process with the token can resume it.
+//! Acquiring detached locks, which outlive the process that requested them.
+//!
+//! Each request (a claim) has its own store session, so its lease expires independently and any
+//! process with its token (`Grant::token`) can resume it.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -93,7 +95,8 @@ impl Client {
         let mut timeout = pin!(maybe_done(timeout));
         let extended = loop {
             let sent = clock::now();
-            // Some stores only switch servers when the caller times out.
+            // Keep attempts short until the last one, because some stores only switch servers when
+            // the caller times out.
             let is_last = (&mut timeout).now_or_never().is_some();
             let limit = if is_last { grant.ttl() } else { attempt_timeout(grant.ttl()) };
             match Box::pin(self.renew_place(&grant, limit)).await {
@@ -354,8 +357,10 @@ impl<'a> DetachedClaim<'a> {
         Self { client, lock, grant, extended, is_known, has_entered, has_response, notices: None }
     }
 
-    /// Whether the claim waits with a shortened lease. A token that was handed out must record this
-    /// if its user has to renew the session after the grant.
+    /// Whether the claim waits with a shortened lease.
+    ///
+    /// With a per-session lease, a token that was already handed out only allows this if it is
+    /// marked `ShortSession`, which makes its user renew the session after the grant.
     fn uses_short_lease(&self) -> bool {
         let handle = self.lock.handle();
         handle.shared.uses_short_lease(true)
@@ -467,7 +472,6 @@ impl<'a> DetachedClaim<'a> {
         }
     }
 
-    /// Renews the lease if a renewal is due.
     async fn extend(&mut self) -> Result<()> {
         let is_due = clock::now().since(self.extended) >= self.client.timing().renew_every();
         if is_due { self.renew().await } else { Ok(()) }

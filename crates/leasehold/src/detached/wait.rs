@@ -1,4 +1,5 @@
-//! Waiting for a detached lock, including requeueing when the stored slot count changes.
+//! Waiting for a detached lock, which outlives its process. If the key is a `Slots` semaphore and
+//! its slot count changes during the wait, the request is queued again.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -117,9 +118,10 @@ impl Client {
         }
     }
 
-    /// Fails with [`ErrorKind::Lost`], and removes the claim only if it is certainly still queued.
-    /// Otherwise it leaves the release to the caller, which may already have received the lock
-    /// through another request.
+    /// Handles a resumed `place` whose slot count has changed, by failing with [`ErrorKind::Lost`].
+    ///
+    /// The claim is only removed if it is certainly still queued. Otherwise the release is left to
+    /// the caller, which may already have received the lock through another request.
     async fn end_place(&self, lock: &Lock, place: &Grant) -> Result<Claimed> {
         let store = self.store_of(place);
         if store.guarantees().freezes {

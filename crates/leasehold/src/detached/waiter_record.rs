@@ -1,5 +1,8 @@
-//! Resumes a queue position created by release 0.2.1. Its clients revoke a hold whose waiter record
-//! is overdue, so the record must be marked as collected first.
+//! Compatibility with queue positions created by release 0.2.1, which kept a record for each
+//! detached waiter.
+//!
+//! Its clients revoke a hold whose waiter record is overdue, so the record must be marked as
+//! collected before the position is resumed.
 
 use leasehold_core::{Key, Provided, Record};
 use leasehold_store::error::Result;
@@ -9,7 +12,7 @@ use serde_json::{Value, json};
 use crate::grant::Grant;
 use crate::records::WAITER_OF;
 
-/// Returns `false` if a 0.2.1 client has started revoking the claim.
+/// Marks the record as collected. Returns `false` if a 0.2.1 client has started revoking the claim.
 pub(super) async fn retire(store: &dyn Store, place: &Grant) -> Result<bool> {
     let key = Key::new(&[WAITER_OF, &place.claim.id.to_hex()].concat()).expect("it is short");
     let ttl = place.ttl();

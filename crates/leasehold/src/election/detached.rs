@@ -1,4 +1,5 @@
-//! Elections for a process that has a [`Grant`] instead of a [`Leader`](super::Leader).
+//! Election calls for a leader that holds a detached lock (one that outlives its process), and so
+//! has a [`Grant`] instead of a [`Leader`](super::Leader).
 
 use std::num::NonZeroU32;
 

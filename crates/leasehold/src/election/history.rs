@@ -40,7 +40,6 @@ pub(super) struct OfficeChange {
 }
 
 impl Election {
-    /// Returns `None` if the store does not support records.
     pub(super) async fn history(&self) -> Result<Option<History>> {
         let handle = self.lock.handle();
         if !handle.store().guarantees().has(Property::Records) {
@@ -50,8 +49,8 @@ impl Election {
         Ok(Some(history.unwrap_or_default()))
     }
 
-    /// Returns the record with `change` appended, if the store supports records. `change` runs
-    /// after the read, during which another task may update the note.
+    /// Returns the record with `change` appended, if the store supports records. `change` is called
+    /// after the read, because another task may update the note in the meantime.
     pub(super) async fn history_with(
         &self,
         change: impl FnOnce() -> OfficeChange,
@@ -75,7 +74,8 @@ impl Election {
 
 impl History {
     fn add(&mut self, change: OfficeChange) {
-        // An earlier attempt succeeded, but its response was lost.
+        // If this is already the last change, an earlier attempt succeeded but its response was
+        // lost.
         if self.changes.back() == Some(&change) {
             return;
         }

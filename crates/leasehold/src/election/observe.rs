@@ -1,4 +1,4 @@
-//! Polls an election and turns its history into events.
+//! Polls an election's leader and its record of recent changes, and turns them into events.
 
 use std::time::Duration;
 
@@ -101,7 +101,6 @@ impl OfficeObserver {
     }
 }
 
-/// Polls until a permanent error occurs.
 pub(super) fn events(
     observer: OfficeObserver,
 ) -> impl Stream<Item = Result<Observed>> + Send + Unpin {

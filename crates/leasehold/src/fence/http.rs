@@ -70,7 +70,8 @@ use super::Ledger;
 /// The `Leasehold-Fence` header, which carries the writer's fencing token.
 pub const HEADER: HeaderName = HeaderName::from_static("leasehold-fence");
 
-/// The manual page is named with a URN, because the application's server does not host it.
+/// A problem's `type` is a URN rather than a URL, because the application's server does not host
+/// the manual.
 const PROBLEM_TYPE_PREFIX: &str = "urn:leasehold:docs/fences.md";
 
 /// Why a request has no usable fencing token.

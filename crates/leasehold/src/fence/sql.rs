@@ -254,8 +254,8 @@ fn literal(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
-/// Names also appear in comments, which a newline would terminate, and in function bodies, which
-/// `$$` would terminate.
+/// Rejects unsafe names. They also appear in SQL comments, which a newline would terminate, and in
+/// function bodies, which `$$` would terminate.
 fn checked(name: &str) -> Result<&str> {
     if name.contains(char::is_control) || name.contains("$$") {
         return Err(invalid("a name contains a control character or two dollar signs"));

@@ -21,7 +21,7 @@ use crate::stores::sqlite::{
 
 const ATTEMPT: &str = "record a fencing token";
 
-/// Other users of the file each need it for one disk write.
+/// How long to wait for other writers, each of which locks the file for one disk write.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The ledger's format version. The file may be the user's own database, so `user_version` is not

@@ -1,4 +1,7 @@
-//! The I/O for newest-wins locks. The rules are in `core::recipes::newest`.
+//! The I/O for `Lock::newest_wins`, where a newer request makes older waiters fail.
+//!
+//! Each waiter announces itself in a record, and polls it to learn whether it has been superseded.
+//! The rules are in `core::recipes::newest`.
 
 use std::time::Duration;
 
@@ -15,10 +18,10 @@ use crate::session::{self, Handle};
 
 const KIND: &str = "newest/1";
 
-/// Slow stores use ten times this interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// If a record without a sequence number expires, waiters announce themselves again.
+/// How long a record without a sequence number is kept. If it expires, waiters announce themselves
+/// again.
 const UNNUMBERED_RETENTION: Duration = Duration::from_hours(24 * 7);
 
 const RENUMBERING_ADVICE: &str = ". If the numbering has restarted, for example after renaming a \
@@ -159,7 +162,6 @@ impl<'a> Contender<'a> {
         }
     }
 
-    /// Fails if this request is superseded.
     fn verdict(&self, stored: &Stored, is_new: bool) -> Result<Verdict> {
         let verdict = stored.contest().judge(self.own.candidate(), is_new);
         match (verdict, &stored.announced, &stored.started) {

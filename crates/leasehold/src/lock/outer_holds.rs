@@ -1,6 +1,8 @@
-//! Tracks the holds that enclose the running code, from outer calls to [`Lock::run`] and
-//! [`inside`]. They cannot be released until that code returns. New tasks and threads do not
-//! inherit them.
+//! Tracks the locks that are held around the running code, by outer calls to [`Lock::run`] and
+//! [`inside`], for deadlock detection.
+//!
+//! Each such call is a *scope*, whose holds cannot be released until the code returns. New tasks
+//! and threads do not inherit them.
 
 use std::sync::Arc;
 
@@ -54,7 +56,8 @@ impl OuterHold {
         if !Arc::ptr_eq(ours, theirs) && ours.to_string() != theirs.to_string() {
             return None;
         }
-        // Disable handoff, or the name would also match the next task's hold.
+        // Disable handoff to other local tasks, or the published claim ID would also match the next
+        // task's hold.
         entry.pin();
         let name = || NamedHold::new(&entry.claim.key, self.fence, Some(entry.claim.id));
         (entry.turn() == turn && !entry.is_lost()).then(name)
@@ -123,14 +126,12 @@ impl Held {
     }
 }
 
-/// The enclosing holds plus the guard of a `run`.
 pub(crate) fn running(guard: &Guard, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
     held.push(Held { hold: guard.into(), polled, is_run: true });
     held
 }
 
-/// The enclosing holds plus `holds`.
 pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
     held.extend(holds.into_iter().map(|hold| Held { hold, polled, is_run: false }));

@@ -1,5 +1,5 @@
-//! Deadlock detection for nested waits. A waiter publishes the holds that enclose it, and
-//! periodically checks for a cycle.
+//! Deadlock detection for a task that waits for one lock while holding others. It publishes the
+//! locks that it holds in a *notice*, and periodically checks the store for a cycle.
 
 use std::future::pending;
 use std::time::Duration;
@@ -21,11 +21,12 @@ const DETECTION_DELAY: Duration = Duration::from_millis(100);
 /// or removed notices arrive.
 const SETTLE_DELAY: Duration = Duration::from_millis(200);
 
-/// Also the delay before reposting a notice.
+/// The minimum time between checks, and the delay before reposting a notice.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A check normally follows notices. It lists all keys instead if a process under `leasehold run`
-/// is waiting for that run's locks, and then backs off to the longer interval.
+/// Checks back off to this interval while they only read the keys that notices lead to. If a
+/// process under `leasehold run` waits for that run's locks, they list all keys, and use the longer
+/// limit.
 const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const MAX_INTERVAL_AFTER_LISTING: Duration = Duration::from_mins(5);
 
@@ -129,7 +130,9 @@ impl<'a> Watch<'a> {
     ) -> Result<(Option<OwnDeadlock>, bool)> {
         let (settings, key) = (self.lock.handle.settings(), &self.lock.key);
         let (store, owner) = (settings.watch.store.as_ref(), settings.terms.owner.as_str());
-        // A cycle leads back to an enclosing hold, but those of a `leasehold run` are unknown here.
+        // A cycle must lead back to an enclosing hold, so start from those. The holds of an
+        // enclosing `leasehold run` are unknown here, so in that case also start from the awaited
+        // key.
         let own = settings.watch.is_inner.then(|| key.clone());
         let keys = self.holds.iter().filter_map(NamedHold::key).chain(own).collect();
         let (mut graph, has_listed) = WaitGraph::read_reachable(store, keys, may_list).await?;

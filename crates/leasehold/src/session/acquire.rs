@@ -1,5 +1,5 @@
 //! Lock acquisition for a task, which waits in the client's local queue and then submits claims
-//! until the store grants one. Atomic multi-key attempts also go through here.
+//! (lock requests) until the store grants one. Atomic multi-key attempts also go through here.
 
 pub(crate) mod frozen;
 
@@ -27,7 +27,8 @@ const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(5);
 /// Waits longer than this are reported to operators. Shorter waits avoid that cost.
 const LONG_WAIT_THRESHOLD: Duration = Duration::from_secs(2);
 
-/// Cancel safe: if the future is dropped, its claims are released in the background.
+/// If the future is dropped, its claims pass to the next local task or are released in the
+/// background.
 pub(crate) fn acquire(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -94,8 +95,8 @@ async fn wait_long(
     acquiring.await
 }
 
-/// Takes the key's idle hold if the task may use it. Any other idle holds on the requested keys are
-/// released.
+/// Takes the key's idle hold (one that `linger` kept after its release) if the task may use it. Any
+/// other idle holds on the requested keys are released.
 fn take_idle(handle: &Arc<Handle>, request: &Request<'_>) -> Result<Option<Hold>> {
     handle.ensure_task()?;
     // After a fork, the parent process owns the same idle holds.
@@ -208,8 +209,8 @@ async fn wait_in_queue(
     Box::pin(claim(handle, request, position, claimed)).await
 }
 
-/// Submits new claims until one is decided or a retry cannot help. `position` is `None` for a
-/// try-lock, and `claimed` is a claim inherited from a cancelled task.
+/// Submits new claims until one is granted or rejected, or a retry cannot help. `position` is
+/// `None` for a try-lock, and `claimed` is a claim inherited from a cancelled task.
 async fn claim(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -220,8 +221,8 @@ async fn claim(
     // A try-lock skips the local queue, so it can overtake a release that is waiting to be batched.
     let overtakes = |key: &Key| request.enter == Enter::Try && handle.queues.is_releasing(key);
     let has_abandoned = request.wanted.iter().any(|it| abandoned.has(it.key) || overtakes(it.key));
-    // If this task is cancelled, its queued claim can only be handed over together with its queue
-    // position. Never await while the two are separated.
+    // Do not await here with an inherited claim. If this task is cancelled, the claim can only be
+    // handed on together with `position`, and `Pending::settle` has not joined the two yet.
     if has_abandoned && claimed.is_none() {
         handle.begin_releases().await;
     }
@@ -238,7 +239,7 @@ async fn claim(
         };
         let is_rejected = match &outcome {
             Ok(acquired) => matches!(acquired, Acquired::Refused(_)),
-            // Our own abandoned claims may have a different limit.
+            // A limit mismatch may be caused by this client's own claims that are not released yet.
             Err(error) => error.kind() == ErrorKind::Disagrees,
         };
         if is_rejected && rounds.may_be_own() {

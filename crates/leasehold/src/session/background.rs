@@ -1,4 +1,5 @@
-//! The thread that runs the sessions and connections of clients that use linger.
+//! The thread that runs the sessions and connections of clients that use linger, which keeps a
+//! released lock briefly as an *idle hold* for the client's next task.
 //!
 //! An idle hold must be released even if the caller keeps its only runtime thread busy after
 //! `release`. A timer on another thread is not enough, because a connection only works while the

@@ -1,4 +1,5 @@
-//! Sends the batches of a renewal, and applies their timeouts.
+//! Sends a session's lease renewals to the store in concurrent batches, each with a timeout. The
+//! renewal task (`renewals.rs`) builds the batches and applies the results.
 
 use std::sync::Arc;
 use std::time::Duration;

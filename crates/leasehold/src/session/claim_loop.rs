@@ -1,5 +1,8 @@
-//! The acquisition loop shared by tasks and detached claims. [`leasehold_core::acquire`] chooses
-//! each step, and a [`Claimant`] performs its I/O.
+//! The loop that sends a claim (a lock request), waits and retries until the store grants or
+//! rejects it.
+//!
+//! Tasks use it, and so do detached claims, which outlive their process.
+//! [`leasehold_core::acquire`] chooses each step, and a [`Claimant`] performs its I/O.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -44,7 +47,7 @@ pub(crate) async fn drive_claims<C: Claimant>(
     timeout: &mut (impl Future<Output = ()> + Unpin),
 ) -> Result<End> {
     let mut step = ClaimStep::Ask;
-    // The result in case of a timeout: the queue position, or else the last error.
+    // What to return on a timeout: the last known queue position, or else the last error.
     let mut so_far = None;
     let end = loop {
         let (may_stop, question) = (course.may_stop(&step), course.question());

@@ -1,4 +1,5 @@
-//! Limits a client's concurrent store requests. Claims and releases have separate limits.
+//! Limits a client's concurrent store requests. Lock requests (claims) and releases have separate
+//! limits.
 
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -14,8 +15,8 @@ use tokio_util::sync::CancellationToken;
 use super::HEALTHY_LATENCY;
 use crate::clock;
 
-/// Applies to claims and to releases. With thousands in flight, a busy store would grant the last
-/// claims after their deadlines, and then have to release them again.
+/// With thousands of requests in flight, a busy store would grant the last claims after their
+/// deadlines, and the client would have to release them again.
 const MAX_IN_FLIGHT: usize = 512;
 
 const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -29,8 +30,8 @@ pub(super) fn as_one_budget_unit<F: Future>(request: F) -> impl Future<Output = 
     cooperative(unconstrained(request))
 }
 
-/// Limits requests that have a response timeout. Starting thousands of them and their timers would
-/// keep the runtime too busy to read any response in time.
+/// Limits concurrent calls to `Client::with_response_timeout`. Starting thousands of them and their
+/// timers would keep the runtime too busy to read any response in time.
 #[derive(Debug)]
 pub(crate) struct Admission {
     free: Semaphore,
@@ -64,7 +65,7 @@ pub(super) struct ConcurrencyLimit {
     awaited: Notify,
 }
 
-/// One generation of permits.
+/// A set of permits. If the requests that hold them all stall, a new round replaces it.
 #[derive(Debug)]
 struct Round {
     free: Arc<Semaphore>,
@@ -126,7 +127,8 @@ impl ConcurrencyLimit {
         if Arc::ptr_eq(permit.semaphore(), &round.free) {
             round.stall_timeout = HEALTHY_LATENCY;
         } else {
-            // The earlier round is not hung, and this round may be queued behind it at the server.
+            // This response shows that the earlier round is not hung. The current round's requests
+            // may just be queued behind it at the server, so restart the stall timer.
             round.since = clock::now();
         }
     }

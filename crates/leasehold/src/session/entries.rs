@@ -1,4 +1,5 @@
-//! A session's table of claims, with an index of their `max_hold` expiry times (caps).
+//! A session's table of claims (its waiting and held lock requests), with an index of the times at
+//! which they reach `max_hold` (their *caps*).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

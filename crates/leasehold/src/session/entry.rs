@@ -1,4 +1,5 @@
-//! The state of one claim, shared by the session, the waiter and the guard.
+//! The state of one claim (a waiting or held lock request): its lease, progress and loss signal. It
+//! is shared by the renewal task, the waiting task and the guard.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
@@ -98,8 +99,8 @@ impl Entry {
     }
 
     fn reach(&self, stage: ClaimStage) {
-        // `SeqCst` pairs with `Shared::disturbed`: either the renewal that follows a loss
-        // notification includes this claim, or the claim's task sees the notification.
+        // `SeqCst` pairs with `Shared::disturbed`. When the store hints at a loss, either the
+        // resulting renewal includes this claim, or the claim's task sees the hint.
         self.stage.fetch_max(stage as u8, Ordering::SeqCst);
     }
 
@@ -116,7 +117,6 @@ impl Entry {
         self.cap.store(cap.as_nanos(), Ordering::Release);
     }
 
-    /// Only the first call has an effect.
     pub(super) fn record_first_request(&self, now: Moment) {
         self.asked.fetch_min(now.as_nanos(), Ordering::AcqRel);
     }
@@ -247,7 +247,8 @@ impl Entry {
         self.owner.lock().run = Some(Box::new(JobRun { overrun, is_recalled: false }));
     }
 
-    /// Either the session or the runner gets the record, so it never overwrites a success.
+    /// Takes the failure record from `begin_run`. Only one of the session and the job's runner gets
+    /// it, so it never overwrites a success.
     pub(crate) fn take_overrun(&self) -> Option<Record> {
         self.owner.lock().run.as_mut()?.overrun.take()
     }
@@ -311,7 +312,8 @@ impl Entry {
         self.owner.lock().task
     }
 
-    /// Hands the claim to another local task. The previous owner no longer receives its signal.
+    /// Hands the claim to another local task. The previous owner no longer receives its loss
+    /// signal.
     pub(super) fn change_owner(&self) {
         let mut owner = self.owner.lock();
         // A lost claim stays lost for every owner.
@@ -346,7 +348,7 @@ impl Entry {
         measured
     }
 
-    /// Stops counting a lost hold, whose task may still have the guard.
+    /// Removes a lost hold from the metrics, even if its task still has the guard.
     pub(super) fn end_measuring(&self) {
         let measured = self.owner.lock().measured.take();
         // Dropping calls the metrics recorder, so do it outside the mutex.

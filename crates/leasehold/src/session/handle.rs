@@ -1,5 +1,7 @@
-//! A client's handle to one store. It opens the session, registers claims, and sends commands to
-//! the renewal task.
+//! `Handle`, through which a client, its locks and its guards use one store or shard.
+//!
+//! It opens the session that owns the client's claims (lock requests), registers each claim for
+//! renewal, and sends commands to the renewal task.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -74,8 +76,9 @@ impl Handle {
         guest: Option<Box<(Arc<Self>, Settings)>>,
     ) -> Arc<Self> {
         let settings = guest.as_ref().map_or(&shared.settings, |guest| &guest.1);
-        // No local handoff unless each task can get its own fencing token. `max_hold` applies per
-        // hold, and other processes may know a detached hold.
+        // A hold is only handed between local tasks if each can get its own fencing token. It is
+        // not handed over with `max_hold`, which applies per hold, or if it is detached, because
+        // other processes may know its ID.
         let reserves = shared.store.guarantees().reserves;
         let passes = reserves && settings.max_hold.is_none() && !settings.terms.detached;
         let quantum = if passes { settings.quantum } else { Duration::ZERO };
@@ -92,7 +95,6 @@ impl Handle {
         })
     }
 
-    /// The handle that owns the session and its renewal task.
     fn host(&self) -> &Self {
         self.guest.as_ref().map_or(self, |guest| &guest.0)
     }
@@ -124,9 +126,9 @@ impl Handle {
         self.queues.close();
         loop {
             match tokio::time::timeout(CLOSE_TIMEOUT, self.shared.ended.cancelled()).await {
-                // Clone the error, so that every call to `close` gets it.
                 Ok(()) => return self.shared.state.lock().unconfirmed.clone().map_or(Ok(()), Err),
-                // The renewal task needs longer for many claims.
+                // Keep waiting, because the renewal task extends `closes_by` when it has many
+                // claims.
                 Err(_) if clock::now() < self.shared.state.lock().closes_by + CLOSE_TIMEOUT => {}
                 Err(_) => break,
             }
@@ -161,7 +163,8 @@ impl Handle {
         std::mem::take(&mut *self.shared.renewals.lock())
     }
 
-    /// Cancelled once the last handle is dropped and everything has been released.
+    /// Returns a token that is cancelled once the last handle is dropped and everything has been
+    /// released.
     pub(crate) fn ended(&self) -> CancellationToken {
         self.shared.ended.clone()
     }
@@ -220,12 +223,13 @@ impl Handle {
     pub(crate) fn detach(&self, entry: &Entry) {
         let mut state = self.shared.state.lock();
         state.entries.remove(&entry.claim.id);
-        // A lost hold's guard can be detached after its session has expired.
+        // The guard of a lost hold may be detached after its session has expired. That must not
+        // mark a newer session as detached.
         let is_open = state.open.as_ref().is_some_and(|open| open.id == entry.session);
         state.detached |= is_open;
     }
 
-    /// Call this before sending a request that releases the claim.
+    /// Removes a claim from renewals. Call this before sending a request that releases it.
     pub(crate) fn stop_renewing(&self, entry: &Entry) {
         self.shared.state.lock().entries.remove(&entry.claim.id);
     }
@@ -384,7 +388,7 @@ impl Handle {
             loss = loss.into_iter().chain([entry.lease_lost_at()]).min();
         }
         drop(state);
-        // Any command makes the renewal task reschedule for the next cap.
+        // Any command wakes the renewal task, which then also schedules the new `max_hold` expiry.
         if let Some(loss) = loss {
             self.send_command(Command::CheckLossAt(loss));
         }
@@ -446,7 +450,8 @@ impl Drop for Handle {
             && (self.queues.is_in_use() || !self.shared.abandoned.is_empty())
             && !background.is_forked()
         {
-            // The caller considers its holds released, and may exit the process next.
+            // With linger, holds that the caller has released may still be in the store. Wait for
+            // their release, because the process may exit next.
             self.send_command(Command::Close);
             background.wait_for(self.ended(), DROP_RELEASE_TIMEOUT);
         }

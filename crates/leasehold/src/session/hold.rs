@@ -1,4 +1,5 @@
-//! A granted claim that can be handed between a client's tasks. `queues.rs` picks the next task.
+//! `Hold`, a granted lock that can be handed between a client's tasks without releasing it to the
+//! store. Each task gets its own fencing token, and `queues.rs` picks the next task.
 
 use std::fmt;
 use std::num::NonZeroU32;
@@ -14,11 +15,12 @@ use super::{Entry, Handle, ReleaseMode, losses};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics, WaitOutcome};
 
-/// Each reservation after the first doubles, which keeps both requests and unused tokens low.
+/// Fencing tokens for later tasks are reserved in blocks. Each block after the first is twice as
+/// large, which keeps both requests and unused tokens low.
 const MIN_RESERVED_FENCES: u32 = 16;
 const MAX_RESERVED_FENCES: u32 = 8192;
-/// With linger, a lone task has to wait for every reservation, and no queue survives to remember
-/// how many tokens the previous hold used.
+/// The minimum is higher with linger, because a lone task has to wait for every reservation, and no
+/// queue survives to remember how many tokens the previous hold used.
 const MIN_LINGER_FENCES: u32 = 1024;
 
 #[derive(Debug)]
@@ -115,8 +117,8 @@ impl Hold {
         self.entry().is_valid(clock::now())
     }
 
-    /// Counts a hold that is released too late as lost, unless the renewal task already has. After
-    /// a process pause, either may run first.
+    /// Counts a loss in the metrics if the hold expired before its release, unless the renewal task
+    /// has already counted it. After a process pause, either may run first.
     pub(crate) fn count_if_overdue(&self) {
         let entry = self.entry();
         if !self.is_valid()
@@ -196,8 +198,9 @@ impl Hold {
             && self.position.as_ref().is_some_and(QueuePosition::may_linger)
     }
 
-    /// If the hold is lost or no fencing tokens could be reserved, releases it and returns the
-    /// queue position, so that the task can submit its own claim.
+    /// Gives a hold that was handed over its own fencing token. If the hold is lost or no token
+    /// could be reserved, releases it and returns the queue position, so that the task can submit a
+    /// claim.
     pub(super) async fn assign_fence(mut self) -> Result<Self, Option<QueuePosition>> {
         self.entry().assign_to_current_task();
         if self.claim.spare.is_none() {
@@ -214,7 +217,7 @@ impl Hold {
     }
 
     /// Like [`Hold::assign_fence`], for an idle hold. Also releases the hold if another client may
-    /// be waiting, because that could be a freeze.
+    /// be waiting, because that could be an operator who is freezing the key.
     pub(super) async fn resume(self) -> Result<Self, Option<QueuePosition>> {
         let hold = self.assign_fence().await?;
         let Some(position) = &hold.position else { return Err(None) };
@@ -225,7 +228,7 @@ impl Hold {
         }
     }
 
-    /// Returns whether the store reserved any fencing tokens for the next tasks.
+    /// Reserves fencing tokens for the next tasks, and returns whether it got any.
     pub(crate) async fn reserve(&mut self) -> bool {
         let expected = || self.position.as_ref().map_or(0, QueuePosition::expected_tasks);
         let least =

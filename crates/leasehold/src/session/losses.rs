@@ -1,4 +1,5 @@
-//! Reports lost claims. All loss signals are sent before any logs or metrics.
+//! Tells holders and waiters that their claims (lock requests) are lost. All loss signals are sent
+//! before any logs or metrics, which call user code that may block.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,7 +53,9 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
     });
 }
 
-/// Waits up to one grace period for tasks that watch the loss signal to drop their guards.
+/// When a client closes, waits up to one grace period for tasks that watch the loss signal to drop
+/// their guards.
+///
 /// Otherwise the next holder could start before they have even woken up. Also waits for job runs to
 /// record their results.
 pub(super) async fn let_work_stop(shared: &Shared, lost: &[Arc<Entry>]) {

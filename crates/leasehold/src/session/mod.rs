@@ -1,5 +1,9 @@
 //! A client's session with a store, which owns and renews all of the client's claims.
 //!
+//! A *claim* is one request for a lock, and a granted claim is a *hold*. A claim is *abandoned*
+//! when no task wants it any more, and is then released in the background. A *detached* hold
+//! outlives the process.
+//!
 //! | type | role |
 //! |---|---|
 //! | `Handle` | the entry point, shared by the client, its locks and its guards (`handle.rs`) |
@@ -110,9 +114,9 @@ pub(crate) struct Shared {
     suspects: AtomicU64,
     /// Renewal statistics since the last [`Handle::take_renewals`], used to recommend a TTL.
     renewals: Mutex<Experience>,
-    /// Statistics that are used to recommend a TTL.
+    /// When the store last hinted that a claim may be lost (`Store::disturbed`), in nanoseconds.
     disturbed: AtomicU64,
-    /// Counts successful requests only.
+    /// How many store requests have succeeded. The response timeout uses it to detect progress.
     response_count: AtomicU64,
     /// When a task last received a grant, in nanoseconds. Only set if waiters use short leases.
     granted: AtomicU64,
@@ -151,9 +155,9 @@ impl OpenSession {
 
 #[derive(Debug)]
 enum Command {
-    /// Sent when a session was opened or a grant was slow.
+    /// Recompute the next renewal time, because a session was opened or a grant was slow.
     Reschedule,
-    /// This time may be before the next scheduled check.
+    /// Check for expired holds at this time, which may be before the next scheduled check.
     CheckLossAt(Moment),
     Abandon(Arc<Entry>, ReleaseMode),
     /// Reply once all earlier commands have been started.
@@ -168,9 +172,9 @@ enum Command {
 pub(crate) enum ReleaseMode {
     #[default]
     Now,
-    /// After writing this record to the key under the hold.
+    /// Write this record to the key while the lock is still held, and then release.
     AfterRecord(Box<Record>),
-    /// At its deadline, without further renewal, so that no other client gets the key earlier.
+    /// Stop renewing and release at the deadline, so that no other client gets the key earlier.
     AtDeadline,
 }
 
@@ -221,7 +225,7 @@ impl Shared {
         if matches!(end, ReleaseMode::AtDeadline) {
             state.lapses_until = state.lapses_until.max(entry.deadline());
         } else if !commands.is_closed() {
-            // A child token, so that callers stop waiting for the release if the renewal task
+            // Use a child token, so that callers stop waiting for the release if the renewal task
             // exits.
             self.abandoned.add(&entry.claim, self.ended.child_token());
         }

@@ -1,5 +1,7 @@
-//! Notices: claims that publish which locks a waiting task holds, for deadlock detection. They are
-//! renewed like waiting claims, and are excluded from hold metrics and warnings.
+//! Posts notices for deadlock detection. A notice lists the locks that a waiting task already
+//! holds, and is stored as claims (lock requests) on a reserved key.
+//!
+//! These claims are renewed like waiting claims, and are excluded from hold metrics and warnings.
 
 use std::sync::Arc;
 
@@ -14,7 +16,8 @@ use crate::clock;
 
 const ATTEMPT: &str = "request the lock on";
 
-/// Waits beyond this limit take turns to publish their notices.
+/// How many of a client's waits inside other holds run deadlock detection at once. Further waits
+/// queue for a permit.
 const MAX_WATCHES_IN_SCOPES: usize = 256;
 
 /// The limit for waits whose only outer hold is a `leasehold run`. Each of them reads every queue

@@ -1,4 +1,4 @@
-//! Opens a session at the store and hands it to the renewal task.
+//! Opens a client's session, the store-side owner of its locks, and hands it to the renewal task.
 
 use std::sync::Arc;
 
@@ -24,7 +24,8 @@ pub(super) async fn open(
         let commands = commands.upgrade().filter(|commands| !commands.is_closed());
         let mut state = shared.state.lock();
         match commands.filter(|_| !state.closed) {
-            // Another attempt won. Replacing its session would stop the renewal of its claims.
+            // Another attempt has already opened a session. Replacing it would stop the renewal of
+            // its claims.
             Some(_) if state.open.is_some() => Ok(()),
             Some(commands) => {
                 (state.open, state.detached) = (Some(OpenSession::new(id, sent)), false);

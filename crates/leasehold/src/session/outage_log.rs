@@ -16,7 +16,6 @@ const LOG_TARGET: &str = "leasehold::session::trouble";
 
 const SLOW_WARNING_INTERVAL: Duration = Duration::from_mins(10);
 
-/// Each kind of request has its own log.
 #[derive(Debug)]
 pub(super) struct OutageLog {
     failure_message: &'static str,
@@ -45,7 +44,8 @@ impl OutageLog {
         self.record(error, true);
     }
 
-    /// Records a timeout whose response may still arrive. On a slow store, every request does this.
+    /// Records a timeout whose response may still arrive. On a slow store every request may time
+    /// out like this, so it warns at most once per `SLOW_WARNING_INTERVAL`.
     pub(super) fn record_slow_response(&self, error: &Error) {
         let (now, mut quiet_until) = (clock::now(), self.quiet_until.lock());
         let may_warn = *quiet_until <= now;

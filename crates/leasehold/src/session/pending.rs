@@ -1,4 +1,5 @@
-//! A task's claims from the first request until the grant. The session renews them while they wait.
+//! Drives a task's claims (lock requests) from the first store request until they are granted or
+//! rejected. The session renews them while they wait.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -97,7 +98,7 @@ impl Claimant for TaskClaims<'_> {
         Ok(wake_event(woken, entry.is_doubtful()))
     }
 
-    /// Returns early if a claim is lost.
+    /// Sleeps before a retry, but wakes early if a claim is lost.
     async fn pause(&mut self, pause: Duration) -> Result<Event> {
         let mut lost = FuturesUnordered::new();
         for entry in &self.pending.entries {
@@ -118,7 +119,8 @@ impl Claimant for TaskClaims<'_> {
     fn lapsed(&self, error: Error) -> Error {
         let Pending { handle, session, entries, .. } = &*self.pending;
         if handle.store().guarantees().lease == LeaseScope::Claim {
-            // A short lease expires long before the session's other claims do.
+            // A waiter that shortened its lease expires long before the session's other claims, so
+            // mark only that claim as lost.
             entries.iter().filter(|entry| entry.is_doubtful()).for_each(|entry| entry.lose());
         }
         // Losing only this claim does not mean that the session has expired.
@@ -274,10 +276,11 @@ impl Pending {
         let timing = *self.handle.settings().timing;
         let mut now = clock::now();
         let soon = now + timing.renew_every();
-        // A loss notification may concern this claim. The renewal that it triggered skipped the
-        // claim if its response had not been read yet. That renewal may also still report the loss
-        // of a queue position that the claim has since regained, which must not cancel the hold. A
-        // short lease expires without any notification.
+        // Renew before using the grant in three cases. (1) Little time is left. (2) The store has
+        // hinted at a loss since the first request. The renewal that the hint triggered skipped
+        // this claim if its response had not been read yet. That renewal may also still report the
+        // loss of a queue position that the claim has since regained, which must not cancel the
+        // hold. (3) The claim may have had a short lease, which expires without any notification.
         let needs_renewal = |entry: &Arc<Entry>| {
             entry.lost_at() < soon
                 || self.handle.shared.is_disturbed_since(entry.first_request_at())
@@ -314,7 +317,8 @@ impl Pending {
             // The session's next renewal may be too late for this lease.
             self.handle.send_command(Command::Reschedule);
         }
-        // The renewal task only checks all holds when a renewal starts or finishes.
+        // The renewal task only checks all holds when a renewal starts or finishes, so tell it if
+        // this one could be lost sooner.
         let next_look = now + timing.renew_every().max(timing.patience());
         let loss = entries.iter().map(|entry| entry.lease_lost_at()).min();
         if let Some(loss) = loss.filter(|loss| *loss < next_look) {
@@ -360,7 +364,8 @@ impl Drop for Pending {
                 self.handle.shared.state.lock().entries.remove(&entry.claim.id);
             }
         }
-        // Drop the seat last, so that the next task starts after the claims are abandoned.
+        // Drop the queue position last, so that the next task starts after the claims are
+        // abandoned.
         drop(position);
     }
 }

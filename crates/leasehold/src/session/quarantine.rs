@@ -1,5 +1,8 @@
-//! Guards against misreading a quarantined store. Such a store may have forgotten holders, so a
-//! missing claim does not prove that it was released or that the key is free.
+//! Guards against misreading a store in quarantine, the period after a restart or failover in which
+//! it grants no new locks.
+//!
+//! Such a store may have forgotten holders, so a missing claim does not prove that it was released
+//! or that the key is free.
 
 use std::time::Duration;
 

@@ -56,7 +56,7 @@ impl fmt::Debug for Queues {
 struct KeyTasks {
     queue: Queue<Waiter>,
     status: KeyStatus,
-    /// Rechecks the queue when a quantum expires.
+    /// Rechecks the queue when the quantum, the time allowed for local handoffs, expires.
     timer: Option<AbortOnDropHandle<()>>,
     waiter_check: Option<AbortOnDropHandle<()>>,
     handoffs: u32,
@@ -75,7 +75,7 @@ struct Waiter {
 #[derive(Debug)]
 enum KeyStatus {
     NoResponse,
-    /// The holder is not known yet.
+    /// The store is responding, but the holder is not known yet.
     Responding,
     /// Other claims are ahead in the store's queue. Boxed because a client may hold 100,000 keys.
     Behind(Box<Ahead>),
@@ -97,7 +97,7 @@ pub(super) enum StoreStatus {
 #[derive(Debug)]
 pub(super) enum QueueOutcome {
     SubmitClaim(QueuePosition),
-    /// The claim comes from a task that was cancelled.
+    /// This task takes over the waiting claim of a cancelled task.
     InheritedClaim(QueuePosition, Arc<Entry>),
     Held(HoldHandoff),
     /// Another task got an error that applies to this one too.
@@ -234,7 +234,6 @@ impl Queues {
         matches!(status, Some(KeyStatus::HeldLocally(_, entry)) if entry.is_leaving())
     }
 
-    /// Returns `None` if no task wants the key.
     pub(super) fn store_status(&self, key: &Key) -> Option<StoreStatus> {
         Some(match &self.by_key.lock().get(key)?.status {
             KeyStatus::NoResponse => StoreStatus::NoResponse,
@@ -257,7 +256,7 @@ impl Queues {
         if !self.lingers() && !store.guarantees().has(Property::Line) {
             return None;
         }
-        // A later response would be useless.
+        // Time out the check, because a later response would be useless.
         let limit = if self.lingers() { self.quantum.max(LINGER_PATIENCE) } else { self.quantum };
         let looking = check_for_waiters(queues, store, key.clone(), now, limit);
         Some(AbortOnDropHandle::new(self.runtime.get()?.spawn(looking)))
@@ -378,7 +377,8 @@ impl QueuePosition {
         });
     }
 
-    /// Called after an error, or after losing the position in the store's queue.
+    /// Records that the task must submit its claim again, after an error or after losing its
+    /// position in the store's queue.
     pub(super) fn set_retrying(&self, error: Option<&Error>) {
         self.change(|tasks, ticket| {
             tasks.queue.asks_again(ticket);

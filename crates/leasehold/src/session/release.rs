@@ -1,4 +1,5 @@
-//! Releases claims and closes sessions, retrying until the store has definitely forgotten them.
+//! Releases claims (waiting or held lock requests) and closes sessions, retrying until the store
+//! has definitely forgotten them.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -20,14 +21,14 @@ use crate::{clock, metrics};
 /// Differs from the module path, because users' log filters depend on it.
 const LOG_TARGET: &str = "leasehold::session::leaving";
 
-/// Later delays scale with the TTL, but most failures are brief, and a long TTL should not keep a
-/// key blocked.
+/// Retry delays scale with the TTL, but the first is capped: most failures are brief, and a long
+/// TTL should not keep a key blocked.
 pub(super) const MAX_FIRST_RETRY_DELAY: Duration = Duration::from_millis(500);
 pub(super) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) const SHUTDOWN_TIME_PER_CLAIM: Duration = Duration::from_micros(200);
-/// A store can release this many claims in one round of requests.
+/// A store can release this many claims in one round of requests. Larger sessions use `close_many`.
 pub(super) const MANY_CLAIMS_THRESHOLD: usize = 32;
-/// How many of its latest unanswered claims a session keeps releasing. Every acquisition that is
+/// How many claims `repeat_release` handles at once, keeping the latest. Every acquisition that is
 /// cancelled during a request adds one, so a long-lived client needs a limit.
 const MAX_SUSPECT_CLAIMS: u64 = 10_000;
 
@@ -295,7 +296,6 @@ async fn repeat_release(shared: Arc<Shared>, session: SessionId, claim: Claim) {
             if !is_recent || !shared.is_open(&session) {
                 return;
             }
-            // A failure is retried in the next iteration.
             let leaving = shared.store.leave(&session, &claim);
             let _ = shared.send_release("release the lock on", leaving).await;
         }

@@ -1,5 +1,8 @@
-//! A session's background task. It renews all claims at a fraction of the TTL, signals losses on
-//! its own timer whether or not the store responds, and releases abandoned claims.
+//! The renewal task, which runs in the background for each session.
+//!
+//! It renews all of the session's claims (waiting and held lock requests) at a fraction of the TTL,
+//! signals losses on its own timer whether or not the store responds, and releases abandoned
+//! claims.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -28,8 +31,8 @@ use super::{Command, Entry, OpenSession, ReleaseMode, Shared};
 use crate::clock;
 use crate::metrics;
 
-/// Applies while the store is responding. A request uses up to a kilobyte per claim until it
-/// completes, and a client may have 100,000 holds.
+/// How many renewal batches are in flight while the store is responding. A request uses up to a
+/// kilobyte per claim until it completes, and a client may have 100,000 holds.
 const CONCURRENT_BATCHES: usize = 16;
 
 /// Runs until the client is closed or its last handle is dropped.
@@ -39,7 +42,7 @@ pub(super) fn run(
 ) -> impl Future<Output = ()> + Send {
     // Created outside the future, because a runtime may drop the task without ever polling it.
     let lose_all = LoseAll(Arc::clone(&shared));
-    // A normal shutdown replaces this error.
+    // `close` returns this error if the runtime drops the task. A normal shutdown replaces it.
     let detail = "the runtime on which the client was first used has already been shut down. The \
                   locks will expire after their TTL";
     let cut_off = Error::new(ErrorKind::Unavailable, "close the client", detail).at(&shared.store);
@@ -122,7 +125,7 @@ struct SessionTask {
     again: bool,
     /// The first renewal due since the last success. Cleared on success or when the holds are lost.
     planned: Option<PlannedRenewal>,
-    /// The earliest loss if nothing is renewed, as of the last check.
+    /// When the first claim will be lost unless it is renewed, as of the last check.
     next_loss: Option<Moment>,
     renewal: Option<BoxFuture<'static, (RenewalResult, Vec<SlowRenewal>)>>,
     /// Batches from earlier renewals that may still get a response.
@@ -204,7 +207,8 @@ impl SessionTask {
         self.again = true;
     }
 
-    /// Called after a session opens, a claim is granted or a renewal finishes.
+    /// Schedules the next renewal. Called after a session opens, a claim is granted or a renewal
+    /// finishes.
     fn reschedule(&mut self) {
         let open = self.shared.state.lock().open.clone();
         let Some(open) = open else {
@@ -221,7 +225,8 @@ impl SessionTask {
         }
         let mut sent = open.sent;
         if self.shared.store.guarantees().answers_slowly {
-            // A claim whose `enter` was in flight missed the last renewal.
+            // A claim whose `enter` was in flight missed the last renewal, so schedule from the
+            // oldest lease.
             let state = self.shared.state.lock();
             for entry in state.entries.walk() {
                 if entry.is_entered() && !entry.is_lost() && entry.session == open.id {
@@ -362,8 +367,9 @@ impl SessionTask {
         }
         let (batch_size, mut batches) = (guarantees.renew_batch.max(1), Vec::new());
         if guarantees.lease == LeaseScope::Session && claims.len() > batch_size {
-            // The store only looks these claims up, in an index by key. In ID order, each lookup
-            // would touch a different index page.
+            // With a per-session lease, the store only checks that these claims exist, using an
+            // index by key. Sort them, because in ID order each lookup would touch a different
+            // index page.
             claims.sort_by(|one, other| one.claim.key.cmp(&other.claim.key));
         }
         while claims.len() > batch_size {
@@ -439,8 +445,8 @@ impl SessionTask {
         }
     }
 
-    /// Extending a lease late is safe, because leases count from the send time. This also stops
-    /// retrying if no claim is due any more.
+    /// Applies a renewal response that arrived after its timeout, and stops retrying if no claim is
+    /// due any more. This is safe because leases count from the send time.
     fn apply_late_response(&mut self, outcome: &BatchResult) {
         let Ok(Renewed::Extended { lost }) = &outcome.renewed else { return };
         self.extended(&outcome.batch, outcome.sent, lost);
@@ -487,8 +493,8 @@ impl SessionTask {
                     ended.push(Arc::clone(entry));
                 }
             } else if !entry.is_lost() {
-                // A lost hold is released at its deadline. If a late response moved that deadline,
-                // the holder could overlap with the next one.
+                // Never extend a lost hold. It is released at its deadline, and if a late response
+                // moved that deadline, the holder could overlap with the next one.
                 entry.extend(sent);
             }
         }
@@ -511,13 +517,13 @@ impl SessionTask {
             state.closes_by = clock::now() + SHUTDOWN_TIMEOUT + losses::JOB_RESULT_TIMEOUT;
             (state.open.take(), state.entries.extract(|_| true), state.detached)
         };
-        // Nothing watches the deadlines from here on, so signal before waiting for the last
-        // records.
+        // Nothing watches the deadlines from here on, so signal the losses before waiting for
+        // pending record writes.
         for entry in &entries {
             entry.recall();
         }
-        // A request that is no longer polled keeps its turn on a connection and blocks those behind
-        // it, so each one must be either polled or dropped.
+        // A request that is no longer polled keeps its place on a connection and blocks those
+        // behind it, so each one must be either polled or dropped.
         (self.renewal, self.disturbed) = (None, None);
         self.slow.clear();
         let written = async {

@@ -1,7 +1,7 @@
-//! Writes session logs on a separate thread.
+//! Writes the log lines of lock renewals and releases on a separate thread.
 //!
-//! A subscriber may block, for example if it sends logs over the network that has just failed. On
-//! the session's thread, that would delay renewals and loss signals.
+//! A `tracing` subscriber may block, for example if it sends logs over the network that has just
+//! failed. On the renewal task's thread, that would delay renewals and loss signals.
 
 use std::collections::VecDeque;
 use std::sync::mpsc;
@@ -14,12 +14,12 @@ use tracing::{Dispatch, Span, dispatcher};
 
 use crate::clock;
 
-/// How long a caller waits for its line to be written, so that a healthy subscriber keeps the
-/// order.
+/// How long a caller waits for its line to be written, so that a healthy subscriber receives lines
+/// in order.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(10);
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 const THREAD_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
-/// Reports beyond this are dropped.
+/// New lines are dropped while this many are waiting.
 const MAX_BACKLOG: usize = 10_000;
 
 type Report = Box<dyn FnOnce() + Send>;
@@ -41,7 +41,7 @@ impl Backlog {
     }
 }
 
-/// Runs `write` with the caller's subscriber and span.
+/// Runs `write` on the log thread, with the caller's subscriber and span.
 pub(super) fn report(write: impl FnOnce() + Send + 'static) {
     if clock::is_simulated() {
         return write();

@@ -1,5 +1,8 @@
 //! Shortens the lease of a waiter with a long TTL, so that it expires quickly if the process
-//! crashes. [`leasehold_core::waiter`] has the logic.
+//! crashes.
+//!
+//! The waiter keeps the short lease alive with *heartbeats* (`Store::shorten`).
+//! [`leasehold_core::waiter`] has the logic.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -19,7 +22,8 @@ use crate::clock;
 const HEARTBEAT_SKIP_WINDOW: Duration = Duration::from_millis(100);
 
 impl Shared {
-    /// A short lease is unnecessary if the store detects crashed clients.
+    /// Whether waiters shorten their lease. That is unnecessary if the store detects crashed
+    /// clients.
     pub(crate) fn uses_short_lease(&self, is_detached: bool) -> bool {
         self.settings.timing.ttl() > LONG_TTL && {
             let guarantees = self.store.guarantees();
@@ -74,7 +78,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Returns `None` if the session is no longer open.
+    /// Applies `step` to the session's short lease state. Returns `None` if it is no longer open.
     fn short_lease<T>(&self, id: &SessionId, step: impl FnOnce(&mut ShortLease) -> T) -> Option<T> {
         let mut state = self.state.lock();
         state.open.as_mut().filter(|open| open.id == *id).map(|open| step(&mut open.short_lease))

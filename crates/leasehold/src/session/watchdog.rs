@@ -1,4 +1,4 @@
-//! A backup thread that signals a loss if the renewal task fails to.
+//! A backup thread that tells a holder that its lock is lost, if the renewal task fails to.
 //!
 //! The renewal task runs on the user's runtime. Both it and the store drivers call the user's
 //! tracing subscriber and metrics recorder. If one of those blocks, work on other threads must
@@ -75,7 +75,8 @@ impl Drop for Alarm {
     }
 }
 
-/// Exits when it wakes to find no holds. It is not woken early, so short holds reuse one thread.
+/// The thread's main loop, which exits when it wakes to find no holds. Releasing a hold does not
+/// wake it, so a series of short holds reuses one thread.
 fn watch() {
     let mut watched = WATCHED.lock();
     while let Some(first) = watched.checks.first_entry() {

@@ -1,4 +1,4 @@
-//! Keeps a session's timers running while a task blocks a Tokio worker.
+//! Keeps the timers for lock renewals running while a task blocks a Tokio worker.
 //!
 //! Only one worker polls timers and sockets. If a task blocks that worker, the others stay parked
 //! and no timer fires (<https://github.com/tokio-rs/tokio/issues/4730>), so the task's lock would

@@ -19,7 +19,6 @@ use percent_encoding::{percent_decode_str, utf8_percent_encode};
 
 use leasehold_store::text::{PLAIN, invalid, is_rest_of_password};
 
-/// Splits the `prefix` option from a URL.
 pub(super) fn split(url: &str) -> Result<(Cow<'_, str>, Option<Key>)> {
     // If the `?` is part of a password, the store rejects the URL with an explanation.
     let options = url.split_once('?').filter(|(_, options)| !is_rest_of_password(options));

@@ -1,8 +1,10 @@
-//! Handles requests for a frozen key whose limit differs from the freeze's limit.
+//! Tells a freeze apart from a real limit mismatch. A freeze is a claim with which an operator
+//! blocks a key.
 //!
-//! Freezing an idle key claims it as a mutex, because nothing shows that it is a semaphore. The
-//! store then rejects the semaphore's users with a limit mismatch. They treat the key as busy, and
-//! have no position in its queue.
+//! All claims on a key must have the same limit. Freezing an unused key claims it with a limit of
+//! 1, because nothing shows that it is a semaphore. The store then rejects the semaphore's users
+//! with a limit mismatch. They treat the key as busy instead of failing, and have no position in
+//! its queue.
 
 use std::time::Duration;
 
@@ -17,11 +19,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 const MAX_SEARCHED_CLAIMS: usize = 8;
 
-/// Limits consecutive retries after a limit mismatch that has no visible cause.
+/// How many times in a row to retry a mismatch when the key's queue shows neither a freeze nor a
+/// claim with a different limit.
 pub(crate) const MAX_MISMATCH_RETRIES: u32 = 8;
 
-/// Returns the freeze that caused the limit mismatch `rejection`, or `None` if the cause is gone
-/// and the caller should retry. `repeats` counts those retries.
+/// Looks for the cause of the limit mismatch `rejection`. Returns the freeze, `None` if the cause
+/// is gone and the caller should retry, or `rejection` if it stands. `repeats` counts the retries.
 pub(crate) async fn cause_of(
     handle: &Handle,
     wanted: &KeyRequest<'_>,
@@ -53,7 +56,8 @@ pub(crate) async fn ended(handle: &Handle, key: &Key) {
     }
 }
 
-/// The claim that determines the key's limit. Other libraries' requests set no limit.
+/// The first leasehold claim on the key, which determines its limit. Entries without a claim ID
+/// belong to other lock libraries that share the store, and set no limit.
 async fn first_claim(handle: &Handle, key: &Key) -> Result<Option<Party>> {
     let head = handle
         .shared

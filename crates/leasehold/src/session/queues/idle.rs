@@ -1,4 +1,6 @@
-//! Manages idle holds, which linger after release so that the next local task can reuse them.
+//! Manages idle holds. With `linger`, a client keeps a released lock briefly, so that its next task
+//! can reuse it without a store request.
+//!
 //! [`leasehold_core::queue`] has the logic.
 
 use std::sync::{Arc, Weak};

@@ -1,4 +1,5 @@
-//! Publishes the length of local queues with long waits, so that operators can see them.
+//! Publishes how many of a client's tasks are waiting for a key, once a wait gets long. Operators
+//! could not see them otherwise, because only one of the tasks waits at the store.
 //!
 //! A report is a hold on a reserved key (a *board*), in its own session that is never renewed. In
 //! the client's session, that hold would stop waiters from shortening their lease, and errors on a
@@ -26,7 +27,8 @@ const REPORT_TTL_RANGE: (Duration, Duration) = (Duration::from_secs(3), Duration
 
 const MAX_BOARD_ATTEMPTS: usize = 3;
 
-/// This is long because the server may log every unauthorized request.
+/// The delay after a report fails with a permanent error. It is long because the server may log
+/// every unauthorized request.
 const PERMANENT_ERROR_DELAY: Duration = Duration::from_mins(10);
 
 #[derive(Default)]

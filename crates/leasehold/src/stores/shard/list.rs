@@ -1,5 +1,7 @@
-//! The shard list, stored on every shard so that clients with a different list are rejected. They
-//! would look for a key on a different shard, and two clients could hold it.
+//! The list of stores that keys are sharded across. Every shard keeps a copy, and a client with a
+//! different list gets an error.
+//!
+//! Otherwise it would look for a key on a different shard, so two clients could hold it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +19,7 @@ const NAME: &str = super::Shards::LIST;
 const KIND: &str = "shards/1";
 const ATTEMPT: &str = "verify the shard list";
 
-/// Rechecking detects resharding.
+/// How often a client rereads the list, to detect resharding.
 const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
 const MAX_CAS_ATTEMPTS: usize = 8;
@@ -71,7 +73,8 @@ impl Shard {
         {
             return self.is_ours(&known);
         }
-        // This store is unused, so the URL may be wrong. Check every other store before writing.
+        // This store has no binding list yet, so its URL may be wrong. Check every other store
+        // before writing.
         for (known, _) in try_join_all(self.all.iter().map(|store| self.read(store))).await? {
             known.map_or(Ok(()), |known| self.is_ours(&known))?;
         }
@@ -101,7 +104,6 @@ impl Shard {
         Ok(self.read(&self.store).await?.0.map(|known| known.shards).unwrap_or_default())
     }
 
-    /// Overwrites the shard's list with this client's.
     pub(super) async fn adopt(&self) -> Result<()> {
         self.replace(&self.store, true, |_| Ok(())).await
     }

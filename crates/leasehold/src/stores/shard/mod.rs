@@ -15,8 +15,8 @@ use leasehold_store::store::{Guarantees, Store};
 use self::list::Shard;
 use super::text::is_scheme;
 
-/// The shard list is a record, and only clock-based fencing tokens keep increasing when a key
-/// moves.
+/// A shard needs records for the shard list, and clock-based fencing tokens, which keep increasing
+/// when a key moves to another shard.
 const REQUIRED_PROPERTIES: Properties =
     Properties::of(&[Property::Machines, Property::Records, Property::FencesSurviveDataLoss]);
 

@@ -20,7 +20,7 @@ use leasehold_system::Lifeline;
 use super::Shards;
 use super::list::Shard;
 
-/// No shardable store uses this character in its session IDs.
+/// Joins the parts of a composite session ID. No shardable store uses it in its own IDs.
 const SEPARATOR: char = ',';
 
 fn part(session: &SessionId, at: usize) -> SessionId {
@@ -90,8 +90,8 @@ impl Store for Shards {
         });
         let mut all = Vec::new();
         for renewed in try_join_all(renewing).await? {
-            // Let the other parts expire, because holders keep working until they learn of the
-            // loss.
+            // One shard's session has ended. Let the others expire instead of closing them, because
+            // holders keep working until they learn of the loss.
             let Renewed::Extended { lost } = renewed else { return Ok(Renewed::Ended) };
             all.extend(lost);
         }
