@@ -54,7 +54,8 @@ pub use shares::{RwLock, Semaphore, Slots};
 /// The blocking version of [`crate::Client`].
 #[derive(Debug, Clone)]
 pub struct Client {
-    // Declared before `runtime`, because dropping the last handle notifies a task on that runtime.
+    // Declared before `runtime` so that it is dropped first, because dropping the last clone
+    // notifies a task on that runtime.
     client: crate::Client,
     runtime: Arc<Runtime>,
 }

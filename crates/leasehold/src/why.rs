@@ -21,7 +21,8 @@ use waits::Waits;
 /// Separates a process's name from that of its enclosing `leasehold run`.
 const NESTING_SEPARATOR: &str = " in ";
 
-/// Appends the enclosing `leasehold run` to an owner name, unless the result is too long.
+/// Builds the owner name `OWN in OUTER` for a process started by `leasehold run`, unless the result
+/// is too long.
 pub(crate) fn name_inside(own: String, outer: &str) -> String {
     let name = format!("{own}{NESTING_SEPARATOR}{outer}");
     if outer.is_empty() || Note::new(&name).is_err() { own } else { name }

@@ -1,8 +1,8 @@
 //! The Tokio runtime behind a blocking client.
 //!
 //! Passing each request to a background thread and back takes as long as a Redis request itself. A
-//! sole caller therefore drives the runtime while it waits, and the background thread drives it at
-//! all other times.
+//! sole caller therefore *drives* the runtime (runs its tasks and I/O) while it waits, and the
+//! background thread drives it at all other times.
 //!
 //! Renewals never depend on a caller. The caller's future is only polled while the caller is not
 //! driving, so it cannot block tasks. The background thread takes over once no caller has driven
@@ -23,14 +23,15 @@ use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-/// How often the thread checks whether a caller is still driving. Tasks stall for at most twice
-/// this long.
+/// How often the background thread checks whether a caller is still driving. Tasks stall for at
+/// most twice this long.
 const DRIVER_CHECK_INTERVAL: Duration = Duration::from_millis(2);
 
 /// How many intervals the thread leaves the runtime to a waiting caller. A wait for a busy key
 /// outlasts one interval, but a long wait must not keep waking the thread.
 const MAX_YIELD_INTERVALS: u32 = 10;
 
+/// A caller only starts driving after this many waits in a row with no other caller waiting.
 /// Changing drivers also costs thread switches, so it must be rare when threads share the client.
 const UNCONTENDED_WAITS_TO_DRIVE: u32 = 4;
 
@@ -43,7 +44,7 @@ pub(super) struct Runtime {
     pub(super) process: u32,
     /// `None` only during drop.
     running: Option<(Arc<Driver>, JoinHandle<()>)>,
-    /// One per session.
+    /// One token per session, which is cancelled once that session has released its locks.
     ended: Vec<CancellationToken>,
 }
 
@@ -140,7 +141,8 @@ impl Runtime {
                 self.flush();
                 return outcome;
             }
-            // Checked late, so that work that is ready immediately avoids the system call.
+            // Only check for a fork before waiting, so that work that is ready immediately avoids
+            // the system call.
             self.ensure_not_forked()?;
             driver.wait(woken.0.notified());
         }
@@ -223,7 +225,8 @@ impl Driver {
         if drives {
             let mut woken = pin!(woken);
             self.tokio.block_on(poll_fn(|context| {
-                // Tasks only run between polls.
+                // Tasks only run between polls, so this caller has only driven if a poll returns
+                // pending.
                 let polled = woken.as_mut().poll(context);
                 if polled.is_pending() && !std::mem::replace(&mut has_driven, true) {
                     self.state.lock().intervals_left = MAX_YIELD_INTERVALS;
@@ -240,7 +243,8 @@ impl Driver {
         }
     }
 
-    /// Dropping a runtime would wait for its blocking tasks, and panics inside another runtime.
+    /// Shuts down in the background, because dropping a Tokio runtime waits for its blocking tasks,
+    /// and panics inside another runtime.
     fn shut_down(driver: Arc<Self>) {
         if let Some(driver) = Arc::into_inner(driver) {
             driver.tokio.shutdown_background();
@@ -276,7 +280,8 @@ impl Drop for Runtime {
     }
 }
 
-/// Declare this after a guard, so that dropping the guard sends its release immediately.
+/// A runtime reference that runs pending tasks when it is dropped. Declare this field after a
+/// guard, so that dropping the guard sends its release immediately.
 #[derive(Debug)]
 pub(super) struct FlushOnDrop(Arc<Runtime>);
 

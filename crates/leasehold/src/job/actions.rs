@@ -1,4 +1,5 @@
-//! Combines a job's operator actions with its pause and its runs.
+//! Prepares the operator actions shown in a job's status. For each pause or freeze, it works out
+//! when it ended and how many periods it skipped.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,7 +26,8 @@ pub(super) fn of_job(
     let latest = pause.map(|pause| add_pause(&mut logged, job, pause));
     let spans = logged.iter_mut().enumerate();
     for (index, action) in spans.filter(|(_, it)| it.kind.has_duration()) {
-        // An older release may have lifted it without updating the log.
+        // An older release may have lifted the pause or freeze without updating the log. A later
+        // pause or run then shows that it had ended.
         let replaced = pause.filter(|it| action.kind == ActionKind::Pause && action.at < it.since);
         let later =
             |run: &&PastRun| run.tries > 0 && action.at.saturating_add(START_DELAY) < run.started;
@@ -44,8 +46,8 @@ pub(super) fn of_job(
     logged
 }
 
-/// Applies the job's most recent `pause`, and returns its index. The log lacks it, or its early end,
-/// if the operator used an older release or had history turned off.
+/// Merges the job's most recent `pause` into `actions`, and returns its index. If the operator used
+/// an older release or had history turned off, the log lacks that pause or its early end.
 fn add_pause(actions: &mut Vec<OperatorAction>, job: &Key, pause: &Pause) -> usize {
     let is_logged = |it: &OperatorAction| it.kind == ActionKind::Pause && pause.since <= it.at;
     if let Some(position) = actions.iter().rposition(is_logged) {
@@ -68,7 +70,8 @@ fn skipped_periods(
 ) -> Option<u64> {
     let begins = |time| schedule.period(time).ok()?.begins;
     let runs = runs.iter().filter(|run| run.state != RunState::Missed);
-    // The runs must reach back to the action, and the schedule must not have changed since.
+    // The count is only known if the history has a run from before the action, and the schedule has
+    // not changed since that run.
     let before = runs.clone().rfind(|run| run.started <= action.at)?;
     if begins(before.started) != before.period_begins {
         return None;

@@ -1,11 +1,9 @@
-//! Evaluates a cron expression in a time zone.
+//! Finds the period that a time falls in, for a job with a cron expression and a time zone.
 //!
 //! Most callers are started by cron, so daylight saving changes must follow the same rules as Vixie
-//! cron and Debian's cron(8):
-//!
-//! - A job with fixed times runs once for each. A skipped time runs right after the change, and a
-//!   repeated time runs only the first time.
-//! - A job with `*` or `*/N` as its hour or minute follows the wall clock.
+//! cron and Debian's cron(8). A job with fixed times runs once for each: a skipped time runs right
+//! after the change, and a repeated time runs only the first time. A job with `*` or `*/N` as its
+//! hour, minute or second follows the wall clock.
 
 use std::time::Duration;
 
@@ -86,8 +84,8 @@ impl Cron {
         })
     }
 
-    /// Whether the hour, minute or second is `*` or `*/N`. `croner`'s own rule differs, because it
-    /// also includes lists such as `2,14`.
+    /// Whether the hour, minute or second is `*` or `*/N`. `croner`'s own rule is not used, because
+    /// it also makes lists such as `2,14` follow the wall clock.
     fn follows_wall_clock(&self) -> bool {
         let times = &self.expression.times.pattern;
         [&times.hours, &times.minutes, &times.seconds].iter().any(|field| field.from_wildcard)
@@ -103,7 +101,6 @@ impl Cron {
         Some(last)
     }
 
-    /// The first match after `now`.
     fn next<T: ClockTime>(&self, now: &T) -> Option<T> {
         let (times, end) = (&self.expression.times, Time::constant(23, 59, 59, 0));
         let mut next = times.find_next_occurrence(now, false).ok()?;
@@ -113,7 +110,8 @@ impl Cron {
         Some(next)
     }
 
-    /// Checks a day found by `croner` against `L-N`.
+    /// For `L-N` (N days before the month's last day), `croner` only finds candidates. This checks
+    /// whether `day` is the right one for its month.
     fn matches_days_before_last(&self, day: Date) -> bool {
         let left = i32::from(day.days_in_month() - day.day());
         self.expression.before_last.is_none_or(|days| left == i32::from(days))

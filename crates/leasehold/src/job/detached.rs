@@ -1,4 +1,5 @@
-//! Job runs that use a detached [`Grant`] instead of a [`Turn`](super::Turn).
+//! Job runs under a detached hold, which is a lock that any process with its [`Grant`] can renew or
+//! release. Unlike with a [`Turn`](super::Turn), one process can start a run and another finish it.
 
 use leasehold_core::job::{Outcome, Tenure, WorkEnd};
 use leasehold_core::{Fence, Provided};
@@ -119,8 +120,8 @@ impl Job {
         let Some(outcome) = Outcome::of(work, Tenure::Held) else { return Ok(None) };
         let (handle, key, ok) = (lock.handle(), lock.key(), outcome.ok());
         let (mut state, mut reading) = records::read::<JobState>(handle, key, state::KIND).await?;
-        // Another client started the run, so this read may be stale. A read after a renewal is
-        // fresh.
+        // The record does not show this run yet. If another process started it, our read may be
+        // stale, so renew the hold and read again. A read after a renewal is fresh.
         if state.as_ref().and_then(|state| state.run().fence) < Some(fence)
             && let Provided::Held(session, claim) = grant.provided_held()
         {
@@ -132,8 +133,10 @@ impl Job {
         let run = state.as_ref().map(JobState::run).filter(|run| run.fence == Some(fence));
         let Some((mut state, run)) = state.zip(run) else { return Ok(None) };
         if run.ended.is_some() {
-            // An earlier request failed or its response was lost, so the replicas may lack the
-            // record. Writing it again waits for them, as does any write that comes in between.
+            // The result is already recorded, so this call is a retry. The earlier request failed
+            // or its response was lost, and the store's replicas may lack the record. Writing it
+            // again waits for them. If this compare-and-set loses, the write that won waits for
+            // them too.
             let version = reading.written.map(|written| written.version);
             records::write(handle, key, Provided::Unchanged(version), &state.record()).await?;
             return Ok((run.ok == ok).then_some(run.state));

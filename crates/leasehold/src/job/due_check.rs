@@ -1,4 +1,5 @@
-//! Reads a job's records and decides whether it is due.
+//! Reads a job's record and its pause, and decides whether the job is due. Also builds the record
+//! that starts a run.
 
 use std::time::Duration;
 
@@ -28,7 +29,8 @@ pub(super) struct DueCheck {
 }
 
 impl Job {
-    /// If the caller `holds` the lock, an unfinished run has no runner.
+    /// Decides whether the job is due. Set `holds` if the caller holds the job's lock. No other
+    /// client can then be running the job, so an unfinished run is treated as a crash.
     pub(super) async fn check_due(&self, holds: bool) -> Result<DueCheck> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let reading = records::read::<JobState>(handle, key, state::KIND);
@@ -84,8 +86,11 @@ impl DueCheck {
         self.state.as_ref().is_some_and(JobState::is_one_off)
     }
 
-    /// Records what monitors need to know about a caller that may get no turn. Also repairs the
-    /// job's list entry, which may never have been written or may have been lost.
+    /// Updates what job monitoring sees, even if this caller does not run the job.
+    ///
+    /// A skipped call may record a new schedule, a missed first run or a postponed version. Also
+    /// repairs the job's entry in the job list, which may never have been written or may have been
+    /// lost.
     pub(super) async fn report_to_monitors(&mut self, job: &Job, is_skipped: bool) {
         let (handle, key) = (job.lock.handle(), job.lock.key());
         let was_one_off = self.is_one_off();
@@ -108,8 +113,8 @@ impl DueCheck {
         let paused = self.active_pause().map(JobState::paused_placeholder);
         let is_paused = paused.is_some();
         let Some(state) = self.state.clone().or(paused) else { return };
-        // A turn normally lists its own job. After an unfinished run, list it here, because each
-        // runner may be crashing before it gets that far.
+        // A runner normally adds its job to the job list. If the last run never finished, add the
+        // job here, because each runner may be crashing before it gets that far.
         let gets_turn = !is_skipped && state.run().ended.is_some();
         if !gets_turn && (is_paused || !state.is_expired_one_off(self.now)) {
             let is_unsuccessful = is_skipped && !is_paused && state.run().ok != Some(true);
@@ -118,10 +123,11 @@ impl DueCheck {
         }
     }
 
-    /// The updated record for a caller with nothing to do, or `None` if it is unchanged.
+    /// The record that a caller writes when it skips the job, or `None` if nothing changes.
     fn updated_state(&self, job: &Job) -> Option<JobState> {
         let Some(state) = &self.state else {
-            // Otherwise a wrong time zone would miss every run without any monitor noticing.
+            // The job has never run, so record a call that came too late. Otherwise, with a wrong
+            // time zone, every run would be missed without any monitor noticing.
             self.period.begins.filter(|_| self.due == Due::Missed)?;
             let (mut plan, owner) = (job.plan(), job.lock.handle().settings().terms.owner.as_str());
             plan.has_had_no_run = true;
@@ -131,7 +137,8 @@ impl DueCheck {
             (Due::TooSoon, Some(version)) if job.purpose != Purpose::Periodic => {
                 state.postponing(version, state.run().started.saturating_add(job.policy.at_least))
             }
-            // Late hosts with different schedules would otherwise postpone the alarm forever.
+            // Keep a stored schedule that has not run yet. Otherwise, late hosts with different
+            // schedules would keep replacing it, and postpone the alarm forever.
             (Due::Missed, _) if state.plan().has_had_no_run => None,
             _ => state.replanned(&job.schedule, job.plan(), &self.period),
         }
@@ -168,7 +175,8 @@ impl DueCheck {
         if let Some((recorder, last)) =
             lock.run_recorder().zip(state.as_ref().filter(|it| it.has_run()))
         {
-            // The previous runner may have died or had history disabled.
+            // Add the previous run to the history, because its runner may have died or had history
+            // disabled.
             recorder.record_run(lock.key(), last.to_stored_run());
         }
         state.unwrap_or_default().begun(&period, now, owner, fence).planned(job.plan(), missed)

@@ -35,7 +35,8 @@ const FIELDS: [(&str, RangeInclusive<u16>, &str); 7] = [
 #[derive(Debug, Clone)]
 pub(super) struct Expression {
     pub(super) times: croner::Cron,
-    /// The N in `L-N`. `times` then matches that day for every possible month length.
+    /// The N in `L-N`, which means N days before the month's last day. `times` then matches that
+    /// day for every possible month length, so the caller must filter its matches.
     pub(super) before_last: Option<u16>,
     /// How the expression was interpreted, if another dialect would differ.
     pub(super) note: Option<String>,
@@ -97,8 +98,9 @@ impl Expression {
         };
         let translated = fields.iter().enumerate().map(translate).collect::<Result<Vec<_>, _>>()?;
         let translated = translated.join(" ");
-        // Like cron (`DOM_STAR` in `entry.c`), check only the first character, so `*/2` is treated
-        // like `*`. Cron has no year field.
+        // A date must match both day fields if either starts with `*`. Like cron (`DOM_STAR` in
+        // `entry.c`), check only the first character, so `*/2` is treated like `*`. An expression
+        // with a year is not from cron, so the rule does not apply to it.
         let needs_both = count < 7 && (day.starts_with('*') || weekday.starts_with('*'));
         // If no day matches both fields, the expression can only mean either field.
         let mut readings = [needs_both, false].into_iter().filter_map(|both| {
@@ -118,14 +120,14 @@ fn is_any(field: &str) -> bool {
     matches!(field, "*" | "?")
 }
 
-/// The reference date comes after a leap day, so that February 29 is found.
+/// Searches in both directions from a fixed date. That date comes after a leap day, so that
+/// February 29 is found.
 fn ever_matches(times: &croner::Cron) -> bool {
     let day = jiff::civil::date(2023, 11, 15).at(0, 0, 0, 0);
     times.find_previous_occurrence(&day, true).is_ok()
         || times.find_next_occurrence(&day, false).is_ok()
 }
 
-/// All other fields are `*`.
 fn parse_field(index: usize, field: &str) -> Option<croner::Cron> {
     let mut fields = ["*"; 7];
     fields[index] = field;

@@ -16,8 +16,10 @@ const REDACTED: &str = "***";
 pub(super) const MAX_HOLD: &str = "reached max_hold";
 
 /// Returns the reason to store. If history is off, `TYPE: MESSAGE` is reduced to `TYPE`, so that
-/// users can keep messages out of the store. Clients prefix an untyped error with an empty line to
-/// distinguish it from a reason that the user chose.
+/// users can keep messages out of the store.
+///
+/// An error without a type would look like a reason that the user chose, and be stored whole.
+/// Clients therefore start it with an empty line, and nothing is stored if history is off.
 pub(super) fn to_store(text: &str, has_history: bool) -> Option<String> {
     let first_line = text.split(['\n', '\r']).next().unwrap_or_default();
     sanitized(if has_history { text } else { first_line.split(": ").next().unwrap_or_default() })
@@ -44,7 +46,6 @@ fn sanitized(text: &str) -> Option<String> {
     Some(truncated(&printable(&line), MAX_REASON_BYTES)).filter(|line| !line.is_empty())
 }
 
-/// Falls back to the exit code or the signal if no reason was stored.
 pub(crate) fn display_reason(
     stored: &str,
     code: Option<i32>,
@@ -62,8 +63,10 @@ pub(super) fn panic_reason(panic: &(dyn Any + Send)) -> String {
     format!("panic: {}", message.unwrap_or_default())
 }
 
-/// Some errors quote a URL without its scheme or host. A query value may contain a space, so once
-/// `after_query` is set, `&name=` in any later word is treated as part of the query.
+/// Redacts the query values if `word` looks like a URL, even one without a scheme or host.
+///
+/// A value may contain a space, so once `after_query` is set, `&name=` in any later word is treated
+/// as part of the query.
 fn redact_query_values(word: &str, after_query: &mut bool) -> String {
     let url = word.trim_end_matches(['\'', '"', '`', ')', ']', '}', '>', ',', '.', ':', ';']);
     let is_query = |(path, query): &(&str, &str)| {
@@ -83,7 +86,8 @@ fn redact_query_values(word: &str, after_query: &mut bool) -> String {
     format!("{}{}{}", &url[..=path.len()], parameters.collect::<String>(), &word[url.len()..])
 }
 
-/// Redacts the rest of the line, because there is no way to tell where the password ends.
+/// Redacts everything after an option such as `password=`, because there is no way to tell where
+/// the password ends.
 fn redact_password_option(line: &str) -> String {
     let lower = line.to_ascii_lowercase();
     let value_after = |(at, name): (usize, &str)| {
@@ -99,8 +103,8 @@ fn redact_password_option(line: &str) -> String {
     }
 }
 
-/// Errors often quote invalid URLs, so a password may contain any character and the URL may be
-/// truncated. When in doubt, this redacts too much.
+/// Redacts the passwords in URLs. Errors often quote invalid URLs, so a password may contain any
+/// character and the URL may be truncated. When in doubt, this redacts too much.
 fn redact_url_passwords(line: &str) -> String {
     let (mut words, mut secrets) = (Vec::new(), Vec::new());
     for word in line.split(' ') {

@@ -1,4 +1,8 @@
-//! Maintains and reads the store's list of jobs.
+//! Maintains and reads the job list, which holds the keys of a store's jobs so that monitors can
+//! find them.
+//!
+//! To *list* a job is to add its key. A *one-off* job, which has only had one successful version,
+//! may be dropped from the list a week after it ran.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,23 +30,26 @@ const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", is_stale: So
 const LEGACY_JOBS: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
 
 const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
-/// Longer, because monitors cannot see the failure until the job is listed.
+/// The wait after an unsuccessful run is longer, because monitors cannot see the failure until the
+/// job is listed.
 const FAILED_JOB_LISTING_TIMEOUT: Duration = Duration::from_secs(3);
 const FIRST_RUN_LISTING_TIMEOUT: Duration = Duration::from_millis(500);
-/// Used at process exit. An object store may only accept one new job per second.
+/// How long an exiting process waits for its jobs to be listed. An object store may only accept one
+/// new job per second.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The task keeps running if this is dropped.
+/// A background task that adds a job to the list. It keeps running if this is dropped.
 #[derive(Debug)]
 pub(super) struct ListingTask(JoinHandle<()>, Key);
 
 impl ListingTask {
-    /// Waits briefly, so that monitors notice an immediate crash.
+    /// Waits briefly for the job to be listed, so that monitors notice if its first run crashes
+    /// immediately.
     pub(super) async fn before_first_run(&mut self) {
         let _ = tokio::time::timeout(FIRST_RUN_LISTING_TIMEOUT, &mut self.0).await;
     }
 
-    /// Waits briefly, because the process may be about to exit.
+    /// Waits briefly for the job to be listed, because the process may be about to exit.
     pub(super) async fn finish(self, is_unsuccessful: bool) {
         let Self(task, job) = self;
         let timeout = if is_unsuccessful { FAILED_JOB_LISTING_TIMEOUT } else { LISTING_TIMEOUT };
@@ -64,7 +71,8 @@ fn arrival(state: &JobState, may_have_left: bool) -> AddOptions {
     AddOptions { period: period.unwrap_or_default(), may_have_left }
 }
 
-/// `was_one_off` describes the job's state before this run.
+/// Lists `job` in the background. `was_one_off` means that it was a one-off job before this run, so
+/// another client may be dropping it from the list.
 pub(super) fn spawn_listing(
     handle: &Arc<Handle>,
     job: &Key,
@@ -84,7 +92,7 @@ pub(crate) async fn flush(handle: &Handle) {
     let _ = tokio::time::timeout(FLUSH_TIMEOUT, handle.listing.wait()).await;
 }
 
-/// Unlists a job whose record has been deleted.
+/// Call this after deleting the job's record.
 pub(crate) async fn unlist(handle: &Handle, job: &Key) -> Result<()> {
     default_if_unusable(LEGACY_JOBS.remove_from_first(handle, job).await)?;
     JOBS.remove(handle, job).await?;

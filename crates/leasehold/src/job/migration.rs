@@ -70,7 +70,8 @@ impl Job {
             () = turn.guard().lost() => Ok(Err(turn.guard().loss_error().into())),
             ended = work.catch_unwind() => ended,
         };
-        // The work may have noticed the loss through the guard.
+        // The work may have seen a lost lock through the guard and returned early. `check` notes
+        // the loss on the turn, so that `end_work` gives up the run.
         let _ = turn.check();
         let turn = unfinished.0.take().expect("only this call and the drop take the turn");
         let has_returned = turn.note_result(&ended);
@@ -78,7 +79,7 @@ impl Job {
         result_of_migration(ended, recorded)
     }
 
-    /// Waits for the turn. Returns `None` if the version is already done.
+    /// Returns `None` if the version is already done.
     pub(crate) async fn begin_migration(&self) -> Result<Option<Turn>> {
         let job = self.clone().purpose(Purpose::Migration);
         let error = |kind, detail| job.lock.error(kind, "migrate", detail);
@@ -101,7 +102,8 @@ impl Job {
     }
 }
 
-/// An error or panic in the work takes precedence over a failure to record it.
+/// Builds the result of `migrate`. An error or panic in the work takes precedence over a failure to
+/// record it.
 pub(crate) fn result_of_migration<E: From<Error>>(
     ended: thread::Result<Result<(), E>>,
     recorded: Result<()>,

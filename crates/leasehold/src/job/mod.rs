@@ -1,4 +1,7 @@
 //! Jobs: work that one machine in a fleet runs once per period or once per version.
+//!
+//! A job is a mutex plus a record of its last run, stored under the same key. A client that holds
+//! the mutex and finds the job due gets a *turn*, which is the right to run it now.
 
 mod actions;
 #[cfg(feature = "cron")]
@@ -124,7 +127,7 @@ pub enum Begin<T = Turn> {
 
 impl Begin {
     /// Converts a failed attempt on [`Job::lock`] to [`Begin::Running`], or to [`Begin::Paused`] if
-    /// the holder is a freeze.
+    /// an operator has frozen the key.
     #[must_use]
     pub fn behind(ahead: Ahead) -> Self {
         match &ahead.holder {
@@ -247,7 +250,6 @@ impl Job {
     ///   record that is not a job.
     pub async fn begin(&self) -> Result<Begin> {
         loop {
-            // Skip the lock if the job is not due.
             if let Some(skip_reason) = self.look().await? {
                 return Ok(skip_reason);
             }
@@ -324,7 +326,8 @@ impl Job {
         }
     }
 
-    /// A caller that holds the key would mistake its own hold for another client's run.
+    /// Fails if the caller already holds the job's key, because it would mistake its own hold for
+    /// another client's run.
     async fn ensure_not_nested(&self) -> Result<()> {
         let detail = "it is nested inside a hold on the same key, so it would never run. Use a \
                       different key from the enclosing lock or job";

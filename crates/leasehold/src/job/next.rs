@@ -36,7 +36,7 @@ impl NextPeriod {
         let (last, plan) = (state.run(), state.plan());
         let (before, next) = last.period_begins.zip(last.next)?;
         let is_cron = schedule.is_some_and(|schedule| schedule.zone().is_some());
-        // The usual offset of the trigger within its period.
+        // How far into each period the job is expected to be called, judging by the last run.
         let usual = if is_cron { Duration::ZERO } else { last.started.saturating_sub(before) };
         let mut from = next.max(earliest);
         if last.ok == Some(true) {
@@ -62,7 +62,7 @@ impl NextPeriod {
         let length = ends.saturating_sub(begins);
         let allowed_delay = match plan.late() {
             Some(late) => late.min(length),
-            // Only older releases write this kind of plan.
+            // Only older releases store a cron schedule without a lateness limit.
             None if is_cron => ALARM_GRACE.min(length),
             None => {
                 // The offset is unknown until a new schedule has run.

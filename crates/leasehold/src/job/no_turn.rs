@@ -1,4 +1,5 @@
-//! Explains why a caller got no turn and decides whether that is an error, for all front ends.
+//! Explains why a caller may not run a job, and decides whether that is an error. The CLI, the
+//! gateway and the language bindings all share this decision.
 
 use std::time::Duration;
 
@@ -90,7 +91,8 @@ impl Job {
     }
 }
 
-/// A Unix time in RFC 3339 format. The date library is only part of the `cron` feature.
+/// Formats a Unix time as RFC 3339. This avoids `jiff`, which is only available with the `cron`
+/// feature.
 pub(super) fn utc(time: Duration) -> String {
     let (days, second) = (time.as_secs() / 86_400, time.as_secs() % 86_400);
     // Count 400-year cycles from 0000-03-01, so that a leap day is the last day of its year.

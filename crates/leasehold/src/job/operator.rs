@@ -11,7 +11,8 @@ use super::state::{self, JobState};
 use crate::session::Handle;
 use crate::{clock, records};
 
-/// Fails for an unknown job, because a mistyped key would leave the real job running.
+/// Reads a job's state. An unknown job is an error, because otherwise an operator who mistyped the
+/// key would not notice that the real job is still running.
 pub(super) async fn read_known_job(
     handle: &Handle,
     job: &Key,
@@ -67,13 +68,14 @@ pub(crate) async fn pause(
 pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let state = read_known_job(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
-        // With a coarse store clock, the next caller may read an earlier time.
+        // End the pause slightly in the past. With a coarse store clock, the next caller may read
+        // an earlier time, and would still find the job paused.
         let until = Some(now.saturating_sub(handle.store().guarantees().clock_uncertainty));
         last.filter(|last| last.is_active_at(now)).map(|last| Pause { until, ..last })
     };
     let ended = pause::change(handle, job, ended).await?;
     if ended.is_some() && !state.has_run() {
-        // A listed job with neither a record nor a pause would be reported as a gap.
+        // A listed job with neither a record nor a pause would be reported as lost.
         index::unlist(handle, job).await?;
     }
     Ok(ended.map(|(pause, _)| pause))

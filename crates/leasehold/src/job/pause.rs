@@ -1,5 +1,5 @@
-//! Stores a job's pause. It needs a separate record, because runners overwrite the job's record and
-//! older releases drop unknown fields.
+//! Stores a pause, with which an operator keeps a job from starting. It needs a separate record,
+//! because runners overwrite the job's record and older releases drop unknown fields.
 
 use std::time::Duration;
 
@@ -52,7 +52,8 @@ struct StoredPause {
 }
 
 impl Pause {
-    /// Represents a freeze on the job's key as a pause, using the local clock.
+    /// Represents a freeze, which blocks new holders of the job's key, as a pause. The times come
+    /// from the local clock.
     pub(super) fn of_freeze(freeze: &Party) -> Self {
         let now = clock::wall();
         Self {
@@ -76,7 +77,8 @@ impl From<StoredPause> for Pause {
     }
 }
 
-/// Even an expired pause matters, because its periods were not missed.
+/// Reads the most recent pause, even if it has expired, because the periods that it covered must
+/// not be reported as missed.
 pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let Some(name) = name(job) else { return Ok(None) };
     match records::read::<StoredPause>(handle, &name, KIND).await {

@@ -26,7 +26,8 @@ pub struct Retry {
     pub detail: String,
 }
 
-/// Also returns the version that may run again, or `None` for a period.
+/// Allows a failed job to run again. The second value is the version that may run, or `None` for a
+/// periodic job.
 pub(crate) async fn retry(
     handle: &Handle,
     job: &Key,

@@ -40,7 +40,8 @@ pub struct Run {
     pub failures: u32,
     /// When the next period starts, if there is one.
     pub next: Option<Duration>,
-    /// Whether, according to the job indexes, only release 2145e984 has run the job.
+    /// Whether the job is only in the legacy job list, which means that only release 2145e984 has
+    /// run it.
     #[doc(hidden)]
     pub is_former: bool,
 }

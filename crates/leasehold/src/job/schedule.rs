@@ -197,7 +197,8 @@ impl Schedule {
     }
 }
 
-/// Readers compute a job's health and missed periods from this.
+/// A job's schedule and limits, as stored in its record. Monitors compute the job's health and
+/// missed periods from this.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct StoredPlan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -215,7 +216,7 @@ pub(super) struct StoredPlan {
     too_long: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     alarm_after: Option<u64>,
-    /// The last run used a different schedule.
+    /// Whether no run has used this schedule yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_had_no_run: bool,
 }

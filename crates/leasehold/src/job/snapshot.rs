@@ -15,7 +15,8 @@ pub(super) struct JobSnapshot {
     pub(super) state: JobState,
     pub(super) version: Option<Version>,
     pub(super) last: Run,
-    /// Whether the last run is only treated as running because a quarantine may hide its hold.
+    /// Whether the last run is only assumed to be running. The store is in quarantine after
+    /// possibly losing data, so it may have forgotten the runner's lock.
     pub(super) is_in_doubt: bool,
     /// The most recent pause, which may be over.
     pub(super) pause: Option<Pause>,
@@ -66,7 +67,8 @@ async fn read_without_pause(handle: &Handle, key: &Key) -> Result<(Option<JobSna
             match is_still_running(handle, key, last.fence).await {
                 Ok(true) => {}
                 Ok(false) => {
-                    // Read again, in case the run has just finished.
+                    // The runner no longer holds the lock. Read again before reporting it dead, in
+                    // case the run has just finished.
                     without_lock = Some(last.fence);
                     continue;
                 }
@@ -84,7 +86,7 @@ async fn read_without_pause(handle: &Handle, key: &Key) -> Result<(Option<JobSna
 
 async fn is_still_running(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
     let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
-    // Some stores do not expose fencing tokens.
+    // Some stores do not expose fencing tokens, so any holder is assumed to be the runner.
     Ok(holder.is_some_and(|holder| {
         holder.fence.is_none() || holder.fences().any(|it| Some(it) == fence)
     }))

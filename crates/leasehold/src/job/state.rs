@@ -1,4 +1,5 @@
-//! A job's stored record and its state transitions.
+//! The record stored under a job's key, and how it changes when a run starts or ends. It describes
+//! the last run, and lists the versions that have succeeded or been attempted.
 
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ const MAX_DONE_VERSIONS: usize = 64;
 
 const MAX_TRIED_VERSIONS: usize = 32;
 
-/// Each further crash is treated as a failure.
+/// After this many crashes in a row, each further crash is treated as a failure.
 const MAX_CONSECUTIVE_CRASHES: u32 = 3;
 
 /// How much later than usual a run may start, unless the job sets a limit.
@@ -40,7 +41,7 @@ pub(crate) enum Failure {
     RetryIsAllowed,
 }
 
-/// The record, stored as JSON. Times are Unix milliseconds.
+/// A job's record, stored as JSON. Times are Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct JobState {
     period: String,
@@ -106,10 +107,10 @@ pub(super) struct JobState {
 }
 
 impl JobState {
-    /// The state of a job that has never run, and that `owner` requested too late in `period`.
+    /// The state of a job that has never run, because `owner` called it too late in `period`.
     ///
-    /// Older releases read this as an interrupted run. Its empty name matches no period, so it does
-    /// not affect scheduling.
+    /// Older releases read this as an interrupted run. Its empty period name matches no period, so
+    /// it does not affect scheduling.
     pub(super) fn never_run(period: &Period, now: Duration, owner: &str, plan: StoredPlan) -> Self {
         Self {
             period_begins: period.begins.map(millis),
@@ -208,8 +209,8 @@ impl JobState {
         })
     }
 
-    /// Applies the changed schedule of a caller that has nothing to do in `period`. Returns `None`
-    /// if nothing changed or a runner may still write the record.
+    /// Stores the changed schedule of a caller that is skipping `period`. Returns `None` if nothing
+    /// changed or a runner may still write the record.
     pub(super) fn replanned(
         &self,
         schedule: &Schedule,
@@ -222,7 +223,8 @@ impl JobState {
         }
         let mut state = self.clone();
         if self.follows(schedule) {
-            // Ignore the lateness limit, which grows while a caller waits.
+            // The schedule is the same, so only write if `at_least` changed. The lateness limit is
+            // not compared, because it grows while a caller waits.
             let stored = self.plan.as_ref().filter(|it| it.at_least() != plan.at_least())?;
             plan.has_had_no_run = stored.has_had_no_run;
         } else {
@@ -373,7 +375,8 @@ impl JobState {
         self.fence == run.fence
     }
 
-    /// Whether this state includes the result in `ended`, or is a successor of it.
+    /// Whether this state has the result of the run `ended`, or is a later state that is consistent
+    /// with that result.
     pub(super) fn includes_result(&self, ended: &Self) -> bool {
         if self.is_of(ended) {
             return self.ok == ended.ok;

@@ -17,7 +17,8 @@ use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
 const MIN_RUNS_FOR_ESTIMATE: usize = 3;
-/// Versions do different work, so one must take this much longer than the others to be too long.
+/// Each version does different work, so by default a run is only too long if it takes at least this
+/// much longer than the slowest earlier success.
 const VERSION_SLACK: Duration = Duration::from_hours(1);
 
 /// A job's status and recent runs. Times are relative to the Unix epoch, by the store's clock if it
@@ -60,7 +61,7 @@ pub struct JobStatus {
     pub(crate) unrecorded_until: Option<Duration>,
 }
 
-/// Returns `None` if the job has no record.
+/// Returns `None` if the job has no record and is not paused.
 pub(super) async fn status(
     handle: &Handle,
     key: &Key,
@@ -68,7 +69,7 @@ pub(super) async fn status(
 ) -> Result<Option<JobStatus>> {
     let history = match stored::read(handle, key).await {
         Ok((history, _)) => history,
-        // The history is optional.
+        // The status is still useful if the history is unreadable.
         Err(error) if !error.is_transient() => StoredHistory::default(),
         Err(error) => return Err(error),
     };
@@ -180,7 +181,7 @@ fn missed(first: Duration, end: Duration, count: u64) -> PastRun {
     }
 }
 
-/// Only the `last` run can still be in progress.
+/// Only the `last` run can still be in progress, so any other unfinished run has died.
 fn to_past_run(run: &StoredRun, last: &Run) -> PastRun {
     let (fence, started) =
         ((run.fence > 0).then(|| Fence::new(run.fence)), Duration::from_millis(run.began));

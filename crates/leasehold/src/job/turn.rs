@@ -1,5 +1,8 @@
-//! This client's run of a job. The caller reports its result here, and `core::job` decides what to
-//! record.
+//! A *turn* is this client's right to run a job once, while it holds the job's lock.
+//!
+//! The caller reports how the work ended, and `core::job` decides which result to record. An
+//! *overrun* is a run that reached `max_hold`. Hung work cannot report that, so the session, which
+//! renews the lock in the background, can also record it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,7 +36,7 @@ pub struct Turn {
     state: JobState,
     /// When the run started, on the store's clock and on the local clock.
     began: (Duration, Moment),
-    /// Whether the write of `state` may still arrive late.
+    /// Whether a duplicate of the write that started the run may still reach the store.
     certainty: Certainty,
     has_reported_loss: AtomicBool,
     failure_reason: Mutex<Option<String>>,
@@ -42,7 +45,7 @@ pub struct Turn {
 }
 
 impl Turn {
-    /// `was_one_off` refers to the previous state.
+    /// Records the start of the run in `state`. `was_one_off` describes the job before this run.
     pub(super) async fn begin(
         guard: Guard,
         state: JobState,
@@ -50,8 +53,9 @@ impl Turn {
         was_one_off: bool,
         recorder: Option<Arc<Recorder>>,
     ) -> Result<Self> {
-        // The run may be recorded but never start, if the caller cancels or the response is lost.
-        // That must not be recorded as a dead runner.
+        // If the caller cancels or the response is lost, the start may be recorded although the
+        // work never runs. The release then records an interruption, so that this does not look
+        // like a crash.
         let abandoned = state.clone().ended(began.0, Outcome::Interruption, None).record();
         guard.set_release_mode(ReleaseMode::AfterRecord(Box::new(abandoned)));
         let certainty = guard.write(&state.record()).await?;
@@ -62,7 +66,7 @@ impl Turn {
         if state.to_stored_run().after == Some(0) {
             listing.before_first_run().await;
         }
-        // The store may have been slow to respond.
+        // The lock may have been lost while we waited for the store.
         if let Err(lost) = guard.check() {
             guard.entry().take_overrun();
             return Err(lost);
@@ -233,8 +237,8 @@ impl Turn {
         false
     }
 
-    /// Finishes the run after the caller's function. If that function saw a loss, it may have
-    /// returned early, so the run is given up.
+    /// Finishes the run after the caller's function has ended. If `check` has reported a lost lock,
+    /// that function may have returned early, so the run is given up whatever its result.
     pub(crate) async fn end_work(self, has_returned: bool) -> Result<()> {
         if !self.has_reported_loss.load(Ordering::Relaxed) {
             return Box::pin(self.end(has_returned, None)).await;
@@ -244,13 +248,14 @@ impl Turn {
     }
 
     fn decide(&self, work: WorkEnd) -> Option<Outcome> {
-        // If the session already took the overrun record, `tenure` shows the `max_hold` signal.
+        // Take the overrun record, so that the session cannot write it over our result. If the
+        // session already took it, `tenure` reports that `max_hold` was reached.
         self.guard.entry().take_overrun();
         Outcome::of(work, self.guard.tenure())
     }
 
     /// Finishes an aborted run without waiting long for the store. Returns whether the outcome was
-    /// recorded. If not, the runner appears to have died, and the job is also run again.
+    /// recorded. If it was not, the runner appears to have died, which also lets the job run again.
     async fn record_and_release(
         self,
         outcome: Option<Outcome>,
@@ -290,13 +295,13 @@ impl Turn {
         let key = guard.key().clone();
         let releasing = async {
             let released = guard.release().await;
-            // Wait for the job index only after the release, to avoid blocking other clients.
+            // Wait for the job list only after the release, to avoid blocking other clients.
             if released.is_ok() || ok.is_some() {
                 listing.finish(ok != Some(true)).await;
             }
             released
         };
-        // The process may exit as soon as this returns.
+        // Write the history now, because the process may exit as soon as this returns.
         let recording = async {
             if let Some(recorder) = &recorder {
                 recorder.write_run(&key, ok != Some(true)).await;
@@ -324,8 +329,10 @@ fn ended(
     state.ended(began.saturating_add(at.since(here)), outcome, code)
 }
 
-/// Rewrites the run's result if necessary. The write that started the run was interrupted, so it
-/// may have arrived late and overwritten the result. That cannot happen again after the release.
+/// Checks that the run's result is still recorded, and rewrites it if necessary.
+///
+/// A duplicate of the write that started the run may have arrived late and overwritten the result.
+/// That cannot happen again after the release.
 async fn confirm(handle: &Handle, key: &Key, ended: &JobState) -> Result<()> {
     loop {
         let (found, reading) = records::read::<JobState>(handle, key, state::KIND).await?;

@@ -1,5 +1,8 @@
-//! A client's local state for one rate limit: its cached permits and its queue of callers. This
-//! file does no I/O.
+//! A client's local state for one rate limit: its cached permits and its queue of callers.
+//!
+//! This file does no I/O. A task in `exchange.rs` serves the queue by making *exchanges*, which
+//! take permits from the store for several calls at once. A call that other processes keep
+//! overtaking makes a *reservation*, which takes its permits before they have accrued.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,7 +23,8 @@ use crate::clock;
 
 const OUTAGE_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
-/// How long to trust another process's reservation, which may be refunded.
+/// How soon to read the store again while another process has a reservation, because that process
+/// may refund it.
 const REFUND_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What a limiter does during a store outage.
@@ -63,7 +67,7 @@ pub(super) struct LimiterState {
     pub(super) turn: Turn,
     /// When to recheck other processes' reservations.
     recheck_at: Option<Moment>,
-    /// Dropped once this process has no reservation.
+    /// Senders that are dropped to signal that this process no longer has a reservation.
     refund_waiters: Vec<oneshot::Sender<()>>,
     /// Whether the last known state predicted that the current exchange would get permits.
     pub(super) expects_permits: bool,
@@ -86,7 +90,6 @@ pub(super) enum NextStep {
     WaitUntil(Moment),
     /// Return a cancelled caller's reserved permits.
     Refund(Reservation),
-    /// The queue is empty, so the task exits.
     End,
 }
 
@@ -119,7 +122,7 @@ impl Callers {
         self.state.lock().last_error.clone()
     }
 
-    /// Plans the next order: permits for the queued calls, plus some to prefetch.
+    /// Plans the next store request: permits for the queued calls, plus some to prefetch.
     pub(super) fn plan(&self) -> Order {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -258,7 +261,8 @@ impl Callers {
             }
         }
         state.queue = stays;
-        // Reserved permits may already be late, so leftovers are not cached.
+        // Leftover permits are not cached if some were reserved, because those may have accrued a
+        // while ago.
         if earned == taken {
             state.batch.keep(began, left, taken);
         }
@@ -311,7 +315,7 @@ impl LimiterState {
         self.turn.booking(now, waiters.map(|caller| caller.permits), self.queue.front()?.until)
     }
 
-    /// The first call is waiting for `permits`.
+    /// When to make the next store request, given that the first call is waiting for `permits`.
     fn next_request_at(&mut self, now: Moment, permits: u32) -> Moment {
         self.turn.waits(now);
         let next_poll = self.turn.next_look(now, permits);
@@ -354,7 +358,7 @@ impl LimiterState {
         let denial = match self.crowd.until(now) {
             Some(until) => Some(self.batch.held_back(now, permits, until)),
             None if self.recheck_at.is_some_and(|at| at <= now) => None,
-            // The meter's debt already includes the reserved permits.
+            // The store's last known state already counts the reserved permits as taken.
             None => self.batch.refuse(now, permits, queued.saturating_sub(self.turn.reserved())),
         };
         denial.map(|denial| subtract_queued(queued, denial))
@@ -379,8 +383,8 @@ impl LimiterState {
         self.needed_by(|caller| caller.waits && caller.away == Away::Open)
     }
 
-    /// Returns `None` if the call must keep waiting. Earlier calls are waiting for `before` local
-    /// permits.
+    /// Decides a call after a store error, or returns `None` if it must keep waiting. Earlier calls
+    /// are waiting for `before` permits from the local limit.
     pub(super) fn decide_locally(
         &mut self,
         now: Moment,
@@ -411,7 +415,7 @@ impl LimiterState {
     }
 }
 
-/// The `queued` permits belong to earlier calls.
+/// Removes the `queued` permits from those reported as remaining, because earlier calls need them.
 const fn subtract_queued(queued: u32, mut denial: Decision) -> Decision {
     denial.remaining = denial.remaining.saturating_sub(queued);
     denial

@@ -1,5 +1,9 @@
-//! A limiter's store requests. An *exchange* reads the shared debt and writes the new one,
-//! atomically if the store supports it.
+//! A rate limiter's store requests, and the task that makes them for the calls queued in
+//! `callers.rs`.
+//!
+//! The store keeps a *meter* that all clients share. Taking permits adds to its debt, which drains
+//! at the limiter's rate. An *exchange* reads the debt and writes the new one, atomically if the
+//! store supports it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,14 +22,14 @@ use crate::records;
 const ATTEMPT: &str = "limit";
 
 const MAX_FAILED_ATTEMPTS: u32 = 3;
-/// The rest of [`ANSWER`] is left for the last response.
+/// How long an exchange may start new attempts. The rest of its timeout, [`ANSWER`], is left for
+/// the last response.
 const RETRY_WINDOW: Duration = Duration::from_millis(500);
-/// Used on stores that cannot take permits atomically.
+/// The backoff after a compare-and-set loses to another client.
 const CONFLICT_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(1), Duration::from_millis(250));
 const ERROR_BACKOFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(40));
 
-/// Takes `permits` from the local cache, or queues for the store.
 pub(super) async fn request_permits(
     callers: &Arc<Callers>,
     permits: u32,
@@ -79,7 +83,8 @@ pub(super) fn enqueue(
         drop(state);
         runtime.spawn(serve(ServeGuard::new(callers)));
     } else if !waits {
-        // The task may be sleeping for seconds until the first call's permits accrue.
+        // This call cannot wait, so wake the task. It may be sleeping for seconds until the first
+        // call's permits accrue.
         callers.changed.notify_one();
     }
     Ok(None)
@@ -94,7 +99,6 @@ pub(super) fn runtime(callers: &Callers) -> Result<tokio::runtime::Handle> {
     })
 }
 
-/// Reads the store's meter, or the local one when failing open.
 pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision> {
     runtime(callers)?;
     let seen = read_meter(callers).await;
@@ -154,8 +158,8 @@ async fn serve(mut guard: ServeGuard) {
     }
 }
 
-/// Created before the task is spawned, so that callers never wait for a task that did not start or
-/// was dropped with its runtime.
+/// Fails the queued calls if the serving task is dropped early, as when its runtime shuts down. It
+/// is created before the task is spawned, so that it also covers a task that never starts.
 struct ServeGuard {
     callers: Arc<Callers>,
     over: bool,
@@ -236,8 +240,8 @@ async fn run_exchange(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>>
     }
 }
 
-/// The request keeps running after the timeout. Otherwise a store that takes longer than that to
-/// connect would never become available.
+/// Returns `None` on timeout, but lets the request keep running. Otherwise a store that takes
+/// longer than the timeout to connect would never become available.
 async fn with_timeout<T: Send + 'static>(
     timeout: Duration,
     request: impl Future<Output = Result<T>> + Send + 'static,
@@ -267,7 +271,8 @@ async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
 async fn reserve(callers: &Callers, booking: Booking, contended: bool) -> Result<Option<Drawn>> {
     let (version, written, now) = read(callers).await?;
     if written.is_some_and(|meter| meter.quota().rate() != callers.quota.rate()) {
-        // `read` has cleared the turn, so the retry is a plain order.
+        // Another client uses a different rate, so `read` has cancelled the attempt to reserve. The
+        // retry requests permits normally.
         return Ok(None);
     }
     let (meter, _) = Meter::opened(callers.quota, written, now);
@@ -323,7 +328,7 @@ fn normalize_rate(meter: Meter, ours: Rate) -> Meter {
     let is_equal = u128::from(ours.permits()) * theirs.period().as_nanos()
         == u128::from(theirs.permits()) * ours.period().as_nanos();
     match Quota::new(ours, meter.quota().burst()) {
-        // Passing an earlier time keeps the meter's own.
+        // A time of zero leaves the meter's timestamp unchanged, so only the rate is converted.
         Ok(quota) if is_equal => Meter::opened(quota, Some(meter), Now::Own(Duration::ZERO)).0,
         _ => meter,
     }

@@ -265,7 +265,8 @@ impl Limiters {
         Self { groups, known: Mutex::default() }
     }
 
-    /// Refunds all reservations. The timeout covers the current exchange and the refund.
+    /// Returns all reserved permits to the store. The timeout allows for a request that is already
+    /// in progress, followed by the refund.
     pub(crate) async fn refund(&self) {
         let refunds: Vec<_> =
             self.known.lock().values().filter_map(|it| it.upgrade()?.request_refund()).collect();

@@ -116,7 +116,8 @@ impl From<Error> for ProbeFailure {
     }
 }
 
-/// A rejection during a quarantine is expected, but other failures are still dangers.
+/// Turns a failed lock test into a finding. A store in quarantine grants no locks, so a rejection
+/// is then expected, but other failures are still dangers.
 fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
     let in_quarantine = found.about("quarantine").next().is_some();
     if in_quarantine && failure.is_rejection {
@@ -124,7 +125,8 @@ fn explain(failure: ProbeFailure, found: &Examination) -> Finding {
                     quarantine ends. Run it again then.";
         return Finding::note("probe", says);
     }
-    // The store has already checked the permissions for the only keys that this user can lock.
+    // This user may only lock specific keys, which do not include the test key. The store's own
+    // checks have already covered the permissions for those keys.
     if found.about("named-keys").next().is_some() && failure.finding.severity == Severity::Unknown {
         return Finding::note("probe", "The lock test was skipped, because it needs its own key.");
     }
@@ -152,7 +154,6 @@ async fn probe(store: Arc<dyn Store>, terms: Terms, key: Key) -> Result<Probe, P
     Ok(times)
 }
 
-/// Acquires, renews and releases a lock, recording the maximum latencies in `times`.
 async fn lock_once(
     store: &dyn Store,
     session: &SessionId,
@@ -190,7 +191,6 @@ async fn hold(
     }
 }
 
-/// Awaits a request, recording the maximum latency in `longest`.
 async fn timed<T>(longest: &mut Duration, request: impl Future<Output = T>) -> T {
     let began = clock::now();
     let response = request.await;

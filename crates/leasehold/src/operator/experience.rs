@@ -82,7 +82,6 @@ impl Client {
         statistics::add(|key| &**self.handle_of(key), &key, &new, true).await
     }
 
-    /// Returns `None` if the store keeps no records.
     fn statistics_index(&self) -> Option<(&Handle, Key)> {
         let list = Key::new(records::EXPERIENCES).ok()?;
         let handle: &Handle = self.handle_of(&list);
@@ -90,7 +89,8 @@ impl Client {
     }
 }
 
-/// Returns `None` if the record cannot be stored.
+/// The name of the key's statistics record, or `None` if the store keeps no records or the name
+/// would be too long.
 fn name(handle: &Handle, key: &Key) -> Option<Key> {
     let keeps = handle.store().guarantees().has(Property::Records);
     statistics::name(key).filter(|_| keeps)

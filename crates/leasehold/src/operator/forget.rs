@@ -111,13 +111,11 @@ impl Client {
     }
 }
 
-/// Returns `None` if the record is missing or empty.
 async fn version_of(handle: &Handle, key: &Key) -> Result<Option<Version>> {
     let written = records::reading(handle, key).await?.written;
     Ok(written.filter(|written| !written.value.is_empty()).map(|written| written.version))
 }
 
-/// Whether a record exists, even a corrupt one.
 async fn exists(handle: &Handle, key: &Key) -> Result<bool> {
     match version_of(handle, key).await {
         Err(error) if error.kind() == ErrorKind::Corrupt => Ok(true),

@@ -249,7 +249,8 @@ impl Client {
     /// Fails if the store is unreachable or rejects the request.
     pub async fn revoke(&self, key: &Key, holder: &Party, by: &str, reason: &str) -> Result<bool> {
         let Some(claim) = &holder.claim else { return Ok(false) };
-        // Look this up first, because a renewal removes the entry before it signals the loss.
+        // Look up our own hold before revoking it. Afterwards, a renewal may have removed the entry
+        // without having signaled the loss yet.
         let own = self.handle_of(key).entry_of(claim);
         let has_ended = self.store().revoke(key, claim).await?;
         if let Some(entry) = own.filter(|_| has_ended) {
@@ -290,7 +291,6 @@ impl Client {
     }
 }
 
-/// A snapshot of a key's history record and current holders.
 pub(crate) struct HistorySnapshot {
     stored: StoredHistory,
     holders: Vec<Party>,
@@ -360,7 +360,8 @@ impl HistorySnapshot {
         incident_log::changes_for(key, &self.stored).into_iter().chain(deaths).collect()
     }
 
-    /// See [`KeyHistory::complete_since`]. The budget was tight until `short_until`.
+    /// See [`KeyHistory::complete_since`]. Until `short_until`, holds may have been omitted to stay
+    /// within the history budget.
     fn complete_since(&self, runs: &[PastRun], short_until: u64) -> Duration {
         let (stored, now) = (&self.stored, self.now);
         let (first, since) = match runs.iter().find(|run| run.state != RunState::Missed) {
@@ -371,7 +372,7 @@ impl HistorySnapshot {
         };
         // With no record, the key may be misspelled or its clients may have history disabled.
         let Some(first) = first else { return Duration::from_millis(now) };
-        // A shortage only affects holds from before the record existed.
+        // A budget shortage only affects holds from before the record existed.
         Duration::from_millis(since.unwrap_or(first).max(short_until.min(first)))
     }
 
@@ -393,7 +394,6 @@ impl HistorySnapshot {
         holds
     }
 
-    /// `others` are the current holds that are missing from the record.
     fn hold(&self, at: usize, others: &[StoredHold]) -> PastHold {
         let hold = &self.stored.holds[at];
         if self.is_active(at) {

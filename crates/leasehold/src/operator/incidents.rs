@@ -1,5 +1,8 @@
-//! Reads a store's incidents by combining the incident log with crashed holders of watched keys.
-//! Also sets the history's size limit.
+//! Reads a store's *incidents*: holds and job runs that ended abnormally, and deadlocks. Also sets
+//! the history's size limit.
+//!
+//! Most come from the incident log. A crashed holder cannot log anything, so the keys on the
+//! recorder's watch list are also checked for dead holders.
 
 use std::time::Duration;
 
@@ -151,7 +154,8 @@ impl Incident {
         } else {
             self.kind == run.kind
         };
-        // The history dates the end of a hold with a separate reading of the store's clock.
+        // Allow some slack, because the hold's end and the run's times come from separate readings
+        // of the store's clock.
         let slack = if run.kind == Died { Duration::from_secs(1) } else { Duration::ZERO };
         let (from, until) = (self.first.min(self.after), self.at.saturating_add(slack));
         is_alike
@@ -212,7 +216,8 @@ impl Incidents {
                 "the job list is incomplete, or you lack permission to read it",
             ));
         }
-        // A store with jobs is not empty or misspelled. Its clients have history turned off.
+        // Nothing was recorded, but the store has jobs, so it is not empty and its URL is not
+        // misspelled. Its clients have history turned off.
         if self.began.is_none() && jobs.is_some_and(|jobs| !jobs.found.is_empty()) {
             let gaps = self.gaps.iter_mut().filter(|(_, why)| *why == NOTHING_RECORDED);
             gaps.for_each(|(_, why)| *why = UNRECORDED);

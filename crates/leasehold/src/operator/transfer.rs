@@ -1,5 +1,5 @@
-//! Moves a fleet to another store by making a plan, raising the fencing tokens and copying the
-//! records.
+//! Moves a *fleet*, the clients that share a store and key prefix, to another store. It makes a
+//! plan, raises the new store's fencing tokens and copies the records.
 //!
 //! Every step is repeatable and the old store keeps its data, so an interrupted transfer can simply
 //! be rerun.
@@ -242,7 +242,7 @@ impl TransferPlan {
             old_fence = fences.iter().copied().max().unwrap_or(old_fence);
             new_fence =
                 Box::pin(probe::raise_above(new, old_fence, options.allow_lower_fences)).await?;
-            // A full old store must not block the move.
+            // A failure is only logged, because a full old store must not block the move.
             if let Err(error) = note_departure(old, &fences).await {
                 tracing::warn!(
                     %error,
@@ -259,7 +259,9 @@ impl TransferPlan {
         }
         if let Some(old) = old {
             self.verify(old).await?;
-            // An empty source may be a mistyped URL, and does not show that the fleet has returned.
+            // If the fleet is moving back to a store that it once left, clear that store's
+            // departure records. An empty source may be a mistyped URL, so it does not show that
+            // the fleet has returned.
             if self.diff.moving(&self.diff.source).next().is_some() {
                 note_departure(new, &[]).await?;
             }
@@ -298,7 +300,8 @@ impl fmt::Debug for TransferPlan {
     }
 }
 
-/// Only replaces the version that the plan saw, because the undo file has no other.
+/// Writes one step. It only replaces the version that the plan saw, because the undo file has no
+/// backup of any other.
 async fn write(new: &Client, step: &Step) -> Result<()> {
     let (handle, key) = (&new.handles()[step.entry.shard], &step.entry.key);
     let record = match step.value() {
@@ -307,7 +310,8 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
             .map_err(|error| rejection(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
     };
     let mut version = step.before.as_ref().and_then(|it| it.version);
-    // The record may have expired, and a deleted record keeps a version for a while.
+    // Retry if the version changed only because the record expired or was deleted. A deleted record
+    // keeps a version for a while.
     for _ in 0..3 {
         if records::write(handle, key, Provided::Unchanged(version), &record).await? {
             return Ok(());
@@ -322,8 +326,10 @@ async fn write(new: &Client, step: &Step) -> Result<()> {
     Err(rejection(new, ErrorKind::InProgress, detail).about(key))
 }
 
-/// Records each shard's fencing token when the fleet leaves. Later work there belongs to other
-/// clients, and moving back must not undo it. With no `fences`, deletes these records.
+/// Writes a *departure record* on each shard, with its fencing token when the fleet left.
+///
+/// Later work there belongs to other clients, and moving back must not undo it. With no `fences`,
+/// deletes these records.
 async fn note_departure(client: &Client, fences: &[Fence]) -> Result<()> {
     if !client.store().guarantees().has(Property::Records) {
         return Ok(());

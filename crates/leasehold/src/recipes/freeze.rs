@@ -1,7 +1,11 @@
-//! Freezes, which block new holders of a key.
+//! Freezes, with which an operator blocks new holders of a key for a while.
 //!
-//! A freeze is a claim in its own session, which is never renewed and whose TTL is the freeze's
-//! duration. Clients of every version therefore wait for it, with no extra check.
+//! A freeze is an ordinary lock request (a *claim*) that takes all of the key's units. It has its
+//! own session, which is never renewed and whose TTL is the freeze's duration. Clients of every
+//! version therefore wait for it, with no extra check.
+//!
+//! A *foreign* holder or waiter belongs to another program that uses the same store. It has no
+//! claim ID, so it cannot be revoked.
 
 use std::fmt;
 use std::time::Duration;
@@ -23,14 +27,17 @@ const ATTEMPT: &str = "freeze";
 /// In bytes. The reason is stored in a note, after a prefix.
 const MAX_REASON: usize = 1000;
 
-/// How long to wait for one waiter to requeue, and for all of them.
+/// A freeze gets ahead of existing waiters by revoking them, and they then queue again. This is how
+/// long to wait for one of them to do so, and for all of them.
 const REQUEUE_TIMEOUTS: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
 /// A waiter may requeue twice, so the order must be stable for `MIN_STABLE_POLLS` polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const MIN_STABLE_POLLS: u32 = 10;
 
-/// A holder may hand the key to its next task for [`LINGER_PATIENCE`] after it last saw no waiter.
-/// The extra time covers clock drift.
+/// How long `freeze` waits before it returns, if the key is held.
+///
+/// A holder may pass the key to another task in its process for [`LINGER_PATIENCE`] after it last
+/// saw no waiter. The extra time covers clock drift.
 const HANDOFF_WINDOW: Duration = LINGER_PATIENCE.saturating_add(Duration::from_millis(50));
 
 /// The result of a successful [`Client::freeze`].
@@ -144,7 +151,8 @@ impl Client {
 
 /// Queues the freeze's claim, and returns it with the waiters that it overtook.
 async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
-    // All claims on a key must agree on its limit. Foreign requests have none.
+    // All claims on a key must agree on its limit, so copy it from an existing one. Foreign
+    // requests have no limit.
     let (handle, line) = (lock.handle(), read_queue(lock).await?);
     let first = line.holders.iter().chain(&line.waiters).find(|party| party.claim.is_some());
     let limit = first.map_or(1, |party| party.limit);
@@ -153,8 +161,8 @@ async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
     match overtake_waiters(lock, &session, &claim).await {
         Ok(ahead) => Ok((claim, ahead)),
         Err(error) => {
-            // Closing the session neutralizes a delayed request. If this also fails, `unfreeze` can
-            // find the claim.
+            // Close the session, so that a delayed request cannot freeze the key later. If this
+            // also fails, `unfreeze` can find the claim.
             let _ = handle
                 .shared
                 .with_ttl_timeout(ATTEMPT, handle.store().leave(&session, &claim))
@@ -185,8 +193,8 @@ async fn overtake_waiters(lock: &Lock, session: &SessionId, freeze: &Claim) -> R
     Ok(ended)
 }
 
-/// Revokes the freezes directly ahead of this one. Revoking any other would admit the foreign
-/// waiter behind it.
+/// Revokes the older freezes directly ahead of this one, and collects warnings. A freeze further
+/// ahead stays, because revoking it would give the key to the foreign waiter behind it.
 async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<Frozen> {
     let (key, line) = (lock.key().as_str(), read_queue(lock).await?);
     let mut holders = line.holders.clone();
@@ -255,8 +263,9 @@ fn split_waiters(
     }
 }
 
-/// Restores `order` by sending misplaced waiters to the back of the queue, one at a time. They have
-/// new claims, so they are matched by owner and note.
+/// Puts the revoked waiters back in their original `order` once they have queued again, by sending
+/// misplaced ones to the back, one at a time. They have new claims, so they are matched by owner
+/// and note.
 async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Result<()> {
     let (until, mut changed, mut stable_polls) =
         (clock::now() + REQUEUE_TIMEOUTS.1, clock::now(), 0);
@@ -297,7 +306,6 @@ async fn read_queue(lock: &Lock) -> Result<Line> {
     line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left).about(key)))
 }
 
-/// Foreign requests cannot be revoked.
 async fn revoke(lock: &Lock, party: &Party) -> Result<bool> {
     let Some(claim) = &party.claim else { return Ok(false) };
     lock.handle()

@@ -1,4 +1,8 @@
 //! Idempotency keys, which run work once per ID, such as handling a message.
+//!
+//! The first caller holds a lock on the ID while it works, and then stores the result in the ID's
+//! record. Later callers return that result. A store that supports *sealing* writes the record and
+//! releases the lock in one step.
 
 mod detached;
 
@@ -24,7 +28,10 @@ const KIND: &str = "idempotency/1";
 const ATTEMPT: &str = "process";
 
 /// The lock's note is `payload FINGERPRINT`, optionally preceded by `keep_ms NUMBER ` for a
-/// detached hold. The token cannot carry these, because older gateways must parse it.
+/// detached hold.
+///
+/// These values cannot go in the hold's token, because older gateways must still be able to parse
+/// it.
 const PAYLOAD_PREFIX: &str = "payload ";
 const KEEP_PREFIX: &str = "keep_ms ";
 
@@ -33,7 +40,8 @@ const TYPED_RESULT_PREFIX: &str = "leasehold-result/";
 
 const POLL_BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// If a claim takes longer than this to fail, skip the fallback read to avoid a second timeout.
+/// If the store is unavailable for a lock request, `try_by` still tries to read the result. It
+/// skips that read if the request took longer than this, to avoid a second timeout.
 const FALLBACK_READ_CUTOFF: Duration = Duration::from_millis(500);
 
 #[derive(Serialize, Deserialize)]
@@ -346,13 +354,15 @@ impl IdempotencyKey {
             Ok(Attempt::Held(hold)) => Ok(self.first(hold)),
             Ok(Attempt::Refused(ahead)) => self.handle_rejection(&ahead).await,
             Err(error) if error.kind() == ErrorKind::Unavailable => {
-                // A server without its standby may reject the session but still serve reads.
+                // A server that has lost its standby may refuse to open a session, but can still
+                // tell us that the work is done.
                 if error.effect() != crate::Effect::None || clock::now() > fallback_until {
                     return Err(error);
                 }
                 self.done().await?.ok_or(error)
             }
-            // A store that rejects claims, for example because it is full, still has its records.
+            // A store that rejects lock requests, for example because it is full, can still tell us
+            // that the work is done.
             Err(error) => self.done().await?.ok_or(error),
         }
     }
@@ -409,7 +419,6 @@ impl IdempotencyKey {
         Self::repeat(wait, attempt).await
     }
 
-    /// Stops a caller from waiting for its own hold. Non-waiting calls are exempt.
     async fn unless_nested<T>(&self, wait: Option<Duration>, outcome: Result<T>) -> Result<T> {
         let is_busy = outcome.as_ref().is_err_and(|error| error.kind() == ErrorKind::InProgress);
         if is_busy && wait != Some(Duration::ZERO) && outer_holds::is_nested(&self.lock).await? {

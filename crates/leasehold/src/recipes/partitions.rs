@@ -1,4 +1,7 @@
 //! Distributes partitions across the live workers of a group.
+//!
+//! Each partition is a mutex. In each *step*, a worker reads the group's members and works out
+//! which partitions to acquire or hand over to reach its fair share.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -26,8 +29,8 @@ const ATTEMPT: &str = "distribute the partitions of";
 
 /// Slow stores use ten times this interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Together with `SEARCH_TIMEOUT`, after which a step starts no more reads, this keeps a step
-/// within a gateway's timeout.
+/// The timeout for one read. A step starts no more reads after `SEARCH_TIMEOUT`, so together they
+/// keep it within a gateway's request timeout.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -283,7 +286,8 @@ impl PartitionGroup {
         }
     }
 
-    /// An unresponsive shard must not keep the worker from the other shards for a whole TTL.
+    /// Tries the lock with a short timeout, so that an unresponsive shard cannot keep the worker
+    /// from the other shards for a whole TTL.
     async fn try_lock(&self, lock: &Lock) -> Result<Option<Guard>> {
         let (keys, trying) = (std::slice::from_ref(lock.key()), Box::pin(lock.try_lock()));
         self.client.with_response_timeout(keys, Some(RESPONSE_TIMEOUT * 2), trying).await
@@ -318,7 +322,8 @@ impl PartitionGroup {
     ///
     /// Fails if the store rejects a request, or if neither the group nor any partition can be read.
     pub async fn step(&self, member: &str, report: &WorkerReport) -> Result<Rebalance> {
-        // State from another version is reset, and the worker keeps its partitions.
+        // If the state cannot be parsed, as when another release wrote it, it is reset. The worker
+        // keeps its partitions.
         let mut state = serde_json::Deserializer::from_str(&report.state);
         let mut worker = State::deserialize(&mut state).unwrap_or_default();
         let plan = self.decide(member, report, &mut worker).await?;
@@ -476,7 +481,8 @@ fn classify(partition: &Line) -> Seen {
     }
 }
 
-/// A quarantine may hide workers and owners, so it is treated as an error.
+/// Fails during a quarantine, when the store may have lost data and so may not show every worker
+/// and owner.
 async fn read_queue(lock: &Lock, max_entries: usize) -> Result<Line> {
     let (handle, key) = (lock.handle(), lock.key());
     let head = handle.shared.with_timeout(

@@ -16,8 +16,8 @@ const ATTEMPT: &str = "lock a member of a pool";
 
 /// If a member does not respond within this time, members on other shards are tried.
 const HEDGE_DELAY: Duration = Duration::from_millis(250);
-/// After this long without a response, all members are tried, because cluster nodes also fail
-/// individually.
+/// After this long without a response, members on the same shard are tried too, because one node of
+/// a cluster can fail while the others work.
 const TRY_ALL_AFTER: Duration = Duration::from_secs(2);
 
 /// A set of interchangeable locks, such as staging servers or worker IDs. [`Guard::key`] identifies
@@ -142,7 +142,8 @@ impl Pool {
             };
             open.remove(&at);
             if is_sharded && outcome.is_err() && !stalled_for.is_zero() {
-                // Each remaining member on an unresponsive shard would cost another timeout.
+                // Skip the other members on this unresponsive shard, because each would cost
+                // another timeout.
                 let is_elsewhere = |it: &usize| !share_a_session(&all[at], &all[*it]);
                 untried.retain(is_elsewhere);
                 open.retain(is_elsewhere);
@@ -194,8 +195,10 @@ impl Pool {
         select_all(self.members.iter().map(|member| Box::pin(member.lock()))).await.0
     }
 
-    /// Waits for the other queue positions to be released, or detaching the hold would keep them
-    /// alive in its session. Other shards may be down, so it only waits briefly for those.
+    /// Waits until the client has left the other members' queues.
+    ///
+    /// Otherwise, if the caller detached the hold, those queue positions would stay alive in its
+    /// session. Other shards may be down, so it only waits briefly for those.
     async fn leave_others(&self, guard: Result<Guard>) -> Result<Guard> {
         let own = guard.as_ref().ok().map(|guard| &guard.handle().shared);
         let leaving = self.members.iter().map(|member| {

@@ -24,7 +24,8 @@ use crate::records::{self, millis};
 use crate::session::Handle;
 
 const KIND: &str = "actions/1";
-/// Part of the stored format. Each page fits about 100 actions.
+/// The log is split across this many records, by key hash, so the number is part of the stored
+/// format. Each page fits about 100 actions.
 const PAGES: usize = 8;
 const MAX_PER_KEY: usize = 20;
 /// Applies to an operator's name and reason.
@@ -156,7 +157,6 @@ impl StoredAction {
         serde_json::from_value(self.kind.as_str().into()).ok()
     }
 
-    /// Returns `None` for an unknown kind.
     pub(crate) fn into_public(self) -> Option<OperatorAction> {
         Some(OperatorAction {
             kind: self.kind()?,

@@ -27,19 +27,19 @@ const SAMPLES_PER_BUDGET: u64 = 128;
 const RECORD_OVERHEAD_BYTES: usize = 256;
 
 const HOUR: u64 = 60 * 60 * 1000;
-/// A shortage is recorded this far ahead, so that a full store gets few writes.
+/// When the budget runs short, `tight_until` or `full_until` is set this far ahead, so that a full
+/// store rarely needs to rewrite the ledger.
 const SHORTAGE_MARGIN_MS: u64 = HOUR / 6;
 /// How long a client caches the ledger, or the fact that the store is full.
 const CACHE_TTL: Duration = Duration::from_secs(5);
 const MAX_ATTEMPTS: usize = 8;
 
-/// How much of the budget is left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Room {
     Free,
     /// Three quarters are used. Keys with a single, normally released hold keep no history.
     Tight,
-    /// No records are created, and existing ones only grow enough to complete a hold.
+    /// No records are created, and existing ones only grow enough to record the end of a hold.
     Full,
 }
 
@@ -73,8 +73,8 @@ impl Ledger {
         live.fold(0, |sum, sample| sum.saturating_add(sample.1))
     }
 
-    /// The room for `name`, ignoring its own sample. Otherwise sampled records would be limited
-    /// first, and the sample would stop growing while the other records grew.
+    /// The room for the record `name`, ignoring its own sample. Otherwise sampled records would hit
+    /// the limit first, and the estimate would stop growing while the other records still grew.
     fn room(&self, name: &Key, now: u64) -> Room {
         let id = id_of(name);
         let own = self.samples.iter().find(|sample| sample.0 == id && sample.2 >= now / HOUR);
@@ -233,7 +233,6 @@ impl Budget {
     }
 }
 
-/// Returns `None` if `change` had no effect.
 fn changed(found: &ReadResult<Ledger>, change: impl Fn(&mut Ledger)) -> Option<Ledger> {
     let old = found.body.clone().unwrap_or_default();
     let mut new = old.clone();

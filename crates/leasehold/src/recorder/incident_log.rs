@@ -1,4 +1,5 @@
-//! The record that lists incidents for all keys. Times are Unix milliseconds.
+//! The record that lists the *incidents* of all keys: holds and job runs that ended abnormally, and
+//! deadlocks. Times are Unix milliseconds.
 //!
 //! Incidents are derived from changes to a key's history, which has already merged all processes'
 //! reports, so a repeated release is not mistaken for a loss. Several processes may still report
@@ -111,7 +112,8 @@ impl StoredIncident {
         }
     }
 
-    /// An unfinished hold that the store no longer has. It had ended by `at`.
+    /// The incident for a dead holder, whose hold has no recorded end but is gone from the store.
+    /// The hold had ended by `at`.
     pub(crate) fn death(key: &Key, hold: &StoredHold, at: u64) -> Self {
         let death = Self::new(id_of_hold(hold), IncidentKind::Died, key, at, &hold.owner);
         Self { seen: Some(hold.until), ..death }
@@ -166,7 +168,8 @@ impl StoredIncident {
     }
 }
 
-/// Tasks that hand off a hold share a claim, but have different fencing tokens.
+/// The ID includes the fencing token, because tasks that pass a lock to each other within one
+/// process share a claim.
 fn id_of_hold(hold: &StoredHold) -> u64 {
     hold.id ^ hold.fence.unwrap_or_default()
 }
@@ -219,7 +222,7 @@ pub(super) fn changes_between(
     of_holds.chain(of_runs.map(LogChange::from)).collect()
 }
 
-/// Dead holders that were dropped when `whole` was trimmed to `kept`.
+/// The incidents for dead holders that were dropped when the history `whole` was trimmed to `kept`.
 pub(super) fn dropped_deaths(
     key: &Key,
     whole: &StoredHistory,

@@ -1,5 +1,8 @@
 //! Records a client's holds and job runs in the background: each key's history, the store's
-//! incidents, and statistics for TTL advice. Callers only wait for it after a run and at shutdown.
+//! incidents, and statistics for TTL advice.
+//!
+//! Acquiring and releasing a lock never wait for it. Callers wait briefly after a job run, at
+//! shutdown, and in operator calls that read or change a history.
 
 pub(crate) mod action_log;
 pub(crate) mod budget;
@@ -29,7 +32,8 @@ use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
 
-/// Lets a short hold's start and end share one write.
+/// The start of a hold is written after this delay, so that a short hold's start and end share one
+/// write.
 const START_WRITE_DELAY: Duration = Duration::from_millis(50);
 /// Shorter holds have too few renewals for TTL advice.
 const MIN_HOLD_FOR_STATISTICS: Duration = Duration::from_secs(10);
@@ -37,7 +41,8 @@ const MIN_HOLD_FOR_STATISTICS: Duration = Duration::from_secs(10);
 /// takes one lock and exits only needs a write, concurrent with its release.
 const MAX_READ_AHEAD_KEYS: usize = 8;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Shorter, because runs are recorded by default.
+/// How long a caller waits for a job run to be written. It is shorter than `WRITE_TIMEOUT`, because
+/// runs are recorded even for users who did not ask for history.
 const RUN_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// If a hold ends soon after it starts, its end is written within this time of its start.
 pub(crate) const MAX_END_WRITE_LAG: Duration = Duration::from_millis(1250);
@@ -74,7 +79,10 @@ impl Recorder {
         }
     }
 
-    /// Whether the store opens a connection for every request made without a session.
+    /// Whether requests are only cheap while the client has a session open.
+    ///
+    /// On such a store (`ZooKeeper`), any other request opens a new connection, so the history is
+    /// prefetched after the lock is granted instead of before.
     pub(crate) fn needs_a_session(&self) -> bool {
         self.0.store.guarantees().connects_sessions
     }
@@ -110,7 +118,8 @@ impl Recorder {
         self.report(&claim.key, started_hold(claim, fence, terms, requested_at), None);
     }
 
-    /// Records a detached hold's renewal. A minute's renewals share one write.
+    /// Records the renewal of a detached hold, which has no guard to report on it. A minute's
+    /// renewals share one write.
     pub(crate) fn renewed(&self, claim: &Claim, ttl: Duration) {
         let state = self.0.state.lock();
         // Leave half of the backlog for new holds.
@@ -133,7 +142,8 @@ impl Recorder {
         self.0.shard_of(key).reporter.report(vec![incident.into()]);
     }
 
-    /// Records the end of a detached hold, which another process may have acquired.
+    /// Records the end of a detached hold. Its start may have been recorded by a different process,
+    /// so the two reports are matched by claim ID.
     pub(crate) fn ended(&self, key: &Key, claim: &ClaimId, state: HoldState) {
         let (id, until) = (id_of(claim), local(clock::now()));
         self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
@@ -152,8 +162,10 @@ impl Recorder {
         self.0.state.lock().last_run = clock::now();
     }
 
-    /// Writes the runs of `key` now, and briefly waits for one attempt. If that fails, the write is
-    /// retried in the background. An unsuccessful run also waits for its incident.
+    /// Writes the runs of `key` now, and briefly waits for one attempt.
+    ///
+    /// If that fails, the write is retried in the background. Set `is_incident` for an unsuccessful
+    /// run, to also wait for the incident log to be written.
     pub(crate) async fn write_run(&self, key: &Key, is_incident: bool) {
         let writes =
             self.0.state.lock().keys.get_mut(key).and_then(|it| it.write_now(RUN_WRITE_TIMEOUT));
@@ -175,7 +187,8 @@ impl Recorder {
             let due = match (is_end, now < backlog.paid) {
                 (true, _) => now,
                 (false, false) => now + START_WRITE_DELAY,
-                // On a busy key, most holds are over before the next write.
+                // This key was written recently, so wait longer. On a busy key, most holds then end
+                // before the next write, and only need to be written once.
                 (false, true) => now + WRITE_INTERVAL,
             };
             let entry = entry.cloned();
@@ -216,7 +229,8 @@ impl Recorder {
             state.keys.values().all(|backlog| !backlog.is_urgent() || is_given_up(backlog))
                 && reporters().all(|reporter| reporter.is_done())
         };
-        // Unless the user enabled history, wait only once for a hung write.
+        // If only runs are recorded, count the timeout from the last run. `write_run` has already
+        // waited for a hung write, and shutdown must not wait for it again.
         let end = match self.1 {
             Scope::Runs => self.0.state.lock().last_run + RUN_WRITE_TIMEOUT,
             Scope::Everything => clock::now() + WRITE_TIMEOUT,

@@ -1,4 +1,8 @@
-//! Limits the combined rate at which all clients write one record. Times are Unix milliseconds.
+//! Limits the combined rate at which all clients write one record, using a leaky bucket stored in
+//! that record.
+//!
+//! Each write adds one `INTERVAL` of *debt*, which drains in real time. Writers wait while the debt
+//! exceeds `BURST` intervals. Times are Unix milliseconds.
 
 use std::time::Duration;
 
@@ -21,11 +25,14 @@ impl Pace {
 
     fn debt(self, now: u64) -> u64 {
         let debt = self.0.saturating_sub(now);
-        // A larger debt means that a clock was wrong.
+        // `count_write` never creates this much debt, so a clock must have been wrong.
         if debt > 2 * BURST * INTERVAL { 0 } else { debt }
     }
 
-    /// The debt is capped because some writes do not wait.
+    /// Adds one write's debt.
+    ///
+    /// Important history updates, such as job runs and incidents, are written without waiting for
+    /// `write_delay`. The debt is capped so that they cannot raise that delay above five seconds.
     pub(super) fn count_write(&mut self, now: u64) {
         self.0 = now.saturating_add((self.debt(now) + INTERVAL).min((BURST + 5) * INTERVAL));
     }

@@ -1,5 +1,8 @@
-//! The task that writes a client's incidents and watched keys to one shard. It batches all keys,
-//! and writes at most once a second.
+//! The task that writes a client's updates to one shard's incident log and watch list (the keys to
+//! check for dead holders).
+//!
+//! It batches all keys, and writes at most once a second unless a caller is waiting or the client
+//! is shutting down.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +18,8 @@ use super::watch_list;
 use crate::clock;
 use crate::session::Handle;
 
-/// A key is watched once its hold has lasted this long, so most holds cost nothing.
+/// A key is only added to the watch list once its hold has lasted this long, so most holds cost
+/// nothing.
 const WATCH_DELAY: Duration = Duration::from_secs(1);
 /// Matches the incident log's capacity.
 const MAX_PENDING_CHANGES: usize = 400;

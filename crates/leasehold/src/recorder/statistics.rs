@@ -1,5 +1,5 @@
-//! Stores statistics for TTL advice. They are separate from the history, because older releases
-//! drop unknown fields when they rewrite it.
+//! Stores each key's hold times and renewal delays, which are used to recommend a TTL. They are
+//! separate from the history, because older releases drop unknown fields when they rewrite it.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::session::Handle;
 pub(crate) const KIND: &str = "experience/1";
 pub(crate) const LIST_KIND: &str = "experiences/1";
 
-/// The retention after the last hold.
+/// How long a key's statistics are kept after its last hold.
 pub(super) const RETENTION: Duration = Duration::from_hours(24 * 90);
 
 pub(super) const TYPICAL_RECORD_BYTES: usize = 300;

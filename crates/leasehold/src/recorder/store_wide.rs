@@ -1,4 +1,6 @@
-//! Access to each shard's store-wide records: the budget, the logs and the watch list.
+//! Reads and writes the records that all keys on a shard share: the history budget, the incident
+//! and action logs, and the watch list.
+//!
 //! Writers replace a corrupt record, because no user would know that it needs repair.
 
 use std::time::Duration;

@@ -1,5 +1,7 @@
-//! The stored form of a key's history, and how reports are merged into it. Times are Unix
-//! milliseconds.
+//! The stored form of a key's history: its recent holds and job runs. Times are Unix milliseconds.
+//!
+//! Several processes may each send a *report* about one hold, such as the holder and an operator
+//! who breaks the lock. This file merges those reports.
 
 use std::time::Duration;
 
@@ -21,7 +23,8 @@ const MIN_HOLDS_WITH_RUNS: usize = 10;
 
 const DAY: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const HOLD_RETENTION_MS: u64 = 30 * DAY;
-/// Many keys, such as order IDs, are held only once.
+/// A history with a single hold expires sooner, because many keys, such as order IDs, are held only
+/// once.
 const SINGLE_HOLD_RETENTION_MS: u64 = 8 * DAY;
 /// A job may run only once a year.
 pub(super) const RUN_RETENTION_MS: u64 = 400 * DAY;
@@ -38,7 +41,7 @@ pub(super) fn refresh_after(age: u64) -> Duration {
     Duration::from_millis(age / 4).clamp(REFRESH_INTERVALS.0, REFRESH_INTERVALS.1)
 }
 
-/// Leaves room for the store's prefix.
+/// A longer key is truncated and hashed in a record's name, to leave room for the store's prefix.
 pub(crate) const MAX_KEY_BYTES_IN_NAME: usize = 200;
 
 pub(crate) fn name(key: &Key) -> Option<Key> {
@@ -146,7 +149,7 @@ pub(crate) struct StoredHold {
     /// When the hold was last seen active, if its end was noticed later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seen: Option<u64>,
-    /// An active hold's TTL. 0.1.0 drops this field and the previous one.
+    /// An active hold's TTL. Release 0.1.0 drops this field and `seen` when it rewrites the record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) ttl: Option<u64>,
     pub(crate) state: HoldState,
@@ -161,8 +164,9 @@ impl StoredHold {
         self.state == HoldState::Held
     }
 
-    /// When an unfinished hold must have expired unless it is rewritten. A renewal may come one TTL
-    /// after the last write, and then wait for the next write.
+    /// The time by which an unfinished hold must have expired, unless its entry is refreshed. This
+    /// allows for a renewal that comes one TTL after the last write, and is then only recorded by
+    /// the next write.
     pub(crate) fn expired_by(&self) -> Option<u64> {
         let age = self.until.saturating_sub(self.began.unwrap_or(self.until));
         let unwritten = millis(refresh_after(age)) + MAX_REFRESH_DELAY_MS;
@@ -177,7 +181,9 @@ impl StoredHold {
         self.id == other.id || is_alone(other) || (is_alone(self) && !is_writer)
     }
 
-    /// Finds this hold in a list. Only a guard (`is_own`) knows its task's fencing token.
+    /// Finds this hold in a list. Tasks in one process can share a claim, and only a report from a
+    /// guard (`is_own`) knows the task's fencing token. Other reports match the claim's latest
+    /// hold.
     pub(super) fn find<'a>(
         &self,
         is_own: bool,
@@ -212,7 +218,8 @@ impl StoredHold {
             (false, true) => self.until,
             (false, false) => self.until.min(new.until),
         };
-        // A guard reports its release before the store has responded.
+        // A guard reports its release before the store has responded, so it may later correct that
+        // to a loss.
         let is_corrected =
             is_own && (self.state, new.state) == (HoldState::Released, HoldState::Lost);
         if new.state > self.state || is_corrected {
@@ -245,7 +252,7 @@ pub(crate) struct StoredRun {
     /// The start and count of the periods missed before this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) missed: Option<(u64, u64)>,
-    /// Why the run failed. Releases up to 0.2.2 drop this field and the next.
+    /// Why the run failed. Releases up to 0.2.2 drop this field and `after`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) reason: String,
     /// The previous run's fencing token, or zero for the first run. Used to detect missing runs.
@@ -287,7 +294,8 @@ pub(crate) struct StoredHistory {
     /// How many holds were omitted from `holds`.
     #[serde(default)]
     pub(crate) left_out: u64,
-    /// Whether the write burst was ever exhausted. Processes that exited then left holds uncounted.
+    /// Whether writes to this record were ever throttled. If so, processes may have exited without
+    /// adding their holds to `left_out`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) was_hot: bool,
     #[serde(default)]
@@ -316,7 +324,8 @@ impl StoredHistory {
         self.gap_among(self.runs.len())
     }
 
-    /// Call this before dropping the oldest run, which is needed to check the first two runs.
+    /// Saves any gap before the two oldest runs. Call this before dropping the oldest run, because
+    /// those gaps cannot be detected without it.
     fn remember_oldest_gap(&mut self) {
         self.unrecorded = self.gap_among(2);
     }
@@ -334,7 +343,8 @@ impl StoredHistory {
         gaps.map(|(_, run)| run.began).max().max(self.unrecorded)
     }
 
-    /// `is_counted` means that the hold was written before.
+    /// Merges a report about a hold. `is_counted` means that the hold was written before, so if it
+    /// has been dropped since, it is already counted in `left_out`.
     pub(super) fn add(&mut self, mut new: StoredHold, is_own: bool, is_counted: bool) {
         if let Some(at) = new.find(is_own, self.holds.iter()) {
             return self.holds[at].merge(new, is_own);
@@ -461,7 +471,8 @@ impl StoredHistory {
             if let Some(record) = record.filter(|record| record.value().len() <= max_bytes) {
                 return Some(record);
             }
-            // A record that may not grow drops its oldest entries instead.
+            // If only the history budget keeps the record from growing, drop its oldest entries
+            // rather than shortening strings further.
             let rolls = is_small && self.holds.len().max(self.runs.len()) > 1;
             if max_text_bytes > 64 {
                 max_text_bytes /= 2;
@@ -501,7 +512,8 @@ impl StoredHistory {
     fn keep(&self) -> Duration {
         Duration::from_millis(match &self.holds[..] {
             _ if self.runs.len() > 1 => RUN_RETENTION_MS,
-            // The job's own record has its last run, which the next runner adds again.
+            // A single run needs no long retention. The job's own record also has it, and the next
+            // runner adds it to the history again.
             _ if !self.runs.is_empty() => HOLD_RETENTION_MS,
             [] => UNMATCHED_END_RETENTION_MS,
             [only] if self.left_out == 0 && !only.is_active() => SINGLE_HOLD_RETENTION_MS,

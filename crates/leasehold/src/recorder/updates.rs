@@ -11,11 +11,12 @@ use super::stored::{
 };
 use crate::session::Entry;
 
-/// The limit on reports with a start time, and separately on those without.
+/// How many hold reports a key may have pending. Reports with and without a start time are counted
+/// separately.
 const MAX_REPORTS: usize = MAX_ENTRIES + 14;
 
-/// Applies per key. An idle key may write twice in a row, so that a hold's end is not delayed by
-/// its start.
+/// The interval between writes to one key's history. An idle key may be written twice in a row, so
+/// that a hold's end is not delayed by its start.
 pub(super) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// Updates are dropped after this many consecutive failures (about ten minutes).
 pub(super) const MAX_WRITE_FAILURES: u32 = 25;
@@ -24,7 +25,8 @@ pub(super) fn retry_delay(failures: u32) -> Duration {
     (WRITE_INTERVAL * (1 << failures.min(6)) / 2).min(Duration::from_secs(30))
 }
 
-/// Needed because a hold may predate this machine's monotonic clock.
+/// Keeps local times positive, because a hold may have started before this machine's monotonic
+/// clock did.
 const LOCAL_TIME_OFFSET: u64 = 1 << 44;
 
 /// Converts a moment to a local time, which is translated to the store's time when written.
@@ -151,7 +153,8 @@ impl PendingUpdates {
         self.holds.iter().filter(|report| report.hold.is_active()).map(|it| !it.is_own()).max()
     }
 
-    /// Takes the updates for a write. Guarded holds stay until they end.
+    /// Takes the updates for a write. A hold with a local guard also stays pending until it ends,
+    /// so that its entry is refreshed.
     pub(super) fn take(&mut self, now: Moment) -> Self {
         let mut taken = std::mem::take(self);
         for mut report in std::mem::take(&mut taken.holds) {
@@ -193,7 +196,8 @@ impl PendingUpdates {
         !self.runs.is_empty()
     }
 
-    /// True for updates that are rare, or without which the record would be misleading.
+    /// Whether to write even if the record is being throttled. This applies to updates that are
+    /// rare, or without which the record would be misleading.
     pub(super) fn bypasses_throttle(&self, history: &StoredHistory) -> bool {
         let counts = |report: &HoldReport| {
             // Without its refresh, a hold would appear to have expired.

@@ -132,7 +132,7 @@ async fn check(handle: &Handle, entries: &[(String, u64)]) -> Result<Vec<((Strin
     let results = join_all(entries.iter().map(|(key, _)| check_key(handle, key))).await;
     let (mut changes, mut checked) = (Vec::new(), Vec::new());
     for (entry, result) in entries.iter().zip(results) {
-        // This user may lack permission for the key.
+        // If the check fails, for example because this user lacks permission, the key stays listed.
         let (found, stays) = result.unwrap_or((Vec::new(), true));
         changes.extend(found);
         checked.push((entry.clone(), stays));
@@ -146,7 +146,7 @@ async fn check_key(handle: &Handle, key: &str) -> Result<(Vec<LogChange>, bool)>
     let (history, now) = stored::read(handle, &key).await?;
     let (mut found, mut stays, mut line) = (incident_log::changes_for(&key, &history), false, None);
     for (at, hold) in history.holds.iter().enumerate().filter(|(_, hold)| hold.is_active()) {
-        // Until this time, the hold's end may still be written.
+        // The holder is not presumed dead before this time, because its end may still be written.
         let lapsed = hold.expired_by().unwrap_or(hold.until.saturating_add(HOUR));
         if lapsed < now && line.is_none() {
             let inspecting = handle.store().inspect(&key);

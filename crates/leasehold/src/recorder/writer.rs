@@ -1,5 +1,5 @@
-//! Writes key histories. Each key with pending updates has a task that writes at most once a
-//! second.
+//! Writes the recorder's pending updates to each key's history record. Each key with updates has a
+//! task, which normally writes at most once a second.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,13 +26,13 @@ use crate::session::Handle;
 
 /// Updates for additional keys are dropped.
 pub(super) const MAX_PENDING_KEYS: usize = 20_000;
-/// Only applies if the client cannot read the budget ledger.
+/// Limits how many histories a client creates if it cannot read the store's history budget.
 const MAX_NEW_KEYS_PER_DAY: u32 = 20_000;
 const DAY: Duration = Duration::from_hours(24);
-/// Leaves the store's capacity for locks.
+/// History writes are limited so that they do not crowd out lock requests.
 const MAX_CONCURRENT_WRITES: usize = 16;
-/// When the budget is full, a record may still grow by this many bytes to complete a hold. The
-/// Redis script `write.lua` allows the same amount.
+/// When the budget is full, a record may still grow by this many bytes to record the end of a hold.
+/// The Redis script `write.lua` allows the same amount.
 const HOLD_END_BYTES: usize = 64;
 
 #[derive(Debug, Default)]
@@ -119,7 +119,6 @@ struct Snapshot {
 }
 
 impl Snapshot {
-    /// Converts a local time to the store's.
     const fn time(&self, local_time: u64) -> u64 {
         self.clock.0.saturating_add(local_time).saturating_sub(local(self.clock.1))
     }
@@ -165,8 +164,9 @@ impl Writer {
         self.shards.get(self.store.shard_of(key)).unwrap_or(&self.shards[0])
     }
 
-    /// Starts the key's task if necessary, without I/O. `is_end` raises the key limit, because a
-    /// hold whose end is dropped looks like a dead holder.
+    /// Applies `change` to the key's backlog and starts its task if necessary, without I/O.
+    /// `is_end` doubles `MAX_PENDING_KEYS`, because a hold whose end is dropped looks like a dead
+    /// holder.
     pub(super) fn update_backlog(
         self: &Arc<Self>,
         key: &Key,
@@ -334,7 +334,6 @@ impl Writer {
         }
     }
 
-    /// Counts a new record, and returns whether it is within the daily limit.
     fn may_create(&self) -> bool {
         let (mut state, now) = (self.state.lock(), clock::now());
         if state.created.1 <= now {
@@ -361,7 +360,7 @@ impl KeyTask {
         if reads_ahead {
             known = self.writer.read(&self.key, &name).await.ok();
         }
-        // The claim that triggered the prefetch may still be waiting.
+        // Keep the prefetched record for a while, because the lock may not have been granted yet.
         let stays = clock::now() + if reads_ahead { WRITE_INTERVAL } else { Duration::ZERO };
         loop {
             match self.next_step(stays) {
@@ -410,7 +409,8 @@ impl KeyTask {
         }
     }
 
-    /// Puts the updates back in the backlog if a later write could succeed.
+    /// Writes `updates`. If the write is throttled or fails, they go back in the backlog, provided
+    /// that a later write could succeed.
     async fn write(&self, name: &Key, mut updates: PendingUpdates, known: Option<Snapshot>) {
         let (writer, key, experience) = (&*self.writer, &self.key, updates.experience.take());
         let permit = writer.permits.acquire().await;

@@ -180,7 +180,8 @@ impl Transaction {
         outcome
     }
 
-    /// Returns the ID's guard, unless the ID is also a key, and the keys' guards.
+    /// Acquires all the locks. Returns the idempotency ID's guard and the keys' guards. If the ID
+    /// is also one of the keys, its guard is only in the second value.
     async fn lock(&self, id: Option<&Lock>) -> Result<(Option<Guard>, Vec<Guard>)> {
         if let Some(held) = self.locks.iter().chain(id).find(|lock| outer_holds::holds_key_of(lock))
         {

@@ -1,5 +1,8 @@
-//! Runs the generated statements on a connection, following `TRANSACTIONS.md` in the `operations`
-//! crate.
+//! Runs the SQL that surrounds a fenced transaction's work: it begins the transaction, checks the
+//! fencing tokens and the idempotency ID, and commits.
+//!
+//! The statements are generated into `sql.rs`. `TRANSACTIONS.md` in the `operations` crate
+//! describes the protocol.
 
 use std::time::Duration;
 
@@ -43,7 +46,8 @@ impl<C: Connection> Statements<'_, C> {
         let sql = C::DIALECT.sql();
         let is_idle = self.connection.is_idle();
         self.values.push(("confirmed", if is_idle { "yes" } else { "no" }.to_owned()));
-        // `SQLite`'s probe also begins a transaction.
+        // The probe checks that no transaction is open yet. On `SQLite`, it does so by beginning
+        // one.
         self.may_be_open = true;
         let probed = self.run("probe", if is_idle { &[] } else { sql.probe }).await;
         // Leave a transaction that the caller opened untouched.
@@ -73,23 +77,25 @@ impl<C: Connection> Statements<'_, C> {
         Ok(())
     }
 
-    /// Rolls back if the transaction may be open, and drops the connection.
     pub(super) async fn end(mut self) {
         if self.may_be_open {
             self.may_be_open = self.connection.query("ROLLBACK", &[]).await.is_err();
         }
     }
 
-    /// The error for work that was cancelled by a loss, possibly in the middle of a statement.
+    /// The error for work that was cancelled because a lock was lost, possibly in the middle of a
+    /// statement.
     pub(super) async fn cancelled(&mut self) -> Error {
-        // A driver might now return the response to that statement, so a success proves nothing.
+        // The driver might answer `verify` with the response to the interrupted statement, so a
+        // success proves nothing.
         match tokio::time::timeout(VERIFY_TIMEOUT, self.verify()).await {
             Ok("ended") => self.problem("ended", None, ""),
             _ => self.problem("lost-unverified", None, ""),
         }
     }
 
-    /// Classifies a loss. A rollback is only possible if the work left the transaction open.
+    /// Returns the name of the problem to report after a lock was lost. It depends on whether the
+    /// work left the transaction open, because only then is a rollback possible.
     async fn verify(&mut self) -> &'static str {
         let sql = C::DIALECT.sql();
         let statement = &sql.verify[0];

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock;
 
-/// Existing releases hide all keys that start with `leasehold:waits:`.
+/// The boards are under `leasehold:waits:`, because existing releases already hide those keys.
 pub(crate) const REPORT_BOARD_PREFIX: &str = "leasehold:waits:callers:";
 
 const FORMAT: &str = "callers/1";
@@ -41,7 +41,7 @@ fn board(number: usize) -> Key {
     Key::new(&format!("{REPORT_BOARD_PREFIX}{number}")).expect("it is short, and has no NUL")
 }
 
-/// Reports use digests, because a reader may not be allowed to see the keys.
+/// Reports identify a key by its hash, because a reader may not be allowed to see the key.
 fn digest(key: &Key) -> u64 {
     hash(key.as_str()) >> 16
 }
@@ -57,7 +57,7 @@ impl Backlog {
     }
 }
 
-/// A client's worst backlogs.
+/// The keys on which a client has the most callers waiting the longest.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Report {
     leasehold: String,

@@ -1,4 +1,7 @@
-//! Reads the wait-for graph from the store.
+//! Reads the wait-for graph from the store, to explain a busy key or detect a deadlock.
+//!
+//! It combines each key's queue with the waiters' *notices*, which name the locks that they hold
+//! while they wait. A key's notices are stored on an internal key, its *board* (see `notice.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,7 +29,7 @@ pub struct WaitGraph {
     pub lines: BTreeMap<Key, Line>,
     /// Whether all queues were read in time.
     pub are_complete: bool,
-    /// The holders of each key's notice board.
+    /// The holders of each key's board, whose notes are the notices.
     boards: BTreeMap<Key, Vec<Party>>,
 }
 
@@ -46,7 +49,7 @@ async fn read_key(store: &dyn Store, key: Key) -> Result<(Key, Line, Vec<Party>)
     match shard.inspect(&board(&key)).await {
         Ok(posted) => Ok((key, line, posted.holders)),
         Err(error) if error.is_transient() => Err(error),
-        // The server may restrict this user to certain keys.
+        // The server may restrict this user to certain keys, so continue without the notices.
         Err(_) => Ok((key, line, Vec::new())),
     }
 }
@@ -173,8 +176,8 @@ impl WaitGraph {
         waits.deadlocks().iter().flat_map(|holds| waits.keys(holds)).cloned().collect()
     }
 
-    /// The deadlock that includes this wait. If the store rejected its notice, it is matched by
-    /// owner.
+    /// The deadlock that includes the wait for `key` whose notice has this `id`. If the store
+    /// rejected that notice, the wait is matched by `owner`.
     pub(crate) fn deadlock_of(&self, key: &Key, id: ClaimId, owner: &str) -> Option<OwnDeadlock> {
         let is_own = |wait: &InnerWait<'_>| {
             let has_no_notice = wait.notice.is_none() && wait.waiter.owner.as_str() == owner;

@@ -1,9 +1,9 @@
-//! Notices, with which a waiter publishes its enclosing holds for deadlock detection.
+//! Notices, with which a waiter publishes the locks that it already holds, for deadlock detection.
 //!
-//! The waiting claim cannot carry them, because its note belongs to the user and may be full, and
-//! one claim may queue for many tasks. Instead, the waiter takes a read lock on a *board*, an
-//! internal key for each awaited key. That hold's note is the notice, and it expires with the lease
-//! if the waiter dies.
+//! The waiter's lock request (its *claim*) cannot carry this list, because its note belongs to the
+//! user and may be full, and one claim may queue for many tasks. Instead, the waiter takes a read
+//! lock on a *board*, an internal key for each awaited key. That hold's note is the notice, and it
+//! expires with the lease if the waiter dies.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -36,12 +36,13 @@ pub(super) fn board(key: &Key) -> Key {
         .expect("it is short, and has no NUL")
 }
 
-/// A hold that encloses a wait.
+/// A lock that the waiter holds while it waits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct NamedHold {
     key: String,
     fence: u64,
-    /// The claim's digest. After a local handoff, the store shows a different fencing token.
+    /// The hash of the claim ID. The fencing token is not always enough, because after the lock is
+    /// passed between tasks in one process, the store shows a different token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     claim: Option<u64>,
 }
@@ -80,7 +81,7 @@ pub(crate) struct Notice {
     note: u64,
     /// The waiter's clock in milliseconds, so that all readers order the waits identically.
     pub(super) since: u64,
-    /// Whether the wait may fail to resolve a deadlock.
+    /// Whether this wait agrees to be aborted to break a deadlock.
     pub(super) gives_way: bool,
     /// Whether the notice has the same ID as the waiting claim.
     detached: bool,

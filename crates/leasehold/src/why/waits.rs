@@ -1,4 +1,7 @@
-//! Finds deadlocks in a wait-for graph and chooses their victims. Performs no I/O.
+//! Finds deadlocks in a wait-for graph, and chooses the *victim* of each, which is the wait that
+//! fails to break it. Performs no I/O.
+//!
+//! A wait is *nested inside* a hold if that hold cannot be released until the wait ends.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,7 +59,6 @@ fn inner_waits<'a>(key: &'a Key, line: &Line, board: &[Party]) -> Vec<InnerWait<
     waits
 }
 
-/// The keys reachable from `start`, inclusive.
 fn reach<'a>(start: &'a Key, edges: &BTreeMap<&'a Key, Vec<&'a Key>>) -> BTreeSet<&'a Key> {
     let (mut seen, mut next) = (BTreeSet::new(), vec![start]);
     while let Some(key) = next.pop() {
@@ -96,7 +98,8 @@ impl<'a> Waits<'a> {
         Self { inside, ..all }
     }
 
-    /// Picks one holder, since holders that share a key may have the same fencing token.
+    /// Finds the hold that a notice names. Holders that share a key may have the same fencing
+    /// token, so this prefers one with the waiter's owner.
     fn find(&self, named: &NamedHold, waiter: &Party) -> Option<usize> {
         let holder = |hold: &usize| self.holds[*hold].1;
         let same = self.holds_of(&named.key()?).filter(|hold| named.is_of(holder(hold)));
@@ -171,8 +174,8 @@ impl<'a> Waits<'a> {
         waits.into_iter().map(|at| (at, &self.inner[at])).collect()
     }
 
-    /// Chooses the wait that fails, so that all waiters agree. Among those that opted in, it picks
-    /// the one that frees the most holds, and then the latest.
+    /// Chooses the wait that fails, by a rule on which all waiters agree. Among the waits that
+    /// opted in, it picks the one that frees the most holds, and then the latest.
     pub(super) fn victim(&self, deadlock: &Holds) -> Option<&InnerWait<'a>> {
         let members = self.members(deadlock);
         // `leasehold run` 0.0.2 posts no notice. It fails if it came last and owner names alone

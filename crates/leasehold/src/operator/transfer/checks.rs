@@ -1,5 +1,5 @@
-//! Decides whether to reject a transfer. A wrong URL is reported first, so that no error suggests a
-//! flag that would turn that mistake into data loss.
+//! Decides whether to reject a transfer to another store. A URL that looks wrong is reported first,
+//! so that no error suggests a flag that would turn that mistake into data loss.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -23,13 +23,14 @@ const RETENTION_SLACK: Duration = Duration::from_mins(2);
 const MAX_RETENTION_FACTOR: u32 = 5;
 
 pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
-    // A fencing token offset in the new store also affects all longer prefixes.
+    // Locks under excluded prefixes may stay in the new store only if its tokens follow its clock.
+    // Otherwise the tokens are raised by an offset, which also affects all longer prefixes.
     let follows_clock = request.new.store().guarantees().has(Property::FencesSurviveDataLoss);
     for (client, may_share) in [(request.old.as_ref(), true), (Some(&request.new), follows_clock)] {
         let Some(client) = client else { continue };
         let keys = client.store().keys("").await?;
         let is_of_others = |key: &str| request.excluded.iter().any(|it| key.starts_with(it));
-        // A killed transfer may have left its probe behind, and a client its last report.
+        // Ignore a probe lock left by a killed transfer, and a client's last contention report.
         let is_no_lock = |key: &str| key.ends_with(PROBE_KEY) || key.contains(REPORT_BOARD_PREFIX);
         let counts = |key: &&str| !(is_no_lock(key) || (may_share && is_of_others(key)));
         if let Some(held) = format_names(keys.iter().map(Key::as_str).filter(counts)) {
@@ -109,8 +110,10 @@ fn surplus(diff: &Diff) -> Vec<&Entry> {
     let notes = diff.source.departures().into_values();
     let first = notes.filter_map(|it| it.body()["since"].as_u64()).min().map(Duration::from_millis);
     let age = first.map_or(Duration::ZERO, |first| clock::wall().saturating_sub(first));
-    // After a few hours, the extended retention would make every idempotency key look like an
-    // outlived copy, so it must not excuse wiping an unrelated store.
+    // A record is ignored if it may just be a copy that outlived its original. On a store without a
+    // clock, that allowance grows with the time since the fleet left, and after a few hours it
+    // covers every idempotency key. It therefore must not apply when deleting from an unrelated
+    // store.
     let wipes = diff.steps.iter().any(|it| it.action == Action::Delete) && !are_related(diff);
     let has_outlived = |it: &Entry| {
         let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);
@@ -147,7 +150,8 @@ fn wrong_url(Request { old, options, .. }: &Request, diff: &Diff) -> Option<Stri
         replaced.iter().filter_map(|it| it.lost().filter(|own| own.fence() > it.entry.fence()));
     let lost = surplus.iter().copied().chain(replaced.iter().filter_map(|it| it.lost()));
     let departures = diff.target.departures();
-    // Slots and rates have no fencing token, but most stores take all versions from one counter.
+    // Whether a record was written after the fleet left. Slot counts and limiters have no fencing
+    // token, but most stores take all record versions from one counter.
     let is_later = |it: &&Entry| {
         departures
             .get(&it.shard)

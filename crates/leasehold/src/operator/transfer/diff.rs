@@ -78,7 +78,8 @@ impl Diff {
         let mut fleets = untouched.clone();
         fleets.extend(source.fleets().chain(target.fleets()).map(str::to_owned));
         let mut diff = Self { source, target, fleets, untouched, steps: Vec::new() };
-        // No flag may delete a fleet that is absent from the old store.
+        // Whatever the options, never delete another fleet's records if the old store has nothing
+        // under that fleet's prefix.
         let is_absent = |fleet: &&String| !diff.moving(&diff.source).any(|it| it.is_under(fleet));
         let absent: Vec<_> = diff.fleets.iter().filter(is_absent).cloned().collect();
         diff.untouched.extend(absent);
@@ -195,7 +196,8 @@ impl Diff {
         let shards = new.handles().len() as u64;
         for entry in &all {
             let name = entry.key.as_str();
-            // A lost job's entry moves too, so that monitors keep reporting the loss.
+            // A job's list entry moves even if its record was lost, so that monitors keep reporting
+            // the loss.
             let counts = |key: &str| {
                 moved.contains(key) || old.as_ref().is_none_or(|old| is_at(old, key, entry.shard))
             };
@@ -205,7 +207,7 @@ impl Diff {
                 EXPERIENCES => continue,
                 _ => summaries::filtered(entry, |element| match key_of(element) {
                     Some(key) => is_at(new, key, shard) && counts(key),
-                    // A budget sample only has a hash.
+                    // A budget sample has a hash instead of a key, so the hash chooses its shard.
                     None => element[0].as_u64().is_none_or(|id| id % shards == shard as u64),
                 }),
             };

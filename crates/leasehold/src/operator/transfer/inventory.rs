@@ -1,4 +1,5 @@
-//! Reads all of a store's records, and classifies each by fleet and role.
+//! Reads all of a store's records for a transfer. Each is classified by its role and by its
+//! *fleet*, which is the group of clients that share a key prefix.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -61,7 +62,8 @@ pub(super) struct Entry {
     /// The primitive that wrote the record, such as `job`.
     pub(super) kind: String,
     pub(super) role: Role,
-    /// The length of the fleet's prefix, which cannot be determined from a user's key.
+    /// The length of the fleet's prefix in `key`. It is only known for internal records, because
+    /// nothing marks where the prefix ends in a user's key.
     prefix_len: Option<usize>,
 }
 
@@ -138,7 +140,8 @@ impl Inventory {
         Ok(all)
     }
 
-    /// The longer prefixes that clients are known to use.
+    /// The prefixes of the other fleets that are known to use this store, relative to its URL's
+    /// prefix.
     pub(super) fn fleets(&self) -> impl Iterator<Item = &str> {
         let of_records = self.entries.iter().filter_map(Entry::fleet);
         of_records.chain(self.offsets.iter().map(String::as_str)).filter(|it| !it.is_empty())
@@ -189,7 +192,6 @@ impl Router {
     }
 }
 
-/// Strips one of the prefixes from `name`, if present.
 fn subject(name: &Key, prefixes: [&str; 2]) -> Option<Key> {
     let rest = prefixes.iter().find_map(|prefix| name.as_str().strip_prefix(prefix));
     Key::new(rest.unwrap_or(name.as_str())).ok()

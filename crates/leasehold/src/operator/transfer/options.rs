@@ -29,7 +29,6 @@ pub(super) fn rejection(at: &Client, kind: ErrorKind, detail: impl Into<String>)
     Error::new(kind, "move to another store", detail).at(at.store())
 }
 
-/// Returns `None` if there are no names.
 pub(super) fn format_names<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let mut names = names.into_iter().fuse();
     let shown: Vec<_> =

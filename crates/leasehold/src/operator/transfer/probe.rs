@@ -1,4 +1,5 @@
-//! Takes probe locks to find a store's current fencing token, and whether two URLs share keys.
+//! Takes short-lived locks during a transfer, to find a store's current fencing token and whether
+//! two URLs share keys. Also raises the new store's tokens.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,8 +16,9 @@ use crate::session::Handle;
 
 pub(super) const PROBE_KEY: &str = "leasehold:transfer";
 
-/// Five seconds in clock-based token units. A store's servers may have different clocks, and so may
-/// have issued higher tokens for other keys.
+/// How far the new tokens must exceed the old store's: five seconds, for tokens that count
+/// microseconds. A store's servers may have different clocks, and so may have issued higher tokens
+/// for other keys.
 const FENCE_MARGIN: u64 = 5_000_000;
 
 /// The timeout for a probe, and for the new store's clock to pass the old tokens.
@@ -117,7 +119,7 @@ async fn visible_shards(inner: &Client, outer: &Client) -> Result<Vec<(usize, St
                 }
             }
         }
-        // An expired probe may have been missed.
+        // If the probe lock expired during the search, an overlap may have been missed.
         guard.check()?;
         drop(guard);
         prober.close().await?;

@@ -61,7 +61,7 @@ impl Summaries {
                 (Value::Array(known), Value::Array(new)) => {
                     let ids: BTreeSet<_> = known.iter().map(identity).collect();
                     known.extend(new.into_iter().filter(|it| !ids.contains(&identity(it))));
-                    // Only incidents and actions have this field.
+                    // Keep incidents and actions in time order. Other elements have no `at` field.
                     known.sort_by_key(|it| it["at"].as_u64());
                 }
                 (known, new) if known.is_null() || new.as_u64() > known.as_u64() => *known = new,

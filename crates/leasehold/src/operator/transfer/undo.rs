@@ -47,7 +47,6 @@ fn corrupt_error(detail: impl Into<String>) -> Error {
     Error::new(ErrorKind::Corrupt, ATTEMPT, detail)
 }
 
-/// Returns `None` if the steps destroy nothing.
 pub(super) fn text(store: &str, steps: &[Step]) -> Option<String> {
     steps.iter().find_map(Step::lost)?;
     let saved = |step: &Step| {

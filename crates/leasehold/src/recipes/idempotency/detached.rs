@@ -1,5 +1,5 @@
-//! Idempotency keys with detached locks, so that one gateway can start the work and another can
-//! record it.
+//! Idempotency keys with detached holds, which any process with the hold's token can renew or
+//! release. One gateway can therefore start the work and another can record its result.
 
 use leasehold_core::{Fence, Note, Provided, Record};
 use leasehold_store::error::{ErrorKind, Result};
@@ -44,7 +44,8 @@ impl IdempotencyKey {
         result: Option<&str>,
     ) -> Result<bool> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
-        // A grant parsed from a token lacks the note.
+        // The hold's note has the fingerprint and `keep`. A grant parsed from a token lacks the
+        // note, so it is then read from the store.
         let begun = if grant.claim.is_unless_recorded() && self.seals(grant) {
             Some(self.with_note_settings(&grant.claim.note))
         } else {
@@ -58,7 +59,8 @@ impl IdempotencyKey {
         if begun.is_none() && self.confirm(grant, fence, result).await? {
             return Ok(stored.is_ok());
         }
-        // A duplicate request may have won the race.
+        // If the write is rejected, a duplicate of this call may have just recorded the same
+        // result.
         if self.write(grant, &record).await? || self.confirm(grant, fence, result).await? {
             return Ok(stored.is_ok());
         }
