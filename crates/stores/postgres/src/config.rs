@@ -20,7 +20,8 @@ use parking_lot::Mutex;
 pub(super) use self::host::Host;
 
 const DEFAULT_SCHEMA: &str = "leasehold";
-/// Added to errors, because Prisma URLs use `schema` for something else.
+/// A hint for errors about the schema. Prisma URLs also have a `schema` parameter, which names the
+/// application's schema.
 pub(super) const SCHEMA_OPTION_HINT: &str = "In this store's URL, `schema` selects the schema for \
                                      leasehold's own tables, not your application's schema. \
                                      Remove `schema`";
@@ -39,7 +40,7 @@ pub(super) const ALIASES: &[&str] = &[
 
 #[derive(Debug, Clone)]
 pub(super) struct Config {
-    /// The candidates for the writable server. Never empty.
+    /// The servers to search for a writable one. Never empty.
     pub(super) hosts: Vec<Host>,
     pub(super) login: Authenticator,
     /// A password file in `.pgpass` format.
@@ -53,8 +54,8 @@ pub(super) struct Config {
     /// A role trusted to own the schema, in addition to the connecting role and superusers. Its
     /// members create the tables on its behalf.
     pub(super) owner: Option<String>,
-    /// If `owner` is unset, the last user that trusted its service role as the owner, and that
-    /// role.
+    /// The last user whose service role (`wire/roles.rs`) was trusted to own the schema, and that
+    /// role. Only used if `owner` is unset.
     pub(super) trusted: Arc<Mutex<Option<(String, String)>>>,
     /// Whether every grant is flushed before it is acknowledged, regardless of its TTL.
     pub(super) on_disk: bool,
@@ -69,7 +70,7 @@ pub(super) struct Config {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SslOptions {
     pub(super) mode: TlsMode,
-    /// Trusted instead of the system's certificates.
+    /// The CA file to trust instead of the system's certificates.
     pub(super) ca: Option<PathBuf>,
     pub(super) identity: Option<Identity>,
 }
@@ -102,7 +103,6 @@ pub(super) struct Keepalives {
     pub(super) user_timeout: Option<Duration>,
 }
 
-/// The `sslrootcert` value for the system's certificates.
 const SYSTEM_ROOTS: &str = "system";
 
 impl TlsMode {

@@ -13,8 +13,8 @@ use super::wire::{Blocker, Failure, Life, POLL_INTERVAL, ServerInfo, Standby, Wi
 const WARN_PERCENT: i64 = 80;
 /// The server rejects writes at a transaction ID age of 2,146,483,648.
 const XID_AGE_WARNING: i64 = 1_500_000_000;
-/// The age is in transactions. An old snapshot slows frequently locked keys, because each lookup
-/// scans the rows deleted since. The threshold allows for a dump that takes a few minutes.
+/// An old snapshot slows frequently locked keys, because each lookup scans the rows deleted since.
+/// This age, in transactions, allows for a dump that takes a few minutes.
 const SNAPSHOT_AGE_WARNING: i64 = 10_000;
 
 #[async_trait]
@@ -32,9 +32,9 @@ async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination, Failure> {
     let role = if info.standby { "standby" } else { "primary" };
     server.version = info.setting("server_version").map(str::to_owned);
     server.role = Some(role.to_owned());
-    // A pooler may have no backend for a second connection.
+    // Close this connection before opening the next, because a pooler may have no second backend.
     drop(diagnostic);
-    // If this fails, the test lock reports it.
+    // Ignore a failure, because the doctor's test lock will report it.
     info.life = wire.life().await.ok();
     let mut findings = info.evaluate(&wire.config, ttl);
     let mut found = Examination::default();

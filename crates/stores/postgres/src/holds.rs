@@ -1,5 +1,7 @@
-//! Tracks a handle's sessions and holds, so that it can restore them after a server crash.
+//! Remembers the sessions and holds of one store handle (a `Postgres` value), so that it can
+//! restore them after a server crash.
 //!
+//! Durable sessions are not tracked, because the server writes them to disk.
 //! `crates/core/tests/model/server.rs` models the rules.
 
 use std::collections::HashMap;
@@ -88,7 +90,6 @@ impl Holds {
         }
     }
 
-    /// Records a hold's new note, and its new units if they decreased.
     pub(super) fn amended(&self, session: SessionUuid, claim: &Claim) {
         if let Some(known) = self.0.lock().get_mut(&session)
             && let Some((held, _)) = known.held.get_mut(&claim.id)
@@ -134,7 +135,7 @@ impl Holds {
         forgotten
     }
 
-    /// Sessions whose deadline passed during the restore are lost.
+    /// Marks the restored sessions as usable again, or as lost if their deadline has since passed.
     pub(super) fn finish_restore(&self, now: Moment) {
         let mut sessions = self.0.lock();
         for known in sessions.values_mut().filter(|known| known.state == SessionStatus::Restoring) {

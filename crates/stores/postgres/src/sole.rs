@@ -1,4 +1,5 @@
-//! Requests for single-claim sessions, following the rules in [`leasehold_core::sole`].
+//! Requests for single-claim (*sole*) sessions, which the claim's first request opens and its
+//! release closes. This saves two requests per lock. The rules are in [`leasehold_core::sole`].
 
 use leasehold_core::table::NoEntry;
 use leasehold_core::{Claim, Enter, Terms};

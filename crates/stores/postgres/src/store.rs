@@ -23,20 +23,20 @@ use super::wire::{
 };
 use super::{GUARANTEES, PROPERTIES, Postgres};
 
-/// This can be long, because a notification is only lost when its connection closes, which wakes
-/// every waiter.
+/// How often a waiter checks its position without being notified. This can be long, because a
+/// notification is only lost when its connection closes, which wakes every waiter.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
-/// Applies to the back of a long queue when notifications are unavailable.
+/// Caps the polling interval at the back of a long queue when notifications are unavailable.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// Other transactions block on all of the keys until this one commits.
+/// Limits `enter_all`, because other transactions block on all of its keys until it commits.
 const MAX_KEYS_PER_TRANSACTION: usize = 256;
-/// The extra delay per queue position, up to the cap, before a waiter checks on an expired lease.
-/// By then the waiter ahead has usually updated the queue.
+/// When a lease expires, each waiter checks this much later than the one ahead of it, up to
+/// `STAGGER_CAP` in total. By then the waiter ahead has usually updated the queue.
 const STAGGER: Duration = Duration::from_millis(20);
 const STAGGER_CAP: Duration = Duration::from_secs(1);
 
-/// A new claim only waits on an advisory lock (the doorbell) if its rank and the hold's age are
-/// below these limits. Keep both in sync with `doorbell.sql`.
+/// A new claim only waits on an advisory lock (the doorbell) if its queue position and the current
+/// hold's age are below these limits. Keep both in sync with `doorbell.sql`.
 const DOORBELL_MAX_RANK: u32 = 32;
 const DOORBELL_MAX_HOLD_AGE: Duration = Duration::from_millis(50);
 
@@ -51,7 +51,7 @@ impl Postgres {
         move |failure| failure.into_error(attempt).at(self).about(key)
     }
 
-    /// With `reroute`, this handle receives the session's notifications from now on.
+    /// Renews a session. With `reroute`, this handle receives its notifications from now on.
     async fn extend(&self, session: &SessionId, roll: &[Claim], reroute: bool) -> Result<Renewed> {
         let Some(uuid) = SessionUuid::of(session) else {
             return Ok(Renewed::Ended);
@@ -111,7 +111,8 @@ impl Postgres {
         Ok(is_served)
     }
 
-    /// Releases a claim, in a batch if the handle is busy. First waits for the batch that sent it.
+    /// Releases a claim, in a batch if the handle is busy. If the claim's lock request is still in
+    /// a batch, this waits for it first, so that the release cannot overtake it.
     async fn send_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         self.unflushed.entering.outwait(claim.id).await;
         self.flushed.entering.outwait(claim.id).await;
@@ -213,8 +214,9 @@ impl Store for Postgres {
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
-    /// Only shortens durable sessions. For the others, whose TTL is at most a minute, the handle
-    /// could restore a hold after a crash even though it had expired early.
+    /// Only shortens durable sessions, which are written to disk. For the others, whose TTL is at
+    /// most a minute, the handle could restore a hold after a crash even though it had expired
+    /// early.
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let Some(uuid) = SessionUuid::of(session).filter(|uuid| !self.holds.has(*uuid)) else {
             return Ok(false);
@@ -238,7 +240,7 @@ impl Store for Postgres {
         let Some(uuid) = SessionUuid::of(session) else {
             return Err(Error::no_entry(claim, NoEntry::NoSession).at(self));
         };
-        // The grant notification may arrive before the response.
+        // Register the claim first, because its grant notification may arrive before the response.
         self.mailbox.expect(claim.id);
         let entered = self.send_enter(uuid, claim, enter).await;
         let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
@@ -292,7 +294,8 @@ impl Store for Postgres {
     async fn disturbed(&self, session: &SessionId) {
         let told = self.mailbox.disturbed(session);
         if self.wire.polls() {
-            // Revocation notifications do not pass through a pooler, so rely on a renewal.
+            // Revocation notifications do not pass through a pooler, so return periodically and let
+            // a renewal detect the loss.
             let _ = tokio::time::timeout(RECHECK_INTERVAL, told).await;
         } else {
             told.await;
@@ -344,7 +347,8 @@ impl Store for Postgres {
         let written = if let Provided::Unchanged(version) = provided {
             self.writes.write(&self.wire, key, version, record).await
         } else {
-            // A job's completion must be recorded before its hold expires.
+            // Shorten the reconnect backoff, because a job's completion must be recorded before its
+            // hold expires.
             let _hurry = self.wire.pace.hurry();
             self.wire.write(key, provided, record).await
         };

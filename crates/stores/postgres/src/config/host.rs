@@ -21,7 +21,7 @@ impl Host {
     pub(super) fn list(url: &StoreUrl<'_>, params: &mut Options) -> Result<Vec<Self>> {
         let hosts = match params.optional("host") {
             Some(_) if !url.hosts.is_empty() => return Err(invalid("`host` is set twice")),
-            // The parameter is already decoded.
+            // The parameter is already percent-decoded, so escape it before it is decoded again.
             Some(hosts) => hosts.replace('%', "%25"),
             None => url.hosts.to_owned(),
         };

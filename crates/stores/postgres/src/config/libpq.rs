@@ -78,7 +78,7 @@ const IGNORED_PARAMETERS: &[&str] = &[
     "gssdelegation",
 ];
 
-/// These parameters' names, which an "unknown option" error should not suggest.
+/// Returns all names in this module. An "unknown option" error should not suggest them.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
     RESTRICTED_PARAMETERS.iter().map(|(name, ..)| name).chain(IGNORED_PARAMETERS).copied()
 }

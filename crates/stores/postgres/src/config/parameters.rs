@@ -155,7 +155,8 @@ fn settings(
     let schema = params
         .read("schema", SCHEMA_NAME_RULES, schema)?
         .unwrap_or_else(|| DEFAULT_SCHEMA.to_owned());
-    // An application deployed later would create its tables there and find ours in the way.
+    // Reject `public`, because an application deployed later would create its tables there and find
+    // ours in the way.
     if schema == quoted("public") {
         return Err(invalid(format!("`schema` is `public`. {SCHEMA_OPTION_HINT}")));
     }

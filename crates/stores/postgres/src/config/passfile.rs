@@ -14,7 +14,8 @@ use secrecy::{ExposeSecret, SecretSlice};
 
 use super::{Config, Host};
 
-/// The file is read at every login, so passwords can change while the process runs.
+/// Looks up the password for `host`. The file is read at every login, so passwords can change while
+/// the process runs.
 pub(in super::super) fn password(config: &Config, host: &Host) -> Option<SecretSlice<u8>> {
     entry(config, host).map(|entry| entry.password)
 }
@@ -53,7 +54,7 @@ struct PassfileEntry {
 fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
     let path = config.passfile.as_deref()?;
     let text = read_if_private(path)?;
-    // The driver's default when the URL has no user.
+    // If the URL has no user, the driver logs in as the operating system's user.
     let system = || process::USER_VARIABLES.iter().find_map(|name| env::var(name).ok());
     let user = config.login.user().map(str::to_owned).or_else(system).unwrap_or_default();
     let database = config.database.as_deref().unwrap_or(&user);

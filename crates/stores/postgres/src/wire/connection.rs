@@ -35,12 +35,13 @@ fn for_primary(sql: &str) -> String {
     format!("/*NO LOAD BALANCE*/{sql}")
 }
 
-/// Opens a link's connections, all to the same server.
+/// Opens the connections of a link, which is a store handle's set of connections to one server.
 pub(super) struct Dialer {
     pub(super) config: Arc<Config>,
     pub(super) host: Host,
     pub(super) inbox: Arc<NotificationInbox>,
-    /// Cancelled when any of the connections becomes unusable.
+    /// Cancelled when any of the connections becomes unusable. The link is then *retired*, and
+    /// accepts no new requests.
     pub(super) retired: CancellationToken,
 }
 
@@ -59,7 +60,8 @@ pub(super) struct Connection {
     shutdown: ShutdownSignals,
     overdue_after: Duration,
     pending: Arc<Mutex<PendingResponses>>,
-    /// Only spawned tasks may wait for this mutex. An unpolled caller would block renewals.
+    /// Serializes requests behind a pooler. Only spawned tasks may wait for it, because a caller
+    /// that stopped being polled would block renewals.
     turn: Arc<tokio::sync::Mutex<()>>,
     /// Whether the server behind the pooler has a default other than READ COMMITTED.
     sets_isolation: AtomicBool,
@@ -181,15 +183,16 @@ impl Connection {
         }
     }
 
-    /// Behind a pooler, each transaction sets the role for itself.
     fn role_sql(&self) -> String {
         let role = self.role.as_ref().filter(|_| self.pooled);
         role.map(|role| format!("SET LOCAL ROLE {role}; ")).unwrap_or_default()
     }
 
-    /// Retires the connection if credential rotation has dropped its role or revoked its
-    /// privileges, which leaves the connection open. Such a role cannot even read what it read
-    /// during setup, unlike one that always lacked a single privilege.
+    /// Handles a permission error. Credential rotation may have dropped the role or revoked its
+    /// privileges, which leaves the connection open, so this retires the connection in that case.
+    ///
+    /// To tell, it rereads a table that it read during setup. A role that always lacked a single
+    /// privilege can still do that.
     pub(super) async fn after_denial(&self, failure: Failure) -> Failure {
         let sql = format!("SELECT session_user FROM {}.state", self.config.schema);
         if !self.config.login.can_change() || self.query_text(&sql).await.is_ok() {
@@ -214,7 +217,7 @@ impl Connection {
         let (begins, begun) = oneshot::channel();
         let task = tokio::spawn(async move {
             let turn = if let Some(turn) = at_once { turn } else { waiting.await };
-            // If the caller has cancelled, its claim's release may already have been sent.
+            // Skip a cancelled request, because its claim's release may already have been sent.
             if begins.is_closed() {
                 return None;
             }
@@ -349,7 +352,7 @@ impl Connection {
         self.run_serialized(async move { send(&client, &sql).await }).await
     }
 
-    /// The timeout restarts whenever another response arrives.
+    /// Waits for a request's response. The timeout restarts whenever another response arrives.
     fn await_response<T>(
         &self,
         request: impl Future<Output = Result<T, tokio_postgres::Error>>,
@@ -437,15 +440,15 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        // No caller is waiting for these responses, and they may never arrive.
+        // Abort pending requests, because no caller is waiting and the responses may never arrive.
         if self.pending.lock().is_pending() {
             self.shutdown.dead.cancel();
         }
     }
 }
 
-/// Checks the connection when a request finishes or is dropped. Requests already in flight still
-/// get their responses.
+/// Retires the connection if a response is overdue when a request finishes or is dropped. Requests
+/// already in flight still get their responses.
 struct RetireIfOverdue<'a>(&'a Connection);
 
 impl Drop for RetireIfOverdue<'_> {

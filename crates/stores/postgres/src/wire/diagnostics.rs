@@ -39,7 +39,7 @@ const BLOCKERS_SQL: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
      LEFT JOIN pg_stat_activity a ON a.pid = l.pid \
      WHERE NOT w.granted AND l.database IN (SELECT oid FROM pg_database \
          WHERE datname = current_database()) AND n.nspname = '{schema}' ORDER BY 2";
-/// No leasehold statement takes this long.
+/// A transaction is reported if it blocks others for this long, which no leasehold statement does.
 const BLOCKER_THRESHOLD: Duration = Duration::from_millis(700);
 
 const TIME: &str = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
@@ -97,7 +97,7 @@ pub(in super::super) struct Standby {
 pub(in super::super) struct Life {
     /// The time left until the server grants new locks.
     pub(in super::super) quarantine: Duration,
-    /// If so, a crash empties the lock tables.
+    /// Whether the lock tables are unlogged, so that a crash empties them.
     pub(in super::super) is_unlogged: bool,
     /// The longest TTL among the leases that a crash may lose.
     pub(in super::super) max_ttl: Duration,
@@ -116,7 +116,7 @@ pub(in super::super) struct DiagnosticConnection {
 }
 
 impl Wire {
-    /// Falls back to a standby if there is no primary.
+    /// Connects to the primary, or to a standby if there is none.
     pub(in super::super) async fn connect_for_diagnostics(
         &self,
     ) -> Result<DiagnosticConnection, Failure> {
@@ -148,7 +148,8 @@ impl Wire {
     pub(in super::super) async fn life(&self) -> Result<Life, Failure> {
         let link = self.link().await?;
         let schema = &self.config.schema;
-        // Behind a pooler, this may be the first request after a server crash.
+        // Behind a pooler, this may be the first request after a server crash, so call `begin_life`
+        // before reading the `life` table.
         let sql = format!(
             "SET LOCAL synchronous_commit = off; SELECT {schema}.begin_life(); \
              SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint, \

@@ -1,5 +1,5 @@
-//! Waits for a grant on an advisory lock (the doorbell), so that the release needs no `NOTIFY`. See
-//! `doorbell.sql`.
+//! Lets a waiter block on an advisory lock (the *doorbell*) that the claim ahead of it unlocks on
+//! release. Unlike `NOTIFY`, this wakes only one backend. See `doorbell.sql`.
 
 use std::sync::Arc;
 

@@ -11,7 +11,8 @@ use tokio_util::sync::CancellationToken;
 use super::responses::uuid;
 use crate::holds::SessionUuid;
 
-/// Shuts down a connection and its link.
+/// Signals that shut down a connection and its link (all of a store handle's connections to the
+/// same server).
 #[derive(Debug, Clone)]
 pub(super) struct ShutdownSignals {
     /// The link accepts no new requests, but those in flight continue.
@@ -69,8 +70,8 @@ impl NotificationInbox {
     }
 }
 
-/// Polls a connection until it closes. Wakes all waiters then, and when the link is retired,
-/// because later notifications may be lost. They retry on another connection.
+/// Polls a connection until it closes. When it closes or its link is retired, notifications may be
+/// lost, so all waiters are woken and retry on another connection.
 pub(super) async fn drive<S, T>(
     mut connection: Connection<S, T>,
     inbox: Arc<NotificationInbox>,

@@ -29,7 +29,7 @@ where
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
     }
 
-    /// The caller read a response after the server may have crashed.
+    /// The request got a response, but the server may have crashed and lost its effect since.
     fn of_past_life() -> Self {
         Self::no_response("the server may have crashed since it responded".to_owned())
     }

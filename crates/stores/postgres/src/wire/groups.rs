@@ -1,8 +1,11 @@
-//! Batches a busy handle's claims, releases (`batches.sql`) and record writes. A durable batch
-//! shares one flush (group commit).
+//! Combines a store handle's concurrent lock requests, releases or record writes into one
+//! statement: a batch, which the SQL functions call a group (`batches.sql`).
 //!
-//! The batch functions are also the fast path for idempotency keys, which an idle handle sends as
-//! batches of one.
+//! Durable holds and records must be flushed to disk, and a batch of them shares one flush (group
+//! commit). A request that its batch did not serve is sent again individually.
+//!
+//! The batch functions are also the fast path for idempotency keys, so an idle handle sends those
+//! as batches of one.
 
 use std::sync::Arc;
 
@@ -19,13 +22,14 @@ use super::responses::{fence, get, written};
 use super::statements::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
 use crate::holds::SessionUuid;
 
-/// A batch never waits for a lock, so it does not join any key's statement queue.
+/// Used instead of a key to select a batch's statement queue (`queues.rs`). A batch skips locked
+/// keys, so it need not queue behind any key's statements.
 const NO_KEY: &str = "";
 
-/// Other clients block on the batch's keys until it commits.
+/// Kept small, because other clients block on a batch's keys until it commits.
 const MAX_BATCH_SIZE: usize = 64;
 
-/// A request for an uncontended key.
+/// A lock request. The batch only grants it if its key is uncontended.
 pub(in super::super) struct BatchedClaim {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
@@ -34,7 +38,7 @@ pub(in super::super) struct BatchedClaim {
     pub(in super::super) begins: Option<Terms>,
 }
 
-/// The release of a hold that has no waiters.
+/// A release. The batch only performs it if the key has no waiters.
 pub(in super::super) struct BatchedRelease {
     pub(in super::super) session: SessionUuid,
     pub(in super::super) claim: Claim,
@@ -87,7 +91,8 @@ pub(in super::super) struct ClaimBatches {
 }
 
 impl ClaimBatches {
-    /// For durable holds and idempotency keys. Batches are sent one at a time to share flushes.
+    /// Batches for durable holds and idempotency keys, which involve a flush. Only one is in flight
+    /// at a time, so that the requests that arrive meanwhile share the next flush.
     pub(in super::super) fn flushed() -> Self {
         Self {
             entering: Batches::in_turns(MAX_BATCH_SIZE),
@@ -95,7 +100,8 @@ impl ClaimBatches {
         }
     }
 
-    /// For default holds, where one batch per round trip would leave a distant server idle.
+    /// Batches for non-durable holds, which need no flush. Several may be in flight, because one
+    /// batch per round trip would leave a distant server idle.
     pub(in super::super) fn unflushed() -> Self {
         Self {
             entering: Batches::in_turns_behind_backlog(MAX_BATCH_SIZE),
@@ -103,7 +109,11 @@ impl ClaimBatches {
         }
     }
 
-    /// Returns `None` if nothing was done and the claim must be sent individually.
+    /// Sends a claim in a batch. Returns `None` if nothing was done and the claim must be sent
+    /// individually.
+    ///
+    /// `is_among_many` means that the handle is busy with other requests. Otherwise, only an
+    /// idempotency key is sent, as a batch of one.
     pub(in super::super) async fn enter(
         &self,
         wire: &Arc<Wire>,
@@ -156,8 +166,10 @@ async fn enter_group(
 ) -> BatchAnswers<BatchOutcome, Sign> {
     let link = wire.link().await?;
     let mut checks = column(&all, |it| it.checks_record);
-    // An extra `true` tells the function that the batch has default holds.
+    // The SQL function only grants non-durable claims if this array contains a `true`, so append
+    // whether the first claim is non-durable. `holds` tracks only non-durable sessions.
     checks.push(wire.holds.has(all[0].session));
+    // The function returns NULL if it only raised the fencing tokens to the clock. Then call again.
     for is_raised in [false, true] {
         let params: [&dyn Param; 11] = [
             &column(&all, |it| Id(it.session.0)),
@@ -234,7 +246,8 @@ async fn commit(
     let conn = link.for_claim(first.id).await;
     let subject = match sql {
         LEAVE_GROUP => return try_commit(wire, &conn, sql, params).await,
-        // This batch only inserts rows, so it blocks on nothing that individual claims would not.
+        // This batch skips locked keys and only inserts rows. Whatever still blocks it would block
+        // individual claims too, so it may wait and retry as they do.
         ENTER_GROUP => NO_KEY,
         _ => first.key.as_str(),
     };
@@ -244,8 +257,8 @@ async fn commit(
     }
 }
 
-/// Sends a batch without retrying, because another application may have locked one request's row
-/// and the other requests must not wait for it.
+/// Sends a batch once, and returns `None` if it is rolled back, as after a lock timeout. Another
+/// application may have locked one request's row, and a retry would make the others wait for it.
 async fn try_commit(
     wire: &Wire,
     conn: &Connection,

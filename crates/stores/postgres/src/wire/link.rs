@@ -41,20 +41,21 @@ use super::queues::StatementQueues;
 use super::reclaim::{LifeReading, ServerLife, read_life, restore_sessions};
 use super::setup;
 
-/// How much longer to wait for a response after another connection has succeeded.
+/// How much longer to wait for an overdue response once the server has responded on another
+/// connection.
 const OVERDUE_GRACE: Duration = Duration::from_millis(500);
 
 /// The number of pending requests on the control connection at which claims move to their own. Each
 /// may block on a lock for 50 ms, and a renewal would wait behind all of them.
 const BUSY_THRESHOLD: usize = 2;
 
-/// Applies to claims that are queued behind a pooler.
+/// How often a claim that is queued behind a pooler checks whether the connection has capacity.
 const CAPACITY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// After this time, requests share the control connection.
+/// The timeout for opening a claims or patient connection. After it, requests share an open one.
 const EXTRA_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The interval between attempts.
+/// The minimum interval between attempts to open a claims or patient connection.
 const EXTRA_CONNECT_INTERVAL: Duration = Duration::from_secs(30);
 
 type ConnectionFlight = Flight<Result<Arc<Connection>, Failure>>;
@@ -102,13 +103,14 @@ pub(super) struct ServerLink {
     sharing: tokio::sync::Mutex<()>,
     /// Allows one request at a time to probe the pooler for another backend.
     probing: tokio::sync::Mutex<()>,
-    /// Whether any caller's request got a response. A server may close every connection right after
-    /// setup.
+    /// Whether any caller's request got a response. Only then is the reconnect backoff reset,
+    /// because a server may close every connection right after setup.
     pub(super) has_served: AtomicBool,
-    /// The claim that is blocking the control connection.
+    /// The claim that is blocking the control connection while it waits for a grant
+    /// (`doorbell.rs`).
     pub(super) doorbell_waiter: Mutex<Option<ClaimId>>,
     dialer: Arc<Dialer>,
-    /// The server life in which the holds were restored.
+    /// The server life (a period without data loss) in which this link restored the holds.
     life: ServerLife,
     /// The runtime that drives all connections. A caller's runtime may shut down earlier.
     runtime: Handle,
@@ -177,7 +179,8 @@ impl ServerLink {
         let mut waiting = pin!(self.sharing.lock());
         let _turn = loop {
             let turn = tokio::time::timeout(CAPACITY_POLL_INTERVAL, &mut waiting).await.ok();
-            // If the connection has capacity, the caller ahead may have stopped being polled.
+            // Skip the queue if the connection has capacity, because the caller ahead may have
+            // stopped being polled.
             if turn.is_some() || self.control.queued() < BUSY_THRESHOLD {
                 break turn;
             }
@@ -196,7 +199,6 @@ impl ServerLink {
         if self.is_pooled() { self.claims().await } else { self.claims_or_control().await }
     }
 
-    /// Falls back to the control connection if the claims connection cannot be opened.
     async fn claims_or_control(&self) -> Arc<Connection> {
         let conn = self.claims.get(|| self.open_extra(SHORT_LOCK_TIMEOUT)).await;
         conn.unwrap_or_else(|| Arc::clone(&self.control))
@@ -235,9 +237,9 @@ impl ServerLink {
                     dialer.adopt(&conn);
                     return Ok(Arc::new(conn));
                 }
-                // After a failover, the host name may resolve to a different server while the
-                // control connection is merely silent. Pooled links skip this, as their holds are
-                // durable.
+                // Check that this is the same server. After a failover, the host name may resolve
+                // to another one while the control connection is merely silent. Pooled links skip
+                // this, as their holds are durable.
                 if read_life(&conn).await?.0 != life {
                     dialer.retired.cancel();
                     let detail = "the server may have lost this client's holds";
@@ -276,7 +278,8 @@ pub(in super::super) struct Wire {
     pooled: Arc<AtomicBool>,
     /// The index of the last working host, which is tried first.
     last: Arc<AtomicUsize>,
-    /// The last claim that had to wait. Cleared when another claim gets its key immediately.
+    /// The last claim that had to wait, whose key then uses the statements for contended locks.
+    /// Cleared when another claim gets that key immediately.
     pub(super) waited: Mutex<Option<(Key, ClaimId)>>,
     pub(in super::super) pace: Pace,
 }
@@ -308,7 +311,8 @@ impl Wire {
         self.pooled.load(Ordering::Relaxed)
     }
 
-    /// Whether a newer link has found a different server life.
+    /// Whether a newer link has found a different server life, so that the server may have lost
+    /// what `link` wrote.
     pub(super) fn is_of_past_life(&self, link: &ServerLink) -> bool {
         *self.life.lock() != link.life
     }
@@ -332,7 +336,6 @@ impl Wire {
         attempt.now_or_never()??.ok().filter(|link| !link.is_retired())
     }
 
-    /// Reconnects if the current link is unusable.
     pub(super) async fn link(&self) -> Result<Arc<ServerLink>, Failure> {
         let attempt = {
             let mut last = self.attempt.lock();
@@ -368,7 +371,8 @@ impl Wire {
         let responds_elsewhere = async {
             loop {
                 conn.overdue().await;
-                // Retiring the connection would give its backend to another pooler client.
+                // The connection may only be waiting for a free backend. Keep it, because retiring
+                // it would give that backend to another pooler client.
                 if conn.pooled && !self.has_other_backend(conn).await {
                     tokio::time::sleep(OVERDUE_GRACE).await;
                     continue;
@@ -401,7 +405,7 @@ impl Wire {
     /// hosts, the response may come from another pooler.
     async fn has_other_backend(&self, silent: &Connection) -> bool {
         let Ok(link) = self.link().await else { return false };
-        // Otherwise every request waiting on the connection would open its own probe.
+        // Probe one at a time, or every request on the silent connection would open its own probe.
         let _one = link.probing.lock().await;
         if link.is_retired() || silent.is_retired() {
             return true;

@@ -27,9 +27,9 @@ use super::failure::{Failure, FailureExt as _};
 use super::tls;
 use super::unique_names::{InnerTls, UniqueNames};
 
-/// Applies to connections where other statements queue behind a blocked one.
+/// The lock timeout for connections on which other statements queue behind a blocked one.
 pub(super) const SHORT_LOCK_TIMEOUT: Duration = Duration::from_millis(50);
-/// Applies to the patient connection.
+/// The lock timeout for the *patient* connection, which is set aside for statements that block.
 pub(super) const LONG_LOCK_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) struct Socket {
@@ -92,7 +92,7 @@ pub(super) async fn log_in(
     dead: &CancellationToken,
 ) -> Result<Connected, Failure> {
     let mut settings = settings(config, host, account, options);
-    // The server defaults to the user's name, so rotating the user would switch to different locks.
+    // The database defaults to the user's name, so rotating the user would switch to other locks.
     if let Some(database) = config.database.as_deref().or(config.login.user()) {
         settings.dbname(database);
     } else if account.user.is_some() {

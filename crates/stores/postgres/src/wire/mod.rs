@@ -1,5 +1,9 @@
 //! Sends one SQL statement for each store operation. Only this module and its children use the
 //! driver.
+//!
+//! The statements travel over a *link*: a store handle's connections to one server (`link.rs`). A
+//! *durable* session is written to disk. The others are lost in a server crash, and the handle
+//! restores them (`reclaim.rs`).
 
 mod connection;
 mod diagnostics;
@@ -51,8 +55,10 @@ use statements::{
 /// The longest lease that a crash can lose (`life.sql`).
 const MAX_QUARANTINE: Duration = Duration::from_mins(1);
 
-/// Writes a tombstone unless the session exists, and returns whether it does. `enter_sole` only
-/// opens durable (`kept`) sessions, and fails if the id is taken.
+/// Returns whether a session exists, and otherwise writes a tombstone under its id. A delayed
+/// `enter_sole` then fails, because the id is taken.
+///
+/// `kept` means durable, which every session that `enter_sole` opens is.
 const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
          (id, owner, channel, ttl, expires, dead) \
      SELECT $1, '', '', '0', pg_catalog.now() OPERATOR(pg_catalog.+) interval '1 day', true \
@@ -63,7 +69,7 @@ const DECIDE_SOLE: &str = "INSERT INTO leasehold.sessions AS s \
 /// machine, the blocking transaction may stall briefly.
 const MAX_QUICK_ATTEMPTS: usize = 4;
 
-/// Every eight tokens cost one sequence call.
+/// Limits one reservation, because every eight tokens cost the server one sequence call.
 const MAX_RESERVED_FENCES: NonZeroU32 = NonZeroU32::new(4096).unwrap();
 
 #[derive(Debug)]
@@ -73,7 +79,8 @@ pub(super) enum Entered {
         ahead: Ahead,
         /// The time until the first lease expires, unless it is renewed.
         lapse: Duration,
-        /// Whether the claim ahead has a doorbell.
+        /// Whether the claim ahead holds an advisory lock that this one can wait on
+        /// (`doorbell.rs`).
         rings: bool,
     },
     Refused(Ahead),
@@ -90,13 +97,13 @@ impl From<groups::BatchOutcome> for Entered {
 }
 
 impl Wire {
-    /// Returns whether a server crash would lose the session.
+    /// Opens a session, and returns whether a server crash would lose it.
     pub(super) async fn open(&self, session: SessionUuid, terms: &Terms) -> Result<bool, Failure> {
         let link = self.link().await?;
         let (ttl, owner) = (in_micros(terms.ttl), terms.owner.as_str());
         let channel = self.channel(&link);
-        // These sessions must be durable. A process that has exited cannot restore its holds after
-        // a crash, and a handle behind a pooler does not notice the crash.
+        // A detached session must be durable, because it outlives its process, which then cannot
+        // restore its holds after a crash. A handle behind a pooler would not notice the crash.
         let is_durable = self.config.on_disk || terms.detached || link.is_pooled();
         let name = session.0.to_hex();
         let sql = "SELECT leasehold.open($1, $2, $3, $4, $5)";
@@ -109,7 +116,7 @@ impl Wire {
         if link.is_pooled() { "" } else { &self.inbox.channel }
     }
 
-    /// With `reroute`, this handle receives the session's notifications from now on.
+    /// Renews a session. With `reroute`, this handle receives its notifications from now on.
     pub(super) async fn renew(
         &self,
         session: SessionUuid,
@@ -353,8 +360,8 @@ impl Wire {
                        pg_catalog.now()) FROM leasehold.life)";
         let row = self.read_row(key, sql, &params).await?;
         let mut head = responses::read::<ToldLine>(&row)?.head(max)?;
-        // No row means that this statement has just started a new server life. The number is
-        // negative once the quarantine is over.
+        // No row means that this statement has just started a new server life (`life.sql`), and so
+        // a quarantine. The number is negative once the quarantine is over.
         let left = get::<Option<f64>>(&row, 1)?.unwrap_or(MAX_QUARANTINE.as_secs_f64());
         head.line.quarantine = Duration::try_from_secs_f64(left).ok();
         Ok(head)
@@ -400,8 +407,9 @@ impl Wire {
         self.retry_if_disconnected(listing).await
     }
 
-    /// Retries once, so the request must be safe to repeat. A process that is frozen between calls,
-    /// as in AWS Lambda, only notices a closed connection on its next request.
+    /// Retries once if the connection had closed, so the request must be safe to repeat. A process
+    /// that is suspended between calls, as in AWS Lambda, only notices the close on its next
+    /// request.
     pub(super) async fn retry_if_disconnected<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         request: impl Fn() -> F,
@@ -423,9 +431,10 @@ impl Wire {
         self.retry_if_disconnected(|| self.query_row(key.as_str(), sql, params)).await
     }
 
-    /// Sends a statement over `quick`. After a lock timeout, retries it on the patient connection
-    /// until the request timeout. Only one statement per `subject` (a key or session) runs there at
-    /// a time.
+    /// Sends a statement over `quick`. After a lock timeout, retries it until the request timeout
+    /// on the *patient* connection, which is set aside for statements that block.
+    ///
+    /// Only one statement per `subject` (a key or session) runs there at a time.
     async fn query_with_retry(
         &self,
         link: &ServerLink,
@@ -523,7 +532,7 @@ const fn how(enter: Enter) -> &'static str {
     }
 }
 
-/// Whether an existing record rejects this request.
+/// Whether this request must be rejected if its key has a record, as for an idempotency key.
 pub(super) fn checks_record(claim: &Claim, enter: Enter) -> bool {
     claim.is_unless_recorded() && enter == Enter::Try
 }

@@ -13,12 +13,13 @@ type StatementQueue = Arc<tokio::sync::Mutex<()>>;
 pub(super) struct StatementQueues(Mutex<HashMap<String, StatementQueue>>);
 
 impl StatementQueues {
-    /// Whether a statement is already blocked on this subject, so that another would block too.
+    /// Whether a statement is already blocked on `subject` (a key or session), so that another
+    /// would block too.
     pub(super) fn is_busy(&self, subject: &str) -> bool {
         self.0.lock().contains_key(subject)
     }
 
-    /// The caller's turn lasts until the returned guard is dropped.
+    /// Waits for the statements ahead. Later ones wait until the returned guard is dropped.
     pub(super) async fn turn<'a>(&'a self, subject: &'a str) -> StatementTurn<'a> {
         let queue = self.0.lock().entry(subject.to_owned()).or_default().clone();
         // Create the guard before waiting, so that cancellation also removes an empty queue.
@@ -39,7 +40,7 @@ impl Drop for StatementTurn<'_> {
     fn drop(&mut self) {
         let mut queues = self.queues.0.lock();
         self.guard = None;
-        // Every other waiter holds a reference to the queue.
+        // Remove an unused queue. Any other waiter would hold a reference to it.
         if queues.get(self.subject).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(self.subject);
         }

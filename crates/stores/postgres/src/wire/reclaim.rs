@@ -16,7 +16,7 @@ use crate::holds::{ForgottenSession, Holds};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ServerLife(Option<Arc<str>>);
 
-/// A server life and its remaining quarantine.
+/// A server life and its remaining quarantine, the time in which it grants no new locks.
 pub(super) type LifeReading = (ServerLife, Duration);
 
 pub(super) async fn read_life(conn: &Connection) -> Result<LifeReading, Failure> {

@@ -1,4 +1,5 @@
-//! Statements that read and write records, including rate limits.
+//! Statements that read and write records: small versioned values stored under a key, such as a
+//! job's history or a rate limiter's state.
 
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use super::params::{Id, Param, in_micros};
 use super::responses::{get, micros, record_in};
 use crate::holds::SessionUuid;
 
-/// Saturates safely: the sequence never reaches `i64::MAX`, so no record has that version.
+/// Converts a version to `bigint`. Saturating is safe, because no record's version reaches
+/// `i64::MAX`.
 pub(super) fn number_of(version: Version) -> i64 {
     i64::try_from(version.get()).unwrap_or(i64::MAX)
 }

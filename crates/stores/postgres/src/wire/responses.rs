@@ -19,7 +19,7 @@ pub(super) struct Told<H> {
     pub(super) held: Option<H>,
     rank: Option<i64>,
     pub(super) lapses: Option<i64>,
-    /// Whether the claim ahead has a doorbell.
+    /// Whether the claim ahead holds an advisory lock that this one can wait on (`doorbell.rs`).
     #[serde(default)]
     pub(super) rings: bool,
     /// The index of the rejected claim.
@@ -79,7 +79,6 @@ impl<H> Told<H> {
         }
     }
 
-    /// The first holder and the number of claims ahead.
     pub(super) fn ahead(self) -> Result<Ahead, Failure> {
         let rank = self.rank.ok_or_else(Failure::invalid_response)?;
         let holder = match self.holder {
@@ -91,7 +90,7 @@ impl<H> Told<H> {
 }
 
 impl ToldLine {
-    /// The query was for up to `max` holders and `max` waiters.
+    /// Converts the response to a query for up to `max` holders and `max` waiters.
     pub(super) fn head(self, max: usize) -> Result<LineHead, Failure> {
         let parties = self.parties.unwrap_or_default().into_iter().map(Someone::party);
         let parties = parties.collect::<Result<Vec<_>, _>>()?;

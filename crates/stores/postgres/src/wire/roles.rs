@@ -1,4 +1,5 @@
-//! Finds the *service role*: a permanent role that rotating logins share, and that owns the schema.
+//! Finds the *service role*. If credentials rotate between several login roles, this is the
+//! permanent role that they all belong to, and that owns the schema.
 
 use super::connection::Connection;
 use super::failure::Failure;
@@ -23,8 +24,8 @@ pub(super) const EQUIVALENT_ROLES_SQL: &str = "SELECT r.rolname FROM pg_roles me
                  AND NOT EXISTS (SELECT FROM pg_class c WHERE c.relpersistence = 't' \
                      AND (d.dbid, d.classid, d.objid) = (here.oid, c.tableoid, c.oid))))";
 
-/// The `owner` option, or else the role that this handle has already trusted for this user. New
-/// connections thus keep trusting that role after a migration, as open connections do.
+/// Returns the `owner` option, or else the role that this handle has already trusted for this user.
+/// New connections thus keep trusting it if a migration gives the user its own privileges.
 fn owner(conn: &Connection) -> Option<String> {
     let trusted = conn.config.trusted.lock().clone();
     let trusted = trusted.filter(|(user, _)| user == conn.user.as_deref().unwrap_or_default());
@@ -39,8 +40,8 @@ pub(super) fn named_owner(conn: &Connection) -> String {
     format!("convert_from(decode('{hex}', 'hex'), 'UTF8')")
 }
 
-/// Finds the service role, and switches to it if the login does not inherit its privileges.
-/// Otherwise returns its quoted name if it should own new tables.
+/// Finds the service role, and switches to it if the login does not inherit its privileges. If the
+/// login does inherit them and the role should own new tables, returns its quoted name.
 ///
 /// Without the `owner` option, a user named in the URL owns its tables itself. It may later be
 /// granted its own privileges, and would then distrust tables owned by its group.

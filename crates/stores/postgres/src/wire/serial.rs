@@ -73,8 +73,8 @@ pub(super) async fn at_read_committed<T>(
     Response { outcome, is_complete: committed.is_complete }
 }
 
-/// Dropping this before the response is complete, as when its runtime shuts down, closes the
-/// connection, because it is unknown when the next request may be sent.
+/// Closes the connection if it is dropped before the response is complete, as when its runtime
+/// shuts down. There is then no way to tell when the next request may be sent.
 pub(super) struct InFlightGuard {
     shutdown: Option<ShutdownSignals>,
     _turn: OwnedMutexGuard<()>,

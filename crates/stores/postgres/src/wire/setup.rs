@@ -14,7 +14,6 @@ use super::{roles, statements, tables};
 /// The first waiter's polling interval when notifications are unavailable.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Compared with `server_version_num`.
 const MIN_SERVER_VERSION: i32 = 120_000;
 const SERVER_CHECK_SQL: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
@@ -35,7 +34,7 @@ pub(super) async fn establish(
     };
     if let Some(reading) = in_one_request(&control, &dialer.inbox.channel).await? {
         control.has_groups = true;
-        // A session's first request does not need the prepared statements.
+        // Do not wait for the prepared statements, which a session's first request does not need.
         control.prepare_later(statements::of(&control.config.schema, true));
         return Ok((control, reading));
     }
@@ -66,7 +65,7 @@ async fn in_one_request(conn: &Connection, channel: &str) -> Result<Option<LifeR
         return Ok(None);
     }
     let (tables, life) = (tables::prepare_if_current(conn), life_sql(conn));
-    // An `EXCEPTION` clause would give a new `life` row a subtransaction's id.
+    // Avoid an `EXCEPTION` clause, which would give a new `life` row a subtransaction's id.
     let sql = format!(
         "DO $$ BEGIN PERFORM set_config('lh.life', '', true); IF NOT EXISTS (SELECT FROM \
          ({SERVER_CHECK_SQL}) s(charset, is_standby, number, is_own, read_only, mesh) WHERE \
@@ -94,7 +93,8 @@ pub(super) async fn prepare(conn: &Connection) -> Result<(), Failure> {
     futures::future::try_join_all(each).await.map(drop)
 }
 
-/// Returns whether the backend is dedicated to this connection.
+/// Rejects an unsuitable server. Returns whether the backend is dedicated to this connection,
+/// rather than shared through a pooler.
 async fn check_server(conn: &Connection) -> Result<bool, Failure> {
     let rows = conn.query_text(SERVER_CHECK_SQL).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;

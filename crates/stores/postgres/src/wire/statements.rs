@@ -1,9 +1,11 @@
-//! The statements prepared on direct connections. Some replace a function call with a fast path for
-//! uncontended locks.
+//! The statements prepared on connections without a pooler.
+//!
+//! Each constant is a function call that also identifies its prepared statement. For some, `of`
+//! prepares a fast path with the same result instead.
 
 use tokio_postgres::types::Type;
 
-/// The plain function calls, for durable holds. No fast path applies to them.
+/// The plain function calls, for durable holds (those written to disk), which have no fast path.
 pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
@@ -21,7 +23,7 @@ pub(super) const AWAIT_TURN: &str = "SELECT leasehold.await_turn($1, $2, $3)";
 pub(super) const ENTER_SOLE: &str =
     "SELECT leasehold.enter_sole($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 pub(super) const LEAVE_SOLE: &str = "SELECT leasehold.leave($1, $2, $3), leasehold.close($1)";
-/// Variants for group commit.
+/// Variants for batches (`groups.rs`).
 pub(super) const ENTER_GROUP: &str = "SELECT served, drawn, known, contents, versions \
      FROM leasehold.enter_group($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
 pub(super) const LEAVE_GROUP: &str = "SELECT leasehold.leave_group($1, $2, $3, $4, $5, $6)";
@@ -37,7 +39,6 @@ pub(super) struct StatementSpec {
     pub(super) types: Vec<Type>,
 }
 
-/// The statements that join, wait in and leave a queue.
 pub(super) fn of(schema: &str, has_groups: bool) -> Vec<StatementSpec> {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];

@@ -24,11 +24,12 @@ const REVISION: i32 = 7;
 /// The oldest revision that differs from [`REVISION`] only in speed. A role that cannot replace
 /// these functions uses them without a warning.
 const EQUIVALENT_REVISION: i32 = 6;
-/// A function that only this version has. A dump of individual tables omits functions.
+/// A function that only this version has. It shows whether the functions exist, since a dump of
+/// individual tables omits them.
 const NEWEST_FUNCTION: &str = "await_turn";
 
-/// This is short because old clients queue behind the upgrade, but exceeds the second that the
-/// server needs to break a deadlock with one of them.
+/// How long an upgrade waits for a table lock. This is short because old clients queue behind the
+/// upgrade, but exceeds the second that the server needs to break a deadlock with one of them.
 const UPGRADE_LOCK_TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// Finds a publication that replicates all tables in this database. Replication stops on a
@@ -43,7 +44,7 @@ enum Contents {
     /// The functions or the version row are missing.
     Incomplete,
     Older(i32),
-    /// The tables are current.
+    /// The tables are current, but the functions are from an earlier revision.
     OldFunctions,
     Current,
 }
@@ -97,7 +98,8 @@ pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<
         Contents::OldFunctions => replace_functions(conn).await?,
         _ => return Err(damaged(conn, "the SQL that creates them left them incomplete")),
     }
-    // The new connection may be to a different server, which may have lost the last commits.
+    // Check for data loss and raise the fencing tokens, because this may be a different server that
+    // lacks the last commits.
     let has_groups = has_groups_sql(schema);
     let sql = format!(
         "SELECT {schema}.begin_life(); SELECT {schema}.raise_fences(); SELECT {has_groups}"
@@ -113,7 +115,7 @@ fn has_groups_sql(schema: &str) -> String {
     )
 }
 
-/// A role that cannot replace the old functions keeps using them.
+/// Installs the current functions. A role that cannot replace the old ones keeps using them.
 async fn replace_functions(conn: &Connection) -> Result<(), Failure> {
     let schema = conn.config.schema.as_str();
     let sql = format!(
@@ -155,9 +157,11 @@ fn is_revised_sql(schema: &str) -> String {
     )
 }
 
-/// The equivalent of [`prepare`] for up-to-date tables, as statements for a `DO` block that return
-/// early in any other case. The server only resolves a statement when it reaches it, so nothing in
-/// the schema is used before its owners are checked.
+/// The equivalent of [`prepare`] for up-to-date tables, as statements for a `DO` block. They return
+/// early if the tables are not up to date.
+///
+/// The server only resolves a statement when it reaches it, so nothing in the schema is used before
+/// its owners are checked.
 pub(super) fn prepare_if_current(conn: &Connection) -> String {
     let (schema, contents) = (&conn.config.schema, contents_sql(conn));
     let has_groups = has_groups_sql(schema);
@@ -252,7 +256,7 @@ fn outdated(conn: &Connection, older: i32) -> String {
     )
 }
 
-/// An upgrade is one transaction, so the old tables are intact.
+/// Explains a failed upgrade. It is one transaction, so the old tables are intact.
 fn upgrade_failed(conn: &Connection, older: i32, failure: Failure) -> Failure {
     let why = if failure.is_lock_conflict() {
         "another transaction, possibly a dump, has locked a table. Try again after it finishes"
@@ -339,7 +343,7 @@ async fn check_owners(conn: &Connection) -> Result<bool, Failure> {
     Ok(!rows.is_empty())
 }
 
-/// Fails for tables that this build must not touch.
+/// Determines the schema's state. Fails for tables that this build must not touch.
 async fn contents(conn: &Connection) -> Result<Contents, Failure> {
     let schema = conn.config.schema.as_str();
     let rows = query_with_retry(conn, &contents_sql(conn)).await?;

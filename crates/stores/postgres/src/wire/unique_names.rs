@@ -14,7 +14,6 @@ use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 
 const SSL_REQUEST_CODE: [u8; 4] = 80_877_103_u32.to_be_bytes();
 
-/// Rewrites the driver's plaintext messages to the server.
 pub(super) struct UniqueNames<S> {
     stream: S,
     prefix: String,
