@@ -31,7 +31,7 @@ impl ArgBuffer {
         self.add(|text| write!(text, "{number}").unwrap_or_default());
     }
 
-    /// Adds each key or, with `kind`, its auxiliary key of that kind.
+    /// Adds each key or, with `kind`, its auxiliary key of that kind (`keys.rs`).
     pub(super) fn add_each<'a>(&mut self, keys: impl Iterator<Item = &'a Key>, kind: Option<&str>) {
         for key in keys.map(Key::as_str) {
             self.add(|text| match kind {

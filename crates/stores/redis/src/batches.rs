@@ -1,5 +1,5 @@
-//! Batches requests when the store handle is busy. Separate scripts acquire, release and seal many
-//! uncontended mutexes at once.
+//! Combines a store handle's concurrent requests into one script call. There are batch scripts to
+//! acquire, release and seal uncontended mutexes. To *seal* is to write a record and release.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,7 +18,8 @@ use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 /// Larger batches save the server little time and delay the first response.
 const MAX_BATCH_SIZE: usize = 16;
 
-/// A claim with its session, its request number, and whether an existing record rejects it.
+/// A claim with its session, the number that names its tombstone (`late.rs`), and whether to reject
+/// it if its key has a record.
 type EnteringClaim = (SessionTerms, Claim, u64, bool);
 
 /// A hold with its record and the record's retention in milliseconds.
@@ -94,7 +95,7 @@ impl RedisBatches {
         Ok(self.sealing.ask(claim.id, request, send).await?.is_some())
     }
 
-    /// Only a mutex can be held without a queue entry.
+    /// The batch scripts do not write queue entries, and only a mutex can be held without one.
     fn is_batchable(&self, claim: &Claim) -> bool {
         claim.limit() == 1 && !self.has_slots.load(Ordering::Relaxed)
     }

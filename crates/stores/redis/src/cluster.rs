@@ -29,7 +29,7 @@ use super::wire::{
     Topology, resolve_host,
 };
 
-/// Applies while a slot is migrating or the nodes disagree.
+/// The delay between redirects while a slot is migrating or the nodes disagree.
 const REDIRECT_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(2), Duration::from_millis(100));
 
@@ -37,7 +37,6 @@ const REDIRECT_BACKOFF: (Duration, Duration) =
 const RESUBSCRIBE_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(50), Duration::from_secs(2));
 
-/// One store handle's view of a cluster.
 #[derive(Debug)]
 pub(super) struct Cluster {
     config: Config,
@@ -81,7 +80,8 @@ impl Cluster {
         &self.config
     }
 
-    /// Retries, on any node, only if the request is known not to have been executed.
+    /// Sends a request to the node that serves `slot`. Retries, on any node, only if the request is
+    /// known not to have been executed.
     pub(super) async fn request<T, F>(
         self: &Arc<Self>,
         purpose: Purpose,
@@ -131,7 +131,8 @@ impl Cluster {
             // progress.
             if retries > 1 && ask_target.is_none() {
                 let pause = backoff.next_wait();
-                // With too little time left, a healthy node would appear unresponsive.
+                // Give up early, because with too little time left a healthy node would appear
+                // unresponsive.
                 if clock::now() + pause + timeout / 4 > until {
                     return Err(failure);
                 }
@@ -150,7 +151,6 @@ impl Cluster {
         matches!(refreshed, Ok(Ok(()))) && serving(&self.state.lock()).unwrap_or(false)
     }
 
-    /// Refreshes the topology if the slot's node is unknown.
     async fn serving(self: &Arc<Self>, slot: u16, until: Moment) -> Result<Member, Failure> {
         let known = || self.state.lock().topology.as_ref()?.serving(slot).cloned();
         if let Some(node) = known() {

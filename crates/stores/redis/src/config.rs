@@ -60,7 +60,7 @@ const SENTINEL_OPTIONS: &[&str] = &[
     "sentinel_password",
     "sentinel_password_file",
 ];
-/// The former name of `quarantine`, which released programs still use.
+/// The former name of `quarantine`, which earlier releases still use.
 pub const FORMER: &[&str] = &["grace"];
 
 /// redis-py options that do not apply here. The store has its own timeouts, and always verifies the
@@ -250,7 +250,6 @@ impl Config {
         Ok(places.map(|place| Self { place, ..common.clone() }).collect())
     }
 
-    /// The settings that all servers in the URL share.
     fn common(
         url: &StoreUrl<'_>,
         database: &str,

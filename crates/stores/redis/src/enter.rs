@@ -26,15 +26,18 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How often a waiter checks its position anyway, in case a notification was lost.
 pub const RECHECK: Duration = Duration::from_secs(2);
 
-/// Keeps 100,000 waiters from overloading the server. Turns are rarely shorter than this, so a
-/// waiter that misses its notification still checks within [`RECHECK`] of its turn.
+/// Lengthens a waiter's check interval for each handoff (*turn*) ahead of it, so that 100,000
+/// waiters do not overload the server.
+///
+/// Turns are rarely shorter than this, so a waiter that misses its notification still checks within
+/// [`RECHECK`] of its turn.
 const DELAY_PER_TURN: Duration = Duration::from_millis(1);
 const MAX_RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// After a lease expires, each waiter checks this much later than the one ahead of it.
 pub const STAGGER: Duration = Duration::from_millis(20);
 
-/// A running script blocks all other clients.
+/// Limits `enter_all`, because a running script blocks all other clients.
 const MAX_KEYS_PER_SCRIPT: usize = RENEW_BATCH;
 
 impl Redis {
@@ -50,7 +53,8 @@ impl Redis {
         loop {
             let sent = clock::now();
             self.write_tombstones(claim.id).await.map_err(failed)?;
-            // A `Stay` request cannot take the key, so it is harmless if it arrives late.
+            // A `Stay` request cannot take the key, so it needs no tombstone to block a late
+            // arrival (`late.rs`).
             let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
             let request = self.tombstones.begin(&claim.key, joining);
             let entered = self.send_enter(session, &terms, claim, enter, &request).await;
@@ -131,7 +135,7 @@ impl Redis {
             let response = self.send_enter_all(&terms, first, claims, &request.tombstone()).await;
             let response = request.end(response);
             if response.as_ref().is_err_and(Failure::is_across_slots) {
-                // The server is a cluster proxy.
+                // The server is a cluster proxy, so the keys must be requested separately.
                 break Ok(Together::Apart);
             }
             match response.map_err(failed)? {
@@ -186,8 +190,8 @@ impl Redis {
                 Some(BatchEntry::Recorded(record)) => return Ok(Entered::Recorded(record)),
                 None => {}
             }
-            // Closing the session has already released its claims, and would not release one that
-            // is requested now.
+            // The session may have closed while the batch was in flight. Its claims were released
+            // then, so nothing would release one that is requested now.
             if self.inbox.terms(session).is_none() {
                 return Ok(Entered::Closed);
             }

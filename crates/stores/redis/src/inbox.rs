@@ -1,4 +1,5 @@
-//! Tracks a store handle's sessions and claims, and dispatches pub/sub messages to them.
+//! Tracks the sessions and claims (lock requests, held or waiting) of one store handle, and
+//! dispatches pub/sub messages to them. Redlock uses it too.
 
 use std::collections::hash_map::Entry as Slot;
 use std::collections::{HashSet, VecDeque};
@@ -23,7 +24,7 @@ const MAX_CLOSED_SESSIONS: usize = 256;
 const MIN_SWEEP_THRESHOLD: usize = 1024;
 
 /// A claim is stale if this handle sent no request for it for its TTL plus this long. The last
-/// request may have been sent up to a TTL after [`KnownClaim::sent`].
+/// request may have been sent up to a TTL after [`KnownClaim::sent`], so `is_stale` adds two TTLs.
 const STALE_MARGIN: Duration = Duration::from_mins(1);
 
 const CHANNEL_PREFIX: &str = "leasehold:wake:";
@@ -39,7 +40,7 @@ pub struct Inbox {
 
 #[derive(Debug, Default)]
 struct InboxState {
-    /// The key is the session's channel.
+    /// The sessions that receive messages, by channel.
     registered: HashMap<String, (SessionId, SessionTerms)>,
     closed: VecDeque<SessionId>,
     claims: HashMap<ClaimId, KnownClaim>,
@@ -89,7 +90,8 @@ impl KnownClaim {
         SessionTerms::of(&self.session).map_or(Duration::ZERO, |terms| terms.ttl())
     }
 
-    /// After the deadline, another client may have held the lock.
+    /// Whether the lease is certainly still valid. After its deadline, another client may have held
+    /// the lock.
     fn is_before_deadline(&self) -> bool {
         clock::now() < self.sent + Timing::trusted(self.ttl())
     }
@@ -215,7 +217,7 @@ impl Inbox {
         ended
     }
 
-    /// The claim needs `channel` in addition to its session's channel.
+    /// Records that the claim is notified on `channel`, in addition to its session's channel.
     pub(super) fn add_wake_channel(&self, claim: ClaimId, channel: &str) {
         let mut state = self.state.lock();
         let InboxState { claims, channels, channel_refs, .. } = &mut *state;
@@ -227,7 +229,8 @@ impl Inbox {
         }
     }
 
-    /// The claim's owner must already know of the grant.
+    /// Records a grant and discards the claim's pending notifications, so its owner must already
+    /// know of the grant.
     pub(super) fn record_grant(&self, claim: ClaimId, fence: Fence) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.held = Some(fence);
@@ -262,12 +265,12 @@ impl Inbox {
         }
     }
 
-    /// Returns `true` for a claim that this handle does not know.
+    /// Whether the claim's deadline is still ahead. Also `true` if this handle does not know the
+    /// claim.
     pub(super) fn is_before_deadline(&self, claim: ClaimId) -> bool {
         self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_before_deadline)
     }
 
-    /// Updates a hold's note, and its units if they decreased.
     pub(super) fn amended(&self, claim: &Claim) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim.id)
             && known.held.is_some()

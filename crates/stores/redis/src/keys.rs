@@ -1,4 +1,5 @@
-//! The names and data formats of the auxiliary keys that accompany a locked key.
+//! The names and data formats of *auxiliary keys*: the extra Redis keys that store a lock's
+//! metadata, queue and record. They are in the same cluster slot as the locked key.
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -24,7 +25,7 @@ pub(super) fn names_of_record(key: &Key) -> [String; 2] {
 }
 
 /// Returns the name of an auxiliary key in the same slot as `key`. Kinds that store claims have
-/// four letters.
+/// four letters, so that one `SCAN` pattern finds them all.
 pub fn name_beside(key: &Key, kind: &str) -> String {
     let key = key.as_str();
     let mut name = String::with_capacity(key.len() + 32);
@@ -42,7 +43,7 @@ pub(super) fn write_aux_name(text: &mut String, tag: &str, kind: &str, key: &str
     text.push_str(key);
 }
 
-/// The tombstone is in the same slot as `key`.
+/// Returns the name of a request's tombstone (`late.rs`), in the same slot as `key`.
 pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
     let mut name = String::with_capacity(48);
     write_tombstone(&mut name, key, request);

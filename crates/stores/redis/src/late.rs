@@ -60,7 +60,8 @@ impl Tombstones {
     }
 }
 
-/// Dropping this without a response makes the request's tombstone due.
+/// A lock request in flight. If it is dropped without a response, its tombstone must be written
+/// before the next request for any of its claims.
 #[derive(Debug)]
 pub(super) struct InFlightRequest<'a> {
     tombstones: &'a Tombstones,
@@ -74,7 +75,7 @@ impl InFlightRequest<'_> {
         keys::name_of_tombstone(self.key, self.number)
     }
 
-    /// No tombstone is needed if the request succeeded or had no effect.
+    /// Finishes the request. It needs no tombstone if it succeeded or had no effect.
     pub(super) fn end<T>(mut self, result: Result<T, Failure>) -> Result<T, Failure> {
         if result.as_ref().err().is_none_or(Failure::had_no_effect) {
             self.claims = &[];

@@ -60,8 +60,8 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// Clients restore their own holds and the server needs no disk, so a power loss is no worse than a
-/// crash.
+/// The properties that the `quarantine` option adds. Clients restore their own holds and the server
+/// needs no disk, so a power loss is no worse than a crash.
 const QUARANTINE_PROPERTIES: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 

@@ -1,4 +1,4 @@
-//! Implements the store's operations as script calls.
+//! Implements the store's operations as Lua script calls, except for acquisition (`enter.rs`).
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
@@ -173,7 +173,6 @@ impl Redis {
         Ok(sealed)
     }
 
-    /// Returns each key with its record's remaining TTL.
     pub(super) async fn list_records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>, Failure> {
         let (pattern, mut found) = (keys::pattern("record", prefix), BTreeSet::new());
         for server in self.servers.all().await? {
@@ -233,7 +232,8 @@ impl Redis {
         answers::awaited(response.await?)
     }
 
-    /// `whom` is `any` or `waiter`.
+    /// Removes a claim by force and notifies its owner. `whom` is `any`, or `waiter` to spare a
+    /// holder.
     pub(super) async fn send_revoke(
         &self,
         key: &Key,
@@ -278,7 +278,7 @@ impl Redis {
         if roll.len() == 1 || !lost.as_ref().is_err_and(Failure::is_across_slots) {
             return lost;
         }
-        // The server is a cluster proxy.
+        // The server is a cluster proxy, so renew each claim separately.
         let each = roll.chunks(1).map(|claim| self.renew_in_one_request(terms, claim, must_hold));
         Ok(try_join_all(each).await?.concat())
     }
@@ -308,7 +308,8 @@ impl Redis {
             let read = |response| answers::flags(response, roll.len());
             let mut kept = route.run_replicated(renewal, read, |_| true).await?;
             if !route.quarantine().is_zero() {
-                // The hold may have been restored after its deadline.
+                // Report a hold as lost if its deadline has passed, because it may have been
+                // restored too late.
                 for (claim, kept) in roll.iter().zip(&mut kept) {
                     *kept &= self.inbox.is_before_deadline(claim.id);
                 }
@@ -359,7 +360,6 @@ impl Redis {
     }
 }
 
-/// Rounds up to whole milliseconds.
 fn retention_millis(record: &Record) -> String {
     record.keep().as_nanos().div_ceil(1_000_000).to_string()
 }

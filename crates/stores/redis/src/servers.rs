@@ -48,7 +48,6 @@ impl Servers {
         }
     }
 
-    /// Sends `request` to the server that has the key `name`.
     pub(super) async fn request<T, F>(
         &self,
         name: &str,
@@ -76,7 +75,8 @@ impl Servers {
         }
     }
 
-    /// Also subscribes to the session's channel if `listens` is set.
+    /// Checks that the server is reachable, and subscribes to the session's channel if `listens` is
+    /// set.
     pub(super) async fn start_session(
         &self,
         terms: &SessionTerms,
@@ -127,7 +127,7 @@ impl Servers {
         }
     }
 
-    /// In a cluster, one script can only access keys that share a slot.
+    /// Whether one script can access all of the keys, which in a cluster must share a slot.
     pub(super) fn are_together(&self, claims: &[Claim]) -> bool {
         let slot = |claim: &Claim| slot(claim.key.as_str());
         match self {
@@ -136,8 +136,8 @@ impl Servers {
         }
     }
 
-    /// In a cluster, nearly every claim is in a different slot. Renewing each one separately also
-    /// means that an unreachable node only affects its own claims.
+    /// How many claims one script renews. In a cluster, nearly every claim is in a different slot,
+    /// and renewing each separately means that an unreachable node only affects its own claims.
     pub(super) fn renew_batch(&self) -> usize {
         match self {
             Self::Single(_) => RENEW_BATCH,
@@ -169,7 +169,7 @@ impl Servers {
         Ok(if subscribed? { Subscription::New } else { Subscription::Open })
     }
 
-    /// Runs in the background. A failure only leaves an unused subscription.
+    /// Unsubscribes in the background. A failure only leaves an unused subscription.
     pub(super) fn unsubscribe(&self, channel: String) {
         if let Self::Cluster(cluster) = self {
             let cluster = Arc::clone(cluster);

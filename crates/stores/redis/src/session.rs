@@ -1,5 +1,5 @@
-//! Encodes a session's terms in its id. The server stores nothing per session, so any process that
-//! knows the id can resume the session.
+//! Encodes a session's terms (its TTL and owner) in its id. The server stores nothing per session,
+//! so any process that knows the id can resume the session.
 
 use std::sync::Arc;
 use std::time::Duration;

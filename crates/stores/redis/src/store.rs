@@ -21,12 +21,15 @@ use super::session::SessionTerms;
 use super::wire::{Failure, FailureExt as _, retry_read};
 use super::{GUARANTEES, PROPERTIES, QUARANTINE_PROPERTIES, Redis, keys};
 
-/// Covers the last 100 ms of the server's clock, at one token per microsecond. A server with stale
-/// data does not know the previous reservation, so a new one must not reach far back.
+/// The largest reservation, which covers the last 100 ms of the server's clock at one token per
+/// microsecond.
+///
+/// A server with stale data does not know the previous reservation, so a new one must not reach far
+/// back.
 const MAX_RESERVED_FENCES: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
-    /// Subscribes to the session's channel right away if `listens` is set.
+    /// Opens a session, and subscribes to its channel right away if `listens` is set.
     async fn begin(&self, terms: &Terms, listens: bool) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
@@ -37,8 +40,8 @@ impl Redis {
         Ok(opening.done())
     }
 
-    /// Adds `attempt` to any error. `request` is a closure because its 3 KB future would be copied
-    /// twice as an argument.
+    /// Validates the key and runs `request`, naming `attempt` in any error. `request` is a closure
+    /// because its 3 KB future would be copied twice as an argument.
     async fn request_for_key<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         key: &Key,
@@ -172,7 +175,8 @@ impl Store for Redis {
         self.request_for_key(&claim.key, "release", || self.leave_queue(claim)).await
     }
 
-    /// Sends no request. After a restart, another handle may restore the hold at any moment.
+    /// Forgets the claim without releasing it. After a server restart, another handle may restore
+    /// the hold at any moment.
     async fn forget_claim(&self, _session: &SessionId, claim: &Claim) -> Result<()> {
         self.forget(claim.id);
         Ok(())

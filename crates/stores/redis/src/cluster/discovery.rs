@@ -89,7 +89,7 @@ impl Cluster {
         known
     }
 
-    /// Also disconnects from nodes that are neither primaries nor seeds.
+    /// Installs a topology, and disconnects from nodes that are neither primaries nor seeds.
     fn adopt(self: &Arc<Self>, topology: Topology) {
         let primaries = topology.primaries();
         let mut state = self.state.lock();
@@ -100,13 +100,13 @@ impl Cluster {
             state.connections.extract_if(|(node, _), _| serves_nothing(node)).collect();
         drop(state);
         if !left.is_empty() {
-            // Messages from these nodes may be lost, and their connections close silently.
+            // Wake the waiters and resubscribe. Messages from the removed nodes may be lost, and
+            // nothing else reports that their connections closed.
             self.inbox.reconnected();
             self.resubscribe();
         }
     }
 
-    /// Refreshes the topology in the background.
     pub(super) fn refresh_soon(self: &Arc<Self>) {
         let Some(guard) = BackgroundTaskGuard::take(&self.refreshing) else { return };
         let cluster = Arc::clone(self);
@@ -119,7 +119,8 @@ impl Cluster {
                     "the slot map is unknown"
                 );
             }
-            // One refresh serves all the requests that fail together, as when a node is down.
+            // Keep the guard briefly, so that one refresh serves all the requests that fail
+            // together, as when a node is down.
             tokio::time::sleep(RESUBSCRIBE_BACKOFF.0).await;
             drop(guard);
         });

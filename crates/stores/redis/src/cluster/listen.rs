@@ -13,7 +13,8 @@ use super::super::wire::{Failure, FailureExt as _, Listener, Route, Stake};
 use super::{BackgroundTaskGuard, Cluster, Purpose, RESUBSCRIBE_BACKOFF};
 
 impl Cluster {
-    /// Runs in the background, and retries while sessions exist.
+    /// Subscribes to all sessions' channels again in the background, and retries while sessions
+    /// exist.
     pub(super) fn resubscribe(self: &Arc<Self>) {
         let Some(mut guard) = BackgroundTaskGuard::take(&self.resubscribing) else { return };
         let cluster = Arc::downgrade(self);
@@ -22,7 +23,7 @@ impl Cluster {
             loop {
                 tokio::time::sleep(backoff.next_wait()).await;
                 let Some(cluster) = cluster.upgrade() else { return };
-                // Drop this before reading `channels`, so that a subscription lost from now on
+                // Drop the guard before reading `channels`, so that a subscription lost from now on
                 // starts another round.
                 drop(guard);
                 let channels = cluster.inbox.channels();
@@ -93,7 +94,7 @@ pub(super) struct NodeListener {
 }
 
 impl Listener for NodeListener {
-    /// Always empty, because the channels' slots may have moved by the time the node is back.
+    /// Subscribes to nothing on reconnect, because the channels' slots may have moved by then.
     fn channels(&self) -> HashSet<String> {
         HashSet::new()
     }
@@ -117,8 +118,8 @@ impl Listener for NodeListener {
         }
     }
 
-    /// Does not wait for the node, which may be gone for good. Holders and waiters query whichever
-    /// nodes now serve their keys.
+    /// Wakes holders and waiters without waiting for the node, which may be gone for good. They
+    /// query whichever nodes now serve their keys.
     fn ended(&self) {
         self.inbox.reconnected();
         if let Some(cluster) = self.cluster.upgrade() {

@@ -49,8 +49,8 @@ impl Facts {
         fact(self.info.as_ref()?, name)
     }
 
-    /// Compatible servers report their real version under their own name, and an emulated one as
-    /// `redis_version`.
+    /// Returns the server's real version. Redis-compatible servers report it under their own name,
+    /// and an emulated one as `redis_version`.
     pub(super) fn version(&self) -> Option<String> {
         let own = |name: &str| {
             let version = self.fact(&format!("{}_version", name.to_lowercase()))?;

@@ -23,7 +23,7 @@ pub(in super::super) enum Entered {
     Behind(Behind),
     /// The script hit its limit on removing expired claims, and must be called again.
     Retry,
-    /// The limit of the key's other claims.
+    /// The key's other claims have this limit, which differs from the claim's.
     LimitMismatch(u32),
     /// The claim no longer exists, although the request expected it to.
     Gone,
@@ -58,7 +58,8 @@ impl Behind {
     }
 }
 
-/// `quarantine` is the time left in the server's quarantine.
+/// Parses the response to a lock request. `quarantine` is the time until a server that may have
+/// lost locks grants new ones.
 pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<Entered, Failure> {
     if let Value::BulkString(fence) = &value {
         let fence = keys::number(fence).ok_or_else(Failure::strange_answer)?;
@@ -94,7 +95,8 @@ pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<En
     Ok(Entered::Behind(Behind { rank, foreign, lapse, holder }))
 }
 
-/// Whether the record was written. Waiters that the script did not reach check on their own.
+/// Whether the record was written. The script is not rerun if it stopped before reaching all
+/// waiters, because they check on their own.
 pub(in super::super) fn sealed(value: Value) -> Result<bool, Failure> {
     let found =
         if let Value::BulkString(found) = value { found } else { Fields::of(value)?.bytes()? };

@@ -95,14 +95,15 @@ impl Connection {
         let failure = Box::pin(login.after_denial(used, failure)).await;
         let is_replaced = was_denied && failure.is_unavailable() && login.is_outdated(used);
         if failure.is_end_of_connection() || is_replaced {
-            // The connection's own task cannot report this if its runtime has shut down.
+            // Retire the connection here, because its own task cannot if its runtime has shut down.
             Arc::clone(self).ended(live.number);
         }
         Err(failure)
     }
 
     fn timed_out(self: &Arc<Self>, limit: Duration, live: &Live) -> Failure {
-        // The connection is about to be declared dead, so spare the next request the wait.
+        // The connection is about to be declared dead. Retire it now, so that the next request does
+        // not wait on it.
         if live.wire.pending_for() >= self.search.response_timeout() * 3 / 4 {
             Arc::clone(self).ended(live.number);
         }
@@ -124,7 +125,6 @@ impl Connection {
         }
     }
 
-    /// Connects first if necessary.
     async fn live(self: &Arc<Self>) -> Result<Arc<Live>, Failure> {
         loop {
             let search = {
@@ -143,7 +143,8 @@ impl Connection {
         }
     }
 
-    /// Starts a search if there is none or its runtime has shut down.
+    /// Returns the connection attempt (search) in progress. Starts one if there is none or its
+    /// runtime has shut down.
     fn current_search<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a SearchFlight {
         let has_ended = |search: &SearchFlight| matches!(search.clone().now_or_never(), Some(None));
         if current.search.as_ref().is_some_and(has_ended) {

@@ -11,7 +11,8 @@ use super::failure::{Failure, FailureExt as _, Redirect};
 /// The scripts need `SET … PXAT`.
 pub(super) const MIN_VERSION: (u32, u32) = (6, 2);
 
-/// The server's message may echo the password, so it is not passed on.
+/// Classifies an error during login. The server's message may echo the password, so it is not
+/// passed on.
 pub(super) fn classify_handshake_error(error: RedisError, place: &Location) -> Failure {
     match (error.code(), error.kind()) {
         (Some("NOPERM"), _) => Failure::forbidden("the server's ACL forbids part of the login"),
@@ -75,8 +76,10 @@ pub(super) fn classify_handshake_error(error: RedisError, place: &Location) -> F
     }
 }
 
-/// Managed services and proxies often use the generic code, as in Azure's `ERR WRONGPASS …`. Only
-/// the start of the message is compared, because the rest may quote a key.
+/// Detects a rejected login, even under the generic code that managed services and proxies often
+/// use, as in Azure's `ERR WRONGPASS …`.
+///
+/// Only the start of the message is compared, because the rest may quote a key.
 pub(super) fn is_failed_login(error: &RedisError) -> bool {
     const PATTERNS: [&str; 9] = [
         "wrongpass",
@@ -115,13 +118,13 @@ pub(super) fn classify_error(error: &RedisError) -> Failure {
         Some("ERR") => wrapped_code(detail),
         code => code.unwrap_or_default(),
     };
-    // These errors are raised before any write, because a script that has started writing is
-    // allowed to finish.
+    // `none` builds a failure that had no effect. The server raises these errors before any write,
+    // because a script that has started writing is allowed to finish.
     let none = |kind, detail: &str| Failure::new(kind, detail);
     match code {
         "" => Failure::end_of_connection().because(error.clone()),
         _ if is_failed_login(error) => wrong_login(),
-        // This can happen in the middle of a script.
+        // A script may have written before it hit the forbidden command.
         "NOPERM" => {
             Failure::forbidden("the server's ACL forbids part of the request").outcome_unknown()
         }
@@ -201,7 +204,7 @@ fn unrecognized(code: &str, error: &RedisError) -> Failure {
 
 fn is_permanent_script_error(detail: &str) -> bool {
     const SCRIPT: [&str; 3] = ["user_script", "error running script", "error compiling script"];
-    // The causes are SCRIPT KILL, a migrating or unserved slot, and exhausted resources.
+    // These words indicate `SCRIPT KILL`, a migrating or unserved slot, or exhausted resources.
     const TRANSIENT_PATTERNS: &str = "killed,cluster,non local key,memory,busy,loading,limit,\
         time out,timeout,timed out,try again";
     let detail = detail.to_ascii_lowercase();

@@ -11,13 +11,14 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use super::dial::dial;
 use crate::config::{Address, Config};
 
-/// Without this limit, a proxy whose server is down would get twice as many connections.
+/// Limits probing, which would double the connections to a proxy whose server is down.
 const MIN_PROBE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The addresses that did not disconnect on `HELLO` in a recent probe.
 static RECENTLY_PROBED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
 
-/// Probes twice, because a server can also exit between two commands.
+/// Whether the peer responds to `PING` but disconnects on `HELLO`. Probes twice, because a server
+/// can also exit between two commands.
 pub(super) async fn disconnects_on_hello(config: &Config, address: &Address) -> bool {
     {
         let (mut probed, now) = (RECENTLY_PROBED.lock(), clock::now());

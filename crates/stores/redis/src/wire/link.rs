@@ -59,9 +59,11 @@ pub struct Wire {
     sharded: bool,
     /// Whether the server has run a script since the handshake.
     pub(super) served: AtomicBool,
-    /// `None` without the `quarantine` option.
+    /// The server's life, a period without data loss (`quarantine.rs`). `None` without the
+    /// `quarantine` option.
     pub(super) life: Option<KnownLife>,
-    /// `None` in a cluster, whose replicas redirect every script.
+    /// Checks that the server is a primary. `None` in a cluster, whose replicas redirect every
+    /// script.
     role: Option<RoleCheck>,
     /// The hint to add to permission errors.
     permissions: String,
@@ -92,7 +94,7 @@ impl Wire {
             }
             Ok::<(), ()>(())
         };
-        // Disable the driver's timeouts, which would mask the caller's. That one covers the
+        // Disable the driver's timeouts. They would mask the caller's timeout, which covers the
         // handshake and each request.
         let options = AsyncConnectionConfig::new()
             .set_connection_timeout(None)
@@ -159,7 +161,7 @@ impl Wire {
         Ok(())
     }
 
-    /// Logs one warning per store. A failure only skips the warning.
+    /// Warns once per store if the server may evict locks. A failure only skips the warning.
     async fn warn_of_eviction(&self, config: &Config) -> Option<()> {
         if matches!(config.place, Location::Sentinel(_))
             || config.warned_of_eviction.load(Ordering::Relaxed)
@@ -191,12 +193,11 @@ impl Wire {
         self.driver.is_finished()
     }
 
-    /// Zero if no request is pending.
     pub(crate) fn pending_for(&self) -> Duration {
         self.monitor.pending_for()
     }
 
-    /// `stake` determines how quickly an unresponsive server is detected.
+    /// Resolves when the server stops responding. `stake` determines how quickly that is detected.
     pub(crate) fn until_unresponsive(
         &self,
         timeout: Duration,
@@ -257,7 +258,7 @@ impl Wire {
         decode(self.send_to_primary(scan).await?.map_err(|error| self.classify_error(&error))?)
     }
 
-    /// Assumes that a key exists if the server rejects the command.
+    /// Returns whether each key exists. Assumes that it does if the server rejects the command.
     pub(crate) async fn exist(&self, keys: &[Key]) -> Result<Vec<bool>, Failure> {
         if keys.is_empty() {
             return Ok(Vec::new());
@@ -306,8 +307,8 @@ impl Wire {
         self.send_optional(cmd("INFO")).await?.map(decode).transpose()
     }
 
-    /// Returns `None` if the server rejects the command, and an empty string for an unknown
-    /// setting.
+    /// Reads a setting with `CONFIG GET`. Returns `None` if the server rejects the command, and an
+    /// empty string for an unknown setting.
     pub(crate) async fn directive(&self, name: &str) -> Result<Option<String>, Failure> {
         let get = cmd("CONFIG").arg("GET").arg(name).take();
         let Some(response) = self.send_optional(get).await? else { return Ok(None) };

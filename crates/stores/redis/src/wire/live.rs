@@ -1,4 +1,5 @@
-//! A working connection, with its pub/sub listener and the requests that are routed to it.
+//! An established connection (`Live`), the receiver of its pub/sub messages (`Listener`), and the
+//! API that runs one request's scripts on it (`Route`).
 
 use std::collections::HashSet;
 use std::fmt;
@@ -26,7 +27,7 @@ pub trait Listener: fmt::Debug + Send + Sync + 'static {
     /// Returns the channels to subscribe to.
     fn channels(&self) -> HashSet<String>;
 
-    /// Returns what determines how quickly a dead connection must be detected.
+    /// Returns the sessions' needs, which determine how quickly a dead connection must be detected.
     fn stake(&self) -> Stake;
 
     /// Returns a new reconnect backoff, which is shortened while the handle renews a lock.
@@ -88,7 +89,6 @@ impl Live {
         if may_be { self.wire.unsubscribe(channel).await } else { Ok(()) }
     }
 
-    /// Only requests that wait for replicas use the pool.
     async fn borrow_connection(&self) -> Result<PooledConnection<'_>, Failure> {
         let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
         self.pool.take(self.config.timeout / 4, connect).await

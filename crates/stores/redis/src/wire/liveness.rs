@@ -42,7 +42,7 @@ impl Stake {
         self.ttl.map_or(timeout, |ttl| (ttl / RESPONSE_TTL_DIVISOR).max(MIN_SILENCE).min(timeout))
     }
 
-    /// The sentinels are polled even if they announce nothing.
+    /// How often to ask the sentinels for the primary, in case a failover announcement is lost.
     pub(super) fn poll_interval(&self) -> Duration {
         const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
         self.ttl.map_or(MAX_POLL_INTERVAL, |ttl| MAX_POLL_INTERVAL.min(ttl / 3))
@@ -73,13 +73,14 @@ impl ActivityMonitor {
         Arc::new(Self { last: Mutex::new(last), request_sent: Notify::new() })
     }
 
-    /// Zero if no request is pending.
+    /// How long the server has been silent since a request was sent, or zero if none is pending.
     pub(super) fn pending_for(&self) -> Duration {
         let pending_since = self.last.lock().pending_since;
         pending_since.map_or(Duration::ZERO, |pending_since| clock::now().since(pending_since))
     }
 
-    /// `probe` returns whether the connection is still open.
+    /// Resolves when a response is overdue or the connection has closed. `probe` sends a request on
+    /// an idle connection, and returns whether it is still open.
     pub(super) async fn until_unresponsive<F: Future<Output = bool>>(
         &self,
         timeout: Duration,
@@ -130,7 +131,6 @@ impl ActivityMonitor {
     }
 }
 
-/// Records when bytes are sent and received.
 pub(super) struct MonitoredStream {
     stream: Box<dyn Stream>,
     monitor: Arc<ActivityMonitor>,

@@ -26,7 +26,7 @@ pub(super) struct ConnectionPool {
     pace: Pace,
 }
 
-/// Dropping this closes the connection and aborts its request.
+/// A borrowed connection. Dropping it instead of returning it closes it and aborts its request.
 #[derive(Debug)]
 pub(super) struct PooledConnection<'a> {
     pub(super) wire: Wire,

@@ -25,9 +25,9 @@ pub(super) const LIFE_KEYS: [&str; 2] = ["leasehold:{life}", "leasehold:{life}:p
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Life {
     process: String,
-    /// The server's Unix time in milliseconds.
+    /// When the life began, in Unix milliseconds on the server's clock.
     pub(super) began: u64,
-    /// Changes with each new life, and sometimes within a life.
+    /// The server's replication id. It changes with each new life, and sometimes within a life.
     pub(super) history: String,
 }
 
@@ -72,7 +72,6 @@ pub struct Quarantine {
 }
 
 impl Quarantine {
-    /// `left` is the remaining time that the server reported.
     pub(super) fn new(left: Duration, server_end_ms: u64) -> Self {
         // Add a tenth for clock drift.
         Self { ends: clock::now() + left * 11 / 10, server_end_ms }

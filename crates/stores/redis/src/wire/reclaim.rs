@@ -1,4 +1,5 @@
-//! Restores the holds that a server lost, during its quarantine.
+//! Restores this client's holds on a server that lost them. This happens during the server's
+//! quarantine, in which it grants no new locks (`quarantine.rs`).
 
 use std::iter;
 use std::time::Duration;
@@ -25,8 +26,10 @@ pub struct ForgottenHold {
     pub(in super::super) fence: Fence,
 }
 
-/// Each step may take `limit`. Earlier responses for the holds may still be in flight, but holders
-/// only act until their deadlines, which precede the end of the quarantine.
+/// Restores the holds in chunks, each of which may take `limit`.
+///
+/// Earlier responses for the holds may still be in flight, but holders only act until their
+/// deadlines, which precede the end of the quarantine.
 pub(super) async fn restore_holds(
     wire: &Wire,
     quarantine: Quarantine,

@@ -42,7 +42,6 @@ impl Role {
         Self::named(field(hello, "role").as_deref().unwrap_or("unknown"))
     }
 
-    /// Why a server with this role must not be used. `None` for a primary.
     pub(super) fn rejection(&self) -> Option<Failure> {
         match self {
             Self::Primary => None,
@@ -74,11 +73,11 @@ impl RoleCheck {
         Self(Mutex::new((clock::now(), response)))
     }
 
-    /// Poll this together with a request, so that they share a round trip. If the connection fails,
-    /// the request reports why.
+    /// Returns a recent role query or starts a new one. Poll it together with a request, so that
+    /// they share a round trip. If the connection fails, the request reports why.
     pub(super) fn query(&self, connection: &MultiplexedConnection) -> RoleQuery {
         let (mut last, now) = (self.0.lock(), clock::now());
-        // Never recheck a server with another role, because it would execute the request that
+        // Never recheck a server whose role is `Other`, because it would execute the request that
         // accompanies the check.
         let is_rejected = matches!(last.1.peek(), Some(Some(Role::Other(_))));
         if !is_rejected && now.since(last.0) >= ROLE_CACHE_TTL {

@@ -1,4 +1,7 @@
-//! Runs scripts on a connection, reloading them and tracking the server's quarantine as needed.
+//! Runs Lua scripts on a connection, and resends any that the server does not have.
+//!
+//! With the `quarantine` option, each script first checks that the server's *life*, a period
+//! without data loss, has not changed (`quarantine.rs`).
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -72,10 +75,10 @@ impl Wire {
         self.run_if(script, keys, arguments, || Ok(())).await
     }
 
-    /// Runs a script, calling `may` before each attempt.
+    /// Runs a script, unless `may` returns an error. `may` is called before each attempt.
     ///
-    /// It retries if the server lost the script in a restart or `SCRIPT FLUSH`, or if the script's
-    /// guard raised a false alarm. In both cases, the previous attempt did nothing.
+    /// It retries if the server lost the script in a restart or `SCRIPT FLUSH`, or if the script
+    /// wrongly suspected a new server life. In both cases, the previous attempt did nothing.
     pub async fn run_if(
         &self,
         script: &Script,
@@ -118,8 +121,9 @@ impl Wire {
         }
     }
 
-    /// Called after a script found that the life differs from `sent`. Succeeds on a false alarm,
-    /// since the history also changes when a server gets its first replica.
+    /// Rereads the life after a script found that it differs from `sent`. Succeeds if no data was
+    /// lost, since the replication id (`history`) also changes when a server gets its first
+    /// replica.
     async fn recheck_life(&self, known: &KnownLife, sent: &Life) -> Result<(), Failure> {
         // The caller's request had no effect, whatever happens to this one.
         let met = self

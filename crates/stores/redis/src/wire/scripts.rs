@@ -13,7 +13,7 @@ pub struct Script {
 pub(super) enum Form {
     /// Used without the `quarantine` option.
     Plain,
-    /// First checks that the server's life is unchanged.
+    /// First checks that the server has not lost data or been replaced (`guard.lua`).
     Guarded,
     /// Like `Guarded`, but grants nothing. Used during a quarantine.
     Quarantined,

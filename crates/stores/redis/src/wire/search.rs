@@ -1,5 +1,5 @@
-//! Finds and connects to the server. A search keeps running after its callers give up, and stops
-//! when the store handle is dropped.
+//! Finds the server, through the sentinels if there are any, and connects to it. Such a *search*
+//! keeps running after its callers give up, and stops when the store handle is dropped.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -66,7 +66,7 @@ impl Search {
         self.inbox.stake().response_timeout(self.config.timeout)
     }
 
-    /// The search is cancelled once nothing refers to its result.
+    /// Starts a search, which is cancelled once nothing refers to its result.
     pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn SearchOwner>) -> SearchFlight {
         let search = Arc::clone(self);
         flight::begin(async move {
@@ -78,8 +78,8 @@ impl Search {
         })
     }
 
-    /// If the backoff is long, returns the previous failure instead, so that callers get it before
-    /// they time out.
+    /// Waits out the reconnect backoff, and then connects. If the backoff is long, returns the
+    /// previous failure instead, so that callers get it before they time out.
     async fn find_after_backoff(
         &self,
         connection: &Weak<dyn SearchOwner>,
@@ -111,8 +111,8 @@ impl Search {
         Ok(live)
     }
 
-    /// In containers, sentinels and nodes often announce addresses that the client cannot reach, so
-    /// the error names the address if the URL may not contain it.
+    /// Adds the server's address to a failure if the URL may not contain it. In containers,
+    /// sentinels and nodes often announce addresses that the client cannot reach.
     pub(super) fn with_address(&self, failure: Failure) -> Failure {
         match &self.config.place {
             Location::Sentinels(_) => match &*self.last_primary.lock() {

@@ -46,7 +46,8 @@ impl SentinelWatch {
         Self { sentinels, response_timeout, cached, announced: Arc::default(), epoch }
     }
 
-    /// An unresponsive sentinel delays this by `response_timeout`, unless a majority responds.
+    /// Asks the sentinels for the primary. An unresponsive one delays this by `response_timeout`,
+    /// unless a majority responds.
     pub(super) async fn primary(&mut self) -> Result<Address, Failure> {
         let epoch = Arc::clone(&self.epoch);
         newest(&mut self.query_all(), &epoch).await

@@ -1,4 +1,4 @@
-//! A cluster's slot map.
+//! A Redis Cluster's slot map, which says which node serves each key.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,8 @@ use super::value::{decode, fact};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in super::super) struct Topology {
-    /// A node considers the cluster down if it is cut off from most primaries.
+    /// Whether the reporting node considers the cluster up. It does not if it is cut off from most
+    /// primaries.
     is_up: bool,
     /// The highest configuration epoch that the node has seen. Taking over slots starts a new
     /// epoch.
@@ -61,7 +62,7 @@ impl Topology {
         primaries
     }
 
-    /// `host` is the queried node's host.
+    /// Replaces empty hosts with `host`, the host of the node that was queried.
     pub(in super::super) fn with_default_host(mut self, host: &str) -> Self {
         for (_, node) in self.ranges.values_mut() {
             *node = resolve_host(host, node);
@@ -76,7 +77,7 @@ pub(in super::super) fn resolve_host(host: &str, node: &Member) -> Member {
     Member { host: host.to_owned(), port: node.port }
 }
 
-/// `[first, last, [host, port, …], replicas…]`
+/// Parses one `CLUSTER SLOTS` entry: `[first, last, [host, port, …], replicas…]`.
 fn range(value: Value) -> Option<(u16, (u16, Member))> {
     let Value::Array(fields) = value else { return None };
     let mut fields = fields.into_iter();
