@@ -1,5 +1,7 @@
-//! Tries to acquire a lock on a majority. An attempt sends its request to all servers concurrently,
-//! and releases its votes if it fails.
+//! Tries to acquire a lock on a majority of the servers. Each server gives its *vote* for a key to
+//! one claim at a time.
+//!
+//! An attempt requests all votes concurrently, and releases those that it got if it fails.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -109,7 +111,7 @@ async fn attempt_once(
 struct RunningAttempt<'a> {
     quorum: &'a Quorum,
     claim: &'a Claim,
-    /// Applies to each round of requests.
+    /// The timeout for each round of requests.
     timeout: Duration,
     attempt: Attempt,
     /// The tasks for the servers that may have granted a vote.
@@ -138,9 +140,9 @@ impl<'a> RunningAttempt<'a> {
                 // Count the request only once it has a connection, so that closing the session does
                 // not wait for a server that is down.
                 let counted = &OnceLock::<Option<watch::Receiver<bool>>>::new();
-                // During a reconnect, the release waits alongside this request and may arrive
-                // first. The server would then keep the vote until its TTL expires, or keep the
-                // claim as a waiter.
+                // Do not send the request once the claim is no longer wanted. During a reconnect,
+                // the release waits alongside this request and may arrive first. The server would
+                // then keep the vote until its TTL expires, or keep the claim as a waiter.
                 let (decided, waits) = (kept.clone(), tenure.has_ticket());
                 let is_over = move || {
                     let closed =
@@ -172,7 +174,6 @@ impl<'a> RunningAttempt<'a> {
         }
     }
 
-    /// Returns the fencing token if a majority grants the claim.
     async fn decide(&mut self) -> Option<Fence> {
         loop {
             match self.attempt.step() {
@@ -208,7 +209,8 @@ impl<'a> RunningAttempt<'a> {
         }
     }
 
-    /// Raises the servers' counters to `fence`, with a new timeout.
+    /// Raises the servers' fencing token counters to `fence`, so that a majority agrees on the
+    /// token. This second round gets a new timeout.
     fn raise(&mut self, servers: &[usize], fence: u64) {
         for &index in servers {
             let (server, sender) = (Arc::clone(&self.quorum.servers[index]), self.sender.clone());
@@ -221,7 +223,8 @@ impl<'a> RunningAttempt<'a> {
         self.responses.reset_timeout(self.timeout);
     }
 
-    /// An attempt can fail before it is known whether the cause is contention or too few responses.
+    /// Collects more responses after a failed attempt, until it is known whether the cause is
+    /// contention or too few responding servers.
     async fn await_failure_cause(&mut self) {
         while self.responses.response_count() < self.quorum.majority()
             && self.responses.finished_servers().contains(&false)
@@ -234,7 +237,8 @@ impl<'a> RunningAttempt<'a> {
         }
     }
 
-    /// Only waits for the servers that responded. The others release their votes when they respond.
+    /// Waits for the servers that responded to release their votes. The others release theirs when
+    /// they respond.
     async fn await_releases(&mut self) {
         let answered = self.responses.finished_servers();
         let tasks = self.tasks.iter_mut().zip(answered).filter(|(_, answered)| *answered);
@@ -243,7 +247,10 @@ impl<'a> RunningAttempt<'a> {
     }
 }
 
-/// A request that `may_be_late` gets a tombstone, even if the attempt won.
+/// Waits for the attempt's outcome, and releases this server's vote unless the attempt won.
+///
+/// If the vote request may still arrive (`may_be_late`), this writes a tombstone that makes the
+/// server ignore it, even if the attempt won.
 async fn release_unless_kept(
     mut kept: KeepVotes,
     server: &Arc<Server>,

@@ -14,8 +14,8 @@ const MAX_SERVERS: usize = 15;
 /// The Redis options without `replicas`, because a quorum does not rely on replication.
 pub(crate) const OPTIONS: &[&str] =
     &["timeout", "quarantine", "ca", "cert", "key", "password_file", "credentials_file"];
-/// A server's counter may be 10 s ahead of its clock. A server that lost the counter must not vote
-/// until its clock has passed it.
+/// A server's fencing token counter may be 10 s ahead of its clock. A server that lost the counter
+/// must not vote until its clock has passed the lost value.
 const MIN_QUARANTINE: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
@@ -91,7 +91,6 @@ pub(super) fn name_of(server: &Server) -> String {
     }
 }
 
-/// The host is normalized for comparison.
 pub(super) fn host_of(server: &Server) -> Option<String> {
     match &server.place {
         Location::At(Address::Tcp(server)) => Some(server.host.to_ascii_lowercase()),

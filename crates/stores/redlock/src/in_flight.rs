@@ -1,4 +1,5 @@
-//! Tracks vote requests in flight, whose votes may still have to be released.
+//! Tracks the lock requests that servers have not responded to yet. Each may still win that
+//! server's vote, which then has to be released.
 //!
 //! An attempt does not wait for the slowest servers. If the process exited right away, they would
 //! keep its vote for a TTL, so closing a session waits briefly for them.
@@ -23,7 +24,7 @@ impl InFlightVotes {
         self.0.lock().insert(terms.channel().to_owned(), channel(false).0);
     }
 
-    /// A request subscribes to this channel before it is sent.
+    /// Returns the session's watch channel. A request subscribes to it before it is sent.
     pub(super) fn counter(&self, terms: &SessionTerms) -> Option<Sender<bool>> {
         self.0.lock().get(terms.channel()).cloned()
     }

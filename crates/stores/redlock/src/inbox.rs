@@ -1,4 +1,5 @@
-//! Tracks a store handle's sessions and claims, and dispatches pub/sub messages to them.
+//! Tracks a store handle's holds and waiting claims, and combines the servers' pub/sub messages to
+//! decide when a waiter should retry.
 
 use std::collections::{HashMap, HashSet};
 use std::num::NonZeroU32;
@@ -19,7 +20,7 @@ use parking_lot::Mutex;
 
 use super::view::View;
 
-/// If no claim won the vote, no release will be announced.
+/// The retry delay after a split vote. No claim won the lock, so no release will be announced.
 pub(super) const SPLIT_VOTE_BACKOFF: (Duration, Duration) =
     (Duration::from_millis(10), Duration::from_millis(500));
 
@@ -46,7 +47,7 @@ struct InboxState {
 struct QuorumWait {
     /// The time of the claim's first request, which orders it identically on all servers.
     ticket: u64,
-    /// The count from the last rejection.
+    /// The number of waiters ahead, as of the last rejection.
     waiters_ahead: u32,
     in_flight: bool,
     splits: Backoff,
@@ -94,7 +95,7 @@ impl Inbox {
         }
     }
 
-    /// Returns the waiting claim's ticket.
+    /// Marks a waiting claim's request as in flight, and returns its ticket.
     pub(super) fn begin_request(&self, claim: ClaimId, attempt: u64) -> u64 {
         let mut state = self.state.lock();
         let waiting = state.waits.entry(claim).or_insert_with(|| QuorumWait {
@@ -171,8 +172,8 @@ impl Inbox {
         self.state.lock().holds.get(&claim).cloned()
     }
 
-    /// Returns `None` if this handle has no such hold, or if the tokens are too far ahead of the
-    /// clock.
+    /// Picks the next fencing tokens for a hold to reserve. Returns `None` if this handle has no
+    /// such hold, or if the tokens are too far ahead of the clock.
     pub(super) fn next_fence_block(&self, claim: ClaimId, count: NonZeroU32) -> Option<Fences> {
         let mut state = self.state.lock();
         let hold = state.holds.get_mut(&claim)?;
@@ -188,20 +189,20 @@ impl Inbox {
         self.sessions.renewed(claim, sent);
     }
 
-    /// Called for a server that responded after the decision.
+    /// Records the fencing token counter of a server that responded after the renewal was decided.
     pub(super) fn record_counter(&self, claim: ClaimId, server: usize, counter: u64) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal.given(server, counter);
         }
     }
 
-    /// Keeps requests in flight from starting a new tenure.
+    /// Forgets a lost hold, so that requests in flight do not win it a server's vote again.
     pub(super) fn mark_lost(&self, claim: ClaimId) {
         self.state.lock().holds.remove(&claim);
     }
 
-    /// Keeps requests in flight from starting a new tenure or registering the claim as a waiter
-    /// again.
+    /// Forgets a claim before its release, so that requests in flight neither win it a vote nor
+    /// register it as a waiter again.
     pub(super) fn mark_releasing(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);
@@ -243,8 +244,8 @@ impl Listener for ServerInbox {
         }
     }
 
-    /// The server may have lost votes. Missing one server's messages is harmless, but all servers
-    /// may have been unreachable at once.
+    /// Wakes all waiters and holders, because the server may have lost votes. Missing one server's
+    /// messages is harmless, but all servers may have been unreachable at once.
     fn reconnected(&self) {
         self.inbox.wake_each();
     }

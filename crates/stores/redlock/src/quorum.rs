@@ -24,10 +24,11 @@ use super::votes::{NoVoteFor, Vote, Votes};
 use super::wire::{MissedRelease, ReleaseRequest, Server};
 
 const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// This is long enough for a restart. Without the release, a server that comes back with its data
-/// keeps the vote until the TTL expires.
+/// How long a failed release is retried, which is long enough for a restart. Without the release, a
+/// server that comes back with its data keeps the vote until the TTL expires.
 const RELEASE_RETRY_PERIOD: Duration = Duration::from_mins(1);
-/// Applies per server, and bounds a busy client's memory while a server is down.
+/// Limits the releases that await a retry on each server, which bounds a busy client's memory while
+/// a server is down.
 const MAX_QUEUED_RELEASES: usize = 10_000;
 
 #[derive(Debug)]
@@ -68,12 +69,12 @@ impl Quorum {
         before.map_or(clock, |last| clock.max(last + 1))
     }
 
-    /// The result is capped at the TTL divided by `part`.
     pub(super) fn server_timeout(&self, ttl: Duration, part: u32) -> Duration {
         self.config.common().timeout.min(ttl / part)
     }
 
-    /// Dropping the result does not cancel the requests, so none is interrupted halfway.
+    /// Sends a request to every server. Dropping the result does not cancel the requests, so none
+    /// is interrupted halfway.
     pub(super) fn broadcast<T, F>(
         &self,
         timeout: Duration,
@@ -94,18 +95,20 @@ impl Quorum {
         Responses::new(self, responses, timeout)
     }
 
-    /// Returns whether a majority had the claim, and fails if too few servers responded to tell.
-    /// Slow servers are not awaited, but retried in the background.
+    /// Releases a claim on all servers. Returns whether a majority had it, and fails if too few
+    /// servers responded to tell. Slow servers are not awaited, but retried in the background.
     ///
-    /// A quarantined server may have lost the claim. An operator must not be told that it was
-    /// already gone, but its owner is told that it was lost, because the hold cannot be proven.
+    /// A quarantined server may have lost the claim. A forced release treats it as not responding,
+    /// because an operator must not be told that the claim was already gone. The owner's release
+    /// counts it as not having the claim, because the hold cannot be proven.
     pub(super) async fn release(
         &self,
         attempt: &'static str,
         request: ReleaseRequest,
         timeout: Duration,
     ) -> Result<bool> {
-        // A failed minority must not make a busy client reconnect aggressively all the time.
+        // Only shorten the reconnect backoff if no majority is responsive. Otherwise a failed
+        // minority would make a busy client reconnect aggressively all the time.
         let responsive = self.servers.iter().filter(|server| !server.is_silent()).count();
         let _hurry = (responsive < self.majority()).then(|| self.inbox.sessions.pace.hurry());
         let request = Arc::new(request);
@@ -124,7 +127,8 @@ impl Quorum {
         self.decide(attempt, responses).await
     }
 
-    /// Returns whether a majority agreed, and fails if too few servers responded to tell.
+    /// Reserves `fences` for a hold. Returns whether a majority agreed, and fails if too few
+    /// servers responded to tell.
     pub(super) async fn reserve(
         &self,
         (key, claim): (&Key, ClaimId),
@@ -201,7 +205,7 @@ impl Quorum {
     }
 }
 
-/// Retries in the background after a transient failure.
+/// Sends a release to one server, and retries it in the background after a transient failure.
 pub(super) async fn release_on(
     server: &Arc<Server>,
     request: Arc<ReleaseRequest>,
@@ -239,8 +243,8 @@ async fn retry_releases(
         }
         next = others.try_recv().ok();
         if next.is_none() {
-            // From now on, a failed release starts a new task. One may have been queued just
-            // before.
+            // Close the queue, so that the next failed release starts a new task. Then read it
+            // again, because a release may have been queued just before.
             others.close();
             next = others.recv().await;
         }
@@ -317,7 +321,6 @@ impl<T> Responses<T> {
         Ok(())
     }
 
-    /// Includes the servers that failed.
     pub(super) fn finished_servers(&self) -> Vec<bool> {
         self.votes.iter().map(|vote| !matches!(vote, Vote::Silent(_))).collect()
     }

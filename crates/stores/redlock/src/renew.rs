@@ -1,4 +1,5 @@
-//! Renews a batch of holds on all servers, and restores votes that individual servers lost.
+//! Renews a batch of holds on all servers. A hold is kept if a majority still has its vote (the
+//! server's grant of the key), and the vote is then restored on servers that lost it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use super::inbox::{Inbox, QuorumHold};
 use super::quorum::{Quorum, Responses, release_on};
 use super::wire::{ClaimVote, Server, Tenure};
 
-/// Applies between rounds that leave claims undecided.
+/// The delay between rounds that leave claims undecided.
 const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
 
 #[derive(Debug)]
@@ -74,9 +75,9 @@ pub(super) async fn renew(
         }
         tokio::spawn(process_late_responses(Arc::clone(quorum), terms.clone(), kept, responses));
         if is_over {
-            // Other claims were renewed, so enough servers are responding, but the majority for
-            // *these* claims is broken. An error would cost the other holds too, so report only
-            // these as lost. Their votes also stay.
+            // Other claims were renewed, so enough servers are responding, but *these* claims
+            // cannot prove a majority. An error would cost the other holds too, so report only
+            // these as lost. Their votes also stay until the holder releases them.
             for RenewingHold { claim, .. } in std::mem::take(&mut undecided) {
                 quorum.inbox.mark_lost(claim.id);
                 lost.push(claim.id);
@@ -131,8 +132,7 @@ async fn find(
     Ok((found, lost))
 }
 
-/// Sends one renewal to every server, and waits until each claim is decided or cannot be in this
-/// round.
+/// Sends one renewal to every server, and waits until no further response can decide any claim.
 async fn round(
     quorum: &Quorum,
     terms: &SessionTerms,
@@ -173,8 +173,8 @@ async fn round(
     responses
 }
 
-/// Also restores the claims' votes on servers that lost them. `kept` includes each claim's index in
-/// the batch.
+/// Handles the responses that arrive after a round was decided, and restores the claims' votes on
+/// servers that lost them. `kept` has each renewed claim with its index in the batch.
 async fn process_late_responses(
     quorum: Arc<Quorum>,
     terms: SessionTerms,
@@ -211,7 +211,7 @@ async fn process_late_responses(
     }
 }
 
-/// Returns the server's counter.
+/// Restores a hold's vote on one server, and returns that server's fencing token counter.
 async fn restore_vote(
     inbox: &Inbox,
     server: &Arc<Server>,

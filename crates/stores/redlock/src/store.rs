@@ -65,7 +65,6 @@ impl Redlock {
         keys::admit(&claim.key, ENTER, self)
     }
 
-    /// Returns `None` if the claim is unknown or was lost.
     async fn renew_if_held(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
         let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
         let roll = std::slice::from_ref(claim);
@@ -73,8 +72,8 @@ impl Redlock {
         Ok(lost.is_empty().then(|| Place::Held(hold.renewal.fence())))
     }
 
-    /// Renews a hold that another process may have released. There is no queue, so a waiter has no
-    /// position to keep.
+    /// Handles `Enter::Stay` by only renewing the hold, which another process may have released.
+    /// There is no queue, so a waiter has no position to keep.
     async fn stay(&self, terms: &SessionTerms, claim: &Claim) -> Result<Place> {
         let inbox = &self.quorum.inbox;
         let renewed = renew::renew(&self.quorum, terms, std::slice::from_ref(claim), ENTER).await;
@@ -213,7 +212,8 @@ impl Store for Redlock {
     }
 
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        // Only a majority can grant a lock, so a grant message must come from another client.
+        // Only a majority can grant a lock, so ignore grant messages, which must come from another
+        // client.
         let place = self.quorum.inbox.sessions.mailbox.told(claim.id).await;
         Ok(place.filter(|place| matches!(place, Place::Waiting(_))))
     }
@@ -232,7 +232,8 @@ impl Store for Redlock {
         Ok(if held { Left::Released } else { Left::Gone })
     }
 
-    /// Sends no request, because a hold can move to another majority while the servers are read.
+    /// Forgets the claim without releasing it. Reading the servers cannot prove that a hold is
+    /// gone, because it can move to another majority between two responses.
     async fn forget_claim(&self, _session: &SessionId, claim: &Claim) -> Result<()> {
         self.quorum.inbox.forget(claim.id);
         Ok(())

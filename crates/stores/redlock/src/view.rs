@@ -1,4 +1,5 @@
-//! Combines the servers' responses to determine who holds a key.
+//! Combines the servers' responses to determine who holds a key. Each server reports the party that
+//! has its *vote*, and the holder is the party with a majority of the votes.
 
 use std::time::Duration;
 
@@ -12,8 +13,8 @@ pub(super) struct ServerReport<T> {
     pub(super) quarantine: Option<Duration>,
 }
 
-/// The party that has one server's vote, or for which it reserves the key. A reservation has no
-/// age.
+/// The party that has one server's vote, or the waiter for which that server reserves the key after
+/// a release. A reservation has no `age`.
 pub(super) type HolderReport = ServerReport<Option<Party>>;
 
 /// A key's state on the servers that have responded so far.
@@ -53,7 +54,8 @@ impl View {
     pub(super) fn holder(&self) -> Option<Party> {
         let majority = majority(self.servers);
         let parties = self.parties().filter(|party| self.of(party.claim).count() >= majority);
-        // A server that only reserves the key for the holder does not know its name.
+        // Prefer a report with an age, because a server that only reserves the key for the holder
+        // does not know its name.
         let mut holder = parties.max_by_key(|party| party.age)?.clone();
         // Votes expire at different times. Report when fewer than a majority will remain.
         let mut lapses: Vec<Option<Duration>> =
@@ -67,7 +69,8 @@ impl View {
         self.parties().filter(move |party| party.claim == claim)
     }
 
-    /// The fencing token is the exact counter value that a majority has. Other values mean nothing.
+    /// Returns the claim's fencing token, which is the counter value that a majority of the servers
+    /// report. Their other values mean nothing.
     fn fence(&self, claim: Option<ClaimId>) -> Option<Fence> {
         let at = |fence: Fence| self.of(claim).filter(|party| party.fence == Some(fence)).count();
         let mut fences = self.of(claim).filter_map(|party| party.fence);

@@ -1,4 +1,4 @@
-//! Each server's response to a request that did not reach a majority.
+//! The error details that show how each server responded when a request did not reach a majority.
 
 use std::fmt;
 use std::time::Duration;

@@ -1,6 +1,8 @@
 //! Requests to a single server, and parsing of its responses.
 //!
-//! A *tenure* is the period in which one server gives its vote for a key to one claim.
+//! A *tenure* is the period in which one server gives its vote for a key to one claim. Each tenure
+//! has a *counter*, and the value that a majority shares is the hold's fencing token. A *tombstone*
+//! is a key that makes the server ignore a request that arrives late.
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -41,7 +43,7 @@ static RELEASE: LazyLock<Script> = script!("release", "common", "release_contend
 static AWAITED: LazyLock<Script> = script!("awaited");
 static INSPECT: LazyLock<Script> = script!("common", "inspect");
 
-/// The offset within a vote's record.
+/// The offset of the grant within the value of the `vote` key.
 const GRANT_OFFSET: usize = 37;
 
 /// A key that is reserved for a waiter has this value, followed by the waiter's claim id.
@@ -69,7 +71,8 @@ pub(super) struct Tenure {
 }
 
 impl Tenure {
-    /// `ticket` orders a waiter among those that are notified of a release.
+    /// `proposal` is the suggested counter. `ticket` orders a waiter among those that are notified
+    /// of a release.
     pub(super) fn new(
         terms: &SessionTerms,
         claim: &Claim,
@@ -93,8 +96,8 @@ impl Tenure {
         Self { names: [key, record, waiters, tombstone], arguments }
     }
 
-    /// Used if the attempt got no majority or the hold is gone. A request that `may_be_late` also
-    /// gets a tombstone.
+    /// Builds the request that releases this vote, because the attempt got no majority or the hold
+    /// is gone. If the vote request `may_be_late`, it also writes the tombstone.
     pub(super) fn release_request(&self, may_be_late: bool) -> ReleaseRequest {
         let [claim, _, _, attempt, ..] = &self.arguments;
         let names = self.names[..3 + usize::from(may_be_late)].to_vec();
@@ -104,7 +107,8 @@ impl Tenure {
         }
     }
 
-    /// Does not release the vote, because a hold may rely on the tenure if it has started.
+    /// Builds a request that only writes the tombstone. It does not release the vote, because a
+    /// hold may rely on the tenure if it has started.
     pub(super) fn tombstone_request(&self) -> ReleaseRequest {
         let [claim, ..] = &self.arguments;
         let arguments = [claim.clone(), "bury".to_owned(), String::new()];
@@ -131,7 +135,6 @@ pub(super) struct MissedRelease {
     pub(super) until: Moment,
 }
 
-/// The script keys and arguments for a release.
 #[derive(Debug)]
 pub(super) struct ReleaseRequest {
     names: Vec<String>,
@@ -162,7 +165,7 @@ impl ReleaseRequest {
 }
 
 impl Server {
-    /// The servers connect lazily. `inbox_of` returns the listener for an index.
+    /// Creates the servers, which connect lazily. `inbox_of` returns the listener for an index.
     pub(super) fn each(
         configs: &[Config],
         inbox_of: impl Fn(usize) -> ServerInbox,
@@ -200,7 +203,8 @@ impl Server {
         .await
     }
 
-    /// Restores a proven hold's vote on a server that lost it.
+    /// Restores a vote on a server that lost it, even during a quarantine. A majority must have
+    /// just confirmed the hold.
     pub(super) async fn restore(&self, tenure: &Tenure) -> Result<ClaimVote, Failure> {
         self.begin(tenure, |_| Ok(())).await
     }
@@ -212,7 +216,8 @@ impl Server {
     ) -> Result<ClaimVote, Failure> {
         let begun = self.send(async |live| {
             let Tenure { names, arguments } = tenure;
-            // The server may process the release between two attempts to run this script.
+            // Check `may` before each attempt, because the server may process the claim's release
+            // between two of them.
             live.wire.run_if(&ACQUIRE, names, arguments, || may(&live)).await
         });
         let response = begun.await?;
@@ -357,8 +362,8 @@ impl Server {
         self.send(async |live| live.wire.run(script, keys, arguments).await).await
     }
 
-    /// Fails fast if this server has been unresponsive and the others can form a majority without
-    /// it. The client then reconnects in the background.
+    /// Sends a request, or fails fast if this server has been unresponsive and the others can form
+    /// a majority without it. The client then reconnects in the background.
     async fn send<T, F>(&self, request: impl FnOnce(Arc<Live>) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
