@@ -1,8 +1,9 @@
 //! The database's auxiliary files: SQLite's log (`-wal`), its shared memory (`-shm`) and the peer
 //! directory.
 //!
-//! Processes only exclude each other if they share all of these. Each handle therefore tracks which
-//! files it uses, and publishes their identity in its peer's name.
+//! Processes only exclude each other if they share all of these. Each store handle (a `Sqlite` and
+//! its clones) therefore tracks which files it uses, and puts their inode numbers in the name of
+//! its file in the peer directory (see `peers.rs`).
 
 use std::ffi::OsString;
 use std::fmt;
@@ -78,7 +79,7 @@ impl FilesInUse {
         FileIdentity::at(path).conflicts_with_any(&all)
     }
 
-    /// Whether the database at `path` and its auxiliary files are still these files.
+    /// Whether the database at `path` and its auxiliary files are still the registered ones.
     #[must_use]
     pub fn are_still_at(&self, path: &Path) -> bool {
         FileIdentity::at(path) == self.0
@@ -153,8 +154,8 @@ pub(super) fn grant_wal_access(path: &Path, users: Users) {
 /// The space that the log may need before it restarts, including one large transaction.
 const WAL_PREALLOCATION_BYTES: u64 = 512 << 10;
 
-/// Keeps a full disk from blocking renewals and releases. Only some Linux filesystems support this.
-/// Elsewhere, they fail on a full disk like any other write.
+/// Preallocates space for the log, so that renewals and releases still work on a full disk. Only
+/// some Linux filesystems support this. Elsewhere, those requests fail like any other write.
 pub(super) fn preallocate_wal(path: &Path) {
     let log = with_suffix(path, WAL_SUFFIX);
     // SQLite holds no locks on its log, so closing another descriptor for it is safe.

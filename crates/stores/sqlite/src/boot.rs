@@ -1,4 +1,5 @@
-//! The machine's current boot, and the clock that all of its processes share.
+//! Identifies the machine's current boot, and reads the clock that all of its processes share.
+//! Lease expiry is measured on this clock, which restarts with each boot.
 
 use std::io;
 
@@ -41,7 +42,7 @@ impl Boot {
     }
 }
 
-/// Converts a moment for storage. An `i64` covers 292 years of uptime.
+/// An `i64` of nanoseconds covers 292 years of uptime.
 pub(super) fn nanos(moment: Moment) -> i64 {
     i64::try_from(moment.as_nanos()).unwrap_or(i64::MAX)
 }

@@ -1,4 +1,5 @@
-//! The commands that a store handle runs against its file, and how they are scheduled.
+//! A *command* is one request's work on the database, run inside a transaction. This file defines
+//! commands and the options that `writer.rs` uses to schedule them.
 
 use tokio::sync::oneshot;
 
@@ -29,8 +30,10 @@ impl CommandOptions {
     pub(super) const NON_GRANTING: Self =
         Self { urgent: false, short: true, durability: Durability::Nothing };
 
-    /// A release must run even if its caller has given up. Other abandoned commands are skipped,
-    /// including renewals: callers retry them, and a busy file must not run each one several times.
+    /// Whether the command is a release, which must run even if its caller has given up.
+    ///
+    /// Other abandoned commands are skipped. That includes renewals, because callers retry them,
+    /// and the abandoned attempts would otherwise pile up while the file is busy.
     fn releases_a_hold(self) -> bool {
         self.urgent && self.durability != Durability::Nothing
     }

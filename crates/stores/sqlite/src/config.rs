@@ -13,8 +13,8 @@ pub(super) fn path_of(text: &str) -> Result<PathBuf> {
     let first = named.trim_start_matches('/');
     let variables = ["$HOME", "${HOME}"].map(|home| first.starts_with(home));
     if (first.starts_with('~') || variables.contains(&true)) && !Path::new(named).is_file() {
-        // Otherwise this would create a directory named `~`. Such stores from earlier releases
-        // still open.
+        // Accepting this path would create a directory literally named `~` or `$HOME`. A file that
+        // an earlier release already created there still opens.
         return Err(invalid(
             "`~` and `$HOME` are only expanded by a shell. Use an absolute path (or `./~` for a \
              file with that name)",

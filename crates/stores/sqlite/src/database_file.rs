@@ -76,7 +76,7 @@ impl DatabaseFile {
     }
 }
 
-/// The target is not created, because a mount may just be missing.
+/// Rejects a broken symlink instead of creating its target, which may be on a missing mount.
 fn reject_dangling_symlink(path: &Path) -> Result<(), Failure> {
     if !path.is_symlink() {
         return Ok(());
@@ -127,7 +127,8 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
 /// Under `sudo -E`, root could create the default directory in another user's home. Only root could
 /// access it, which would lock that user out.
 fn reject_other_users_home(directory: &Path) -> Result<(), Failure> {
-    // In a container, root's home is often mounted from outside, and no other user takes locks.
+    // This only applies under `sudo`. In a container, root's home is often mounted from outside and
+    // has another owner, but no other user takes locks there.
     let Some(owner) = files::owner_under_sudo(directory) else {
         return Ok(());
     };
@@ -142,7 +143,8 @@ fn reject_other_users_home(directory: &Path) -> Result<(), Failure> {
     ))
 }
 
-/// procfs, for example, reports "not found" for a path where no file can be created.
+/// Reports a path where no file can ever be created as invalid. On procfs, for example, the attempt
+/// fails with "not found".
 fn creation_failure(doing: &str, path: &Path, error: io::Error) -> Failure {
     // "Already exists" means that a dangling symlink is in the way.
     if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::AlreadyExists) {
@@ -202,7 +204,8 @@ pub fn refuse_share(path: &Path) -> Result<(), Failure> {
     filesystem::named_by(path).map_or(Ok(()), |share| accept(path, share))
 }
 
-/// The locks of a file that other programs cannot see would not exclude them.
+/// Rejects a file that Windows keeps private to a packaged app. Other programs cannot see that
+/// file, so its locks would not exclude them.
 pub(super) fn reject_private_copy(path: &Path) -> Result<(), Failure> {
     let Some(real) = filesystem::private_copy(path) else { return Ok(()) };
     let message = format!(

@@ -14,7 +14,7 @@ use super::failure::REPAIR_ADVICE;
 use super::wire::{FileStatus, Wire};
 use super::{POLL_INTERVAL, Sqlite, config};
 
-/// With less free space, the log may be unable to grow while a process is reading.
+/// With less free space than this, the log may be unable to grow while a process is reading.
 const LOW_SPACE_BYTES: u64 = 16 << 20;
 const LARGE_FILE_BYTES: u64 = 256 << 20;
 

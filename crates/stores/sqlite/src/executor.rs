@@ -1,5 +1,5 @@
-//! Owns a store handle's connection and runs commands in transactions. It reopens a replaced file
-//! or a broken connection.
+//! Runs the commands that `writer.rs` schedules, in transactions on the store's single connection.
+//! It reconnects if the file was replaced or the connection broke.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -70,10 +70,10 @@ pub(super) struct Executor {
     mailbox: Arc<Mailbox>,
     /// Opened lazily, and reopened if it becomes unusable.
     wire: Option<Wire>,
-    /// Keeps the handle's state while there is no connection.
+    /// Keeps the sessions and claims while there is no connection. Otherwise `wire` has them.
     state: HandleState,
     commits: u32,
-    /// Until then, no command runs on its caller's thread.
+    /// After a slow transaction, no command runs on its caller's thread until this time.
     pub(super) slow_until: Moment,
 }
 
@@ -95,8 +95,10 @@ impl Executor {
         self.wire.as_mut().is_some_and(|wire| wire.try_begin(durability))
     }
 
-    /// A command that hits a corrupt row fails alone, and the rest are retried together, because
-    /// one transaction each would delay renewals for too long.
+    /// Runs the batch in one transaction. If a command hits a corrupt row, only that command fails.
+    ///
+    /// The rest are retried together, because one transaction each would delay renewals for too
+    /// long.
     pub(super) fn execute_batch(&mut self, batch: Vec<Box<dyn Command>>) -> Vec<BatchResult> {
         let (mut ended, mut rest) = (Vec::new(), batch);
         loop {
@@ -114,8 +116,9 @@ impl Executor {
         }
     }
 
-    /// The transaction may already have `begun`. If one command fails, they all fail, since a cause
-    /// such as a full disk would usually affect the others too.
+    /// Runs the commands in one transaction, which the caller has already started if `begun`. If
+    /// one fails, they all fail, since a cause such as a full disk would usually affect the others
+    /// too.
     pub(super) fn execute(&mut self, commands: Vec<Box<dyn Command>>, begun: bool) -> BatchResult {
         let executed = catch_unwind(AssertUnwindSafe(|| {
             let (mut commands, mut failed) = (commands, None);
@@ -141,7 +144,6 @@ impl Executor {
         })
     }
 
-    /// If a command fails, stores its index in `failed`.
     fn transact(
         &mut self,
         batch: &mut [Box<dyn Command>],
@@ -173,8 +175,10 @@ impl Executor {
         wire.commit()
     }
 
-    /// Takes the write lock. If the file was replaced, this handle's sessions are lost. Other
-    /// processes and `Sqlite::renew` detect that because its peer dies.
+    /// Takes the write lock, and reopens the file if it was replaced.
+    ///
+    /// In that case this handle's sessions are lost. It unlocks its peer file (see `peers.rs`),
+    /// which is how other processes and `Sqlite::renew` detect the loss.
     fn begin(&mut self, durability: Durability, urgent: bool) -> Result<(), Failure> {
         if let Some(wire) = &mut self.wire {
             wire.set_urgent(urgent);
@@ -206,8 +210,8 @@ impl Executor {
     fn open(&mut self) -> Result<Wire, Failure> {
         let database = DatabaseFile::prepare(&self.path)?;
         if !self.state.fits(&database) {
-            // Drop the old peer first, because no process may use the new file while this handle
-            // appears alive.
+            // Unlock the old peer file first, because no process may use the new database while
+            // this handle appears alive on the old one.
             self.state = HandleState::default();
         }
         let wall = i64::try_from(clock::wall_micros()).unwrap_or(i64::MAX).min(i64::MAX / 2);
@@ -236,8 +240,8 @@ impl Executor {
         wire.map(|wire| wire.database.path.clone())
     }
 
-    /// Closes the sessions that are not detached. Otherwise other processes would have to wait for
-    /// the TTL or for this process to exit.
+    /// Closes the sessions, except detached ones, which are meant to outlive this process.
+    /// Otherwise other processes would have to wait for the TTL or for this process to exit.
     pub(super) fn finish(&mut self) {
         let finished = catch_unwind(AssertUnwindSafe(|| self.end_sessions()));
         if finished.is_err() {

@@ -108,11 +108,11 @@ struct LockFile {
     writer: Writer,
     mailbox: Arc<Mailbox>,
     watches: PeerWatches,
-    /// This handle's sessions, each with the descriptor that proves to other processes that it is
-    /// alive. The descriptor is gone once they see the session as dead.
+    /// This handle's sessions, each with the file descriptor that shows other processes that it is
+    /// alive. Once the descriptor has been dropped, they see the session as dead.
     lifelines: Mutex<HashMap<SessionId, Weak<Lifeline>>>,
     sole: Mutex<SoleSessions>,
-    /// Until then, single-claim sessions skip cleaning up after other processes.
+    /// Until this time, opening a single-claim session skips the cleanup after dead processes.
     next_sweep_at: Mutex<Moment>,
 }
 

@@ -1,15 +1,17 @@
-//! Detects which processes are alive.
+//! Detects which processes are alive, so that a dead process's locks are released without waiting
+//! for their TTL.
 //!
-//! Each store handle with a session is a *peer*, and holds its own file open in a directory next to
-//! the database ([`leasehold_system::peers`]). The kernel closes the file however the process
-//! exits, and every other process can observe that.
+//! Each store handle (a `Sqlite` and its clones) with a session is a *peer*, and holds its own file
+//! open in a directory next to the database ([`leasehold_system::peers`]). The kernel closes the
+//! file however the process exits, and every other process can observe that.
 //!
 //! File names are random and never reused, so a file that is not held belongs to a handle that is
 //! gone for good. A *missing* file proves nothing, because someone may have deleted a live
 //! process's file. A dead process's sessions must therefore be expired before its file is removed.
 //!
-//! The name ends with the identity of the database files that the handle uses. If those were
-//! removed or replaced, no other process may start using the database while that handle is alive.
+//! A peer's file name ends with the inode numbers of the database files that it uses. If those
+//! files were removed or replaced, no other process may start using the database while that peer is
+//! alive.
 
 use std::ffi::OsString;
 use std::io;
@@ -27,7 +29,7 @@ use super::database_file::DatabaseFile;
 use super::failure::{Failure, FailureExt as _};
 use super::wake::WakeListener;
 
-/// Keeps opening a session fast.
+/// Opening a session sweeps for dead peers, and this limit keeps it fast.
 const MAX_PEERS_PER_SWEEP: usize = 32;
 
 #[derive(Debug)]
@@ -55,8 +57,8 @@ impl Directory {
     /// Rejects a database if a live handle uses it with different files. That handle's files were
     /// removed or replaced, so it would not see new locks.
     ///
-    /// A layout 2 peer's name does not identify its files. Such a peer is accepted if the database
-    /// `was_migrated` from that layout.
+    /// A peer from the release with schema layout 2 has no inode numbers in its name. It is
+    /// accepted if the database `was_migrated` from that layout.
     pub(super) fn reject_mismatched_peers(
         database: &DatabaseFile,
         was_migrated: impl Fn() -> Result<bool, Failure>,
@@ -113,8 +115,8 @@ impl Directory {
         self.folder.is_dead(peer).unwrap_or(false)
     }
 
-    /// A peer's state can be unknown if, for example, this process has too many open files. A peer
-    /// without a file is not counted as alive.
+    /// Whether the peer is alive or its state is unknown, for example because this process has too
+    /// many open files. A peer without a file is not counted as alive.
     fn may_be_alive(&self, peer: &str) -> bool {
         match self.folder.is_dead(peer) {
             Ok(is_dead) => !is_dead,
@@ -136,14 +138,14 @@ impl Directory {
         Ok(entries.flatten().filter_map(|entry| peer(entry.file_name())).collect())
     }
 
-    /// Returns `None` if the peer's file is gone. In that case, it either shut down cleanly and
-    /// notified everyone concerned, or its state is unknown.
+    /// Returns a handle for waiting until the peer exits, or `None` if its file is gone. In that
+    /// case, it either shut down cleanly and notified everyone concerned, or its state is unknown.
     pub(super) fn exit_handle(&self, peer: &str) -> Option<PeerEnd> {
         self.folder.end_of(peer)
     }
 
-    /// Returns dead peers whose files still exist. Other processes may see them as alive until the
-    /// result is dropped.
+    /// Returns dead peers whose files still exist. The result holds those files, so other processes
+    /// may see the peers as alive until it is dropped.
     pub(super) fn dead(&self) -> Vec<DeadPeer> {
         let mut peers = self.peers().unwrap_or_default();
         if peers.len() > MAX_PEERS_PER_SWEEP {
@@ -162,7 +164,8 @@ impl Directory {
         self.folder.address(peer)
     }
 
-    /// The peer's sessions must already be closed. If this fails, a later sweep removes the files.
+    /// Removes a peer's files. Its sessions must already be closed. If the removal fails, a later
+    /// sweep retries it.
     pub(super) fn remove(&self, peer: &str) {
         self.folder.remove(peer);
     }
@@ -216,7 +219,6 @@ impl OwnPeer {
         Arc::downgrade(&self.lock)
     }
 
-    /// Starts receiving wake-ups, unless already started.
     pub(super) fn listen(&mut self, mailbox: &Arc<Mailbox>) -> io::Result<()> {
         if self.announcement.is_none() {
             self.announcement = self.directory.folder.announce(&self.name);
@@ -224,8 +226,8 @@ impl OwnPeer {
         if self.listener.is_none() {
             let address = self.directory.address(&self.name);
             self.listener = Some(WakeListener::start(address, mailbox)?);
-            // Earlier messages were missed. Waiters are unaffected, because the address exists
-            // before their commit, but a hold may already have been revoked.
+            // Messages sent before now were missed, so renew early in case a hold was revoked.
+            // Waiters missed nothing, because they start listening before their claim is committed.
             mailbox.disturb_all();
         }
         Ok(())
@@ -236,7 +238,7 @@ impl OwnPeer {
     /// Without this call, the files stay until another process opens the database. That lets others
     /// see whether this handle is gone or a copy of its lifeline is still open.
     pub(super) fn remove(mut self) {
-        // Stop the listener first, because that sends a message to its address.
+        // Stop the listener first, because stopping it sends a message to its address.
         self.listener = None;
         self.directory.remove(&self.name);
     }

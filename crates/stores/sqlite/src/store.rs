@@ -1,4 +1,5 @@
-//! The `Store` implementation for SQLite.
+//! The `Store` implementation for SQLite. Each request becomes a closure that `writer.rs` runs in a
+//! transaction, and the SQL is in `wire/`.
 
 use std::num::NonZeroU32;
 use std::sync::{Arc, Weak};
@@ -29,17 +30,18 @@ const LISTEN_DELAY: Duration = Duration::from_millis(100);
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 const SLOW_RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// How often a single-claim session is opened the regular way, which also cleans up after dead
-/// processes but is too slow for the caller's thread.
+/// How often `open_for` opens its session in a separate transaction. That also cleans up after dead
+/// processes, but is too slow to run on the caller's thread.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 const MAX_INLINE_CLAIMS: usize = 8;
 
 const ENTER: &str = "request the lock on";
 
-/// The first waiter rechecks in case a wake-up was lost. Only it watches the holders, and every
-/// other waiter watches the claim ahead. Those can recheck rarely, so the load barely grows with
-/// the number of waiters.
+/// The longest that a waiter goes without checking its position, in case a wake-up was lost.
+///
+/// Only the first waiter watches the holders, and every other waiter watches the claim ahead of it.
+/// The others can therefore check rarely, so the load barely grows with the number of waiters.
 const fn max_recheck_interval(is_first: bool, is_listening: bool) -> Duration {
     match (is_first, is_listening) {
         (true, false) => POLL_INTERVAL,
@@ -171,7 +173,8 @@ impl Store for Sqlite {
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        // Another request may be opening the new file, which would block this renewal.
+        // Check this first. If the file was replaced, another request may be opening the new one,
+        // which would block this renewal.
         if self.file.is_session_dead(session) {
             return Ok(Renewed::Ended);
         }

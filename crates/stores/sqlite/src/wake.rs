@@ -1,4 +1,5 @@
-//! Sends and receives wake-ups between processes, using [`leasehold_system::wake`].
+//! Sends and receives *wake-ups*, using [`leasehold_system::wake`]. These messages tell another
+//! process that its claim was granted, moved in the queue or was revoked.
 //!
 //! A wake-up is only a hint. If it is lost because of a full queue, a stopped process or a missing
 //! address, the waiter checks again later on its own.
@@ -24,8 +25,8 @@ pub(super) enum WakeMessage {
 }
 
 impl WakeMessage {
-    /// Downgrades a message that any user could have sent. Only the database can then confirm a
-    /// grant.
+    /// Turns a grant into a hint to check the database. This is for systems where any user could
+    /// have sent the message.
     fn as_hint(&self) -> Self {
         match self {
             Self::Granted(claim, _) => Self::Moved(*claim),
@@ -57,7 +58,8 @@ impl OutgoingWake {
     }
 }
 
-/// Call this after the commit. `own` is this handle's peer name.
+/// Delivers a transaction's wake-ups, and must be called after its commit. `own` is this handle's
+/// peer name, whose messages go straight to `mailbox`.
 pub(super) fn send(
     wakes: Vec<OutgoingWake>,
     own: Option<&str>,
@@ -116,8 +118,8 @@ fn decode(datagram: &[u8]) -> Option<Vec<WakeMessage>> {
     std::str::from_utf8(datagram).ok()?.strip_suffix('\n')?.split('\n').map(read).collect()
 }
 
-/// An address and the thread that reads from it. A task would not do, because its runtime may shut
-/// down before the store.
+/// Receives wake-ups at one address on a dedicated thread. An async task would not do, because its
+/// runtime may shut down before the store.
 #[derive(Debug)]
 pub(super) struct WakeListener {
     address: PathBuf,

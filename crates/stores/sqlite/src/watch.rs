@@ -1,5 +1,5 @@
-//! Wakes a waiter when a process that it waits for exits. Each such process gets a thread, which
-//! sleeps until the process signals its exit or this handle is dropped.
+//! Wakes a waiter when a process ahead of it in the queue (a *peer*) exits. Each watched peer gets
+//! a thread, which sleeps until the peer signals its exit or the store is dropped.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -15,11 +15,13 @@ use parking_lot::Mutex;
 use super::executor::refuse_fork;
 use super::peers::Directory;
 
-/// Waiters for additional processes fall back to periodic checks.
+/// Beyond this many watched processes, waiters fall back to periodic checks.
 const MAX_WATCHED_PEERS: usize = 64;
 
-/// Used for a process that does not signal its exit, because it just started, runs an older
-/// release, or its guardian is still killing its command. Only Linux has such signals.
+/// The range of polling intervals for a process that does not signal its exit.
+///
+/// Only Linux has such signals. Even there, a process may have just started or run an older
+/// release, or the CLI's watchdog may still be killing its command.
 const POLL_BACKOFF: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
 
 /// The claims waiting for each process to exit.

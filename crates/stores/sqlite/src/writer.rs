@@ -1,4 +1,5 @@
-//! Schedules commands on a store handle's single connection.
+//! Decides when and on which thread each command (one request's work on the database) runs. All
+//! commands share the store's single connection.
 //!
 //! **Short commands** run on the caller's thread if the file is idle, because switching threads
 //! costs more than the transaction. They never sleep for a lock or sync there, so they take tens of
@@ -31,7 +32,7 @@ use super::executor::{BatchResult, Executor, MIN_CHECKPOINT_INTERVAL, refuse_for
 use super::failure::Failure;
 use super::wire::Wire;
 
-/// A transaction blocks other processes while it runs.
+/// The maximum number of commands per transaction, which blocks other processes while it runs.
 const MAX_BATCH_SIZE: usize = 64;
 
 /// If a transaction on the caller's thread blocks and takes longer than this, all commands use the
@@ -39,9 +40,11 @@ const MAX_BATCH_SIZE: usize = 64;
 const SLOW_DISK_THRESHOLD: Duration = Duration::from_millis(5);
 const SLOW_DISK_PERIOD: Duration = Duration::from_secs(1);
 
-/// A busy program may never become idle. The checkpoint syncs the whole log and blocks all
-/// commands, including renewals. After a second of commits, that takes 0.4 s, or several seconds on
-/// a busy disk.
+/// How long a due checkpoint waits for the queue to become idle, which in a busy program may never
+/// happen.
+///
+/// A checkpoint syncs the whole log and blocks all commands, including renewals, so the log must
+/// stay short. After a second of commits, it would take 0.4 s, or several seconds on a busy disk.
 const MAX_CHECKPOINT_DELAY: Duration = Duration::from_millis(100);
 
 /// Runs commands against the file. The worker thread starts on demand. When this is dropped, the
@@ -105,7 +108,7 @@ impl Writer {
     }
 
     fn enqueue(&self, command: Box<dyn Command>) -> Result<(), Failure> {
-        // Check before taking any lock, whose owning thread may not exist in a forked child.
+        // Check before taking any mutex, because in a forked child its owning thread may not exist.
         refuse_fork()?;
         let Some(command) = self.shared.try_execute_inline(command) else {
             return Ok(());
@@ -136,7 +139,7 @@ impl Drop for Writer {
 }
 
 impl Shared {
-    /// Returns the command unless it is short and the file is idle.
+    /// Runs the command on this thread if it is short and the file is idle. Otherwise returns it.
     fn try_execute_inline(&self, command: Box<dyn Command>) -> Option<Box<dyn Command>> {
         let CommandOptions { urgent, short, durability } = command.options();
         if !short || !self.queue.lock().allows_bypass(urgent) {
@@ -162,7 +165,8 @@ impl Shared {
         None
     }
 
-    /// Unlocks the executor first, because a caller may send its next command immediately.
+    /// Sends the responses after unlocking the executor, because a caller may submit its next
+    /// command immediately.
     fn respond(
         &self,
         executor: MutexGuard<'_, Executor>,
@@ -200,8 +204,8 @@ impl Shared {
             match self.next(cooldown_until) {
                 NextWork::Commands => {
                     let mut executor = self.executor.lock();
-                    // Dequeue only after locking, because queued commands cannot be overtaken by
-                    // new ones of the same priority.
+                    // Dequeue only after locking the executor. While commands are still in the
+                    // queue, new ones of the same priority cannot overtake them.
                     let batch = self.queue.lock().take();
                     if batch.is_empty() {
                         continue;

@@ -16,13 +16,16 @@ const NO_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMMAP;
 /// The shared memory lists a page that is not in the log.
 const MISSING_IN_THE_LOG: i32 = rusqlite::ffi::SQLITE_IOERR_SHORT_READ;
 
-/// Replacing a corrupt file would rerun finished jobs and grant keys that are held.
+/// Reports a corrupt file. The file is not replaced automatically, because that would rerun
+/// finished jobs and grant keys that are held.
 pub(super) fn damaged(how: &str) -> Failure {
     Failure::new(ErrorKind::Corrupt, format!("the file is corrupt: {how}. {REPAIR_ADVICE}"))
 }
 
-/// Some FUSE filesystems cannot map shared memory, so retrying would not help. Once the file is
-/// open, the same error means a shortage of memory, which may be temporary.
+/// Classifies an error from opening the file.
+///
+/// Failing to map the shared memory is permanent here, because some FUSE filesystems do not support
+/// it. Once the file is open, the same error means a shortage of memory, which may be temporary.
 pub(super) fn open_failure(error: rusqlite::Error) -> Failure {
     if error.sqlite_extended_error_code() != Some(NO_SHARED_MEMORY) {
         return failure_of(error);

@@ -22,18 +22,20 @@ use leasehold_store::error::ErrorKind;
 use super::failure::damaged;
 use crate::failure::Failure;
 
-/// A busy file is synced for tokens at most every two seconds, and processes that open it together
-/// share one sync.
+/// How many tokens one synced commit reserves. A new reservation is made once half are left, so a
+/// busy file normally syncs every two seconds, and processes that start together share one sync.
 pub(super) const RESERVATION_MICROS: i64 = 4_000_000;
 
 /// Tokens catch up with the wall clock once they are this far behind it.
 const MAX_LAG_MICROS: i64 = 500_000;
 
-/// How far a hold's spare tokens may be ahead of the clock. A new file starts at the clock, and
-/// creating one takes longer than this.
+/// How far ahead of the clock a hold may take spare tokens for the tasks that inherit it.
+///
+/// If the file is deleted, a new one starts its tokens at the clock. Creating a file takes longer
+/// than this lead, so its tokens are still greater.
 const MAX_LEAD_MICROS: i64 = 4096;
 
-/// The stored row that maps the clock to fencing tokens. Times are microseconds since boot.
+/// The stored row that maps the clock to fencing tokens. `now` is in microseconds since boot.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Counter {
     /// The wall clock time at boot.
@@ -59,14 +61,15 @@ impl Counter {
         self.origin.saturating_add(now)
     }
 
-    /// Whether at least half a block is left and the tokens are not far behind the wall clock.
-    /// `origin` is the wall clock time at boot.
+    /// Whether at least half of a `block` of reserved tokens is left, and the tokens are not far
+    /// behind the wall clock. `origin` is the wall clock time at boot.
     pub(super) fn has_room(&self, now: i64, origin: i64, block: i64) -> bool {
         origin.saturating_sub(self.origin) <= MAX_LAG_MICROS
             && self.reserved.saturating_sub(self.reached(now)) >= block / 2
     }
 
-    /// The caller must commit and sync the reservation before calling [`Counter::next`].
+    /// Reserves the next `block` tokens. The caller must commit and sync the reservation before
+    /// calling [`Counter::next`].
     pub(super) fn reserve(
         &mut self,
         now: i64,
@@ -106,7 +109,8 @@ impl Counter {
         Ok(reached + 1)
     }
 
-    /// A hold gets at most half of the remaining spare tokens, to leave some for other holds.
+    /// How many of the `wanted` spare tokens a hold may take. It gets at most half of those within
+    /// `MAX_LEAD_MICROS`, rounded up, so some remain for other holds unless only one was left.
     pub(super) fn spare(&self, now: i64, wanted: NonZeroU32) -> Option<NonZeroU32> {
         let left =
             self.clock(now).saturating_add(MAX_LEAD_MICROS).saturating_sub(self.reached(now));

@@ -1,4 +1,5 @@
-//! A handle's peer, sessions and claims. This state survives a broken connection.
+//! What a store handle remembers about its own sessions and claims, and the peer file that shows it
+//! is alive (see `peers.rs`). This state survives a broken connection.
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -19,8 +20,8 @@ pub(in super::super) struct HandleState {
 #[derive(Debug)]
 struct SessionState {
     detached: bool,
-    /// The claims that may be in the file, with their keys and tickets. These allow a direct
-    /// lookup, so closing a session needs no table scan.
+    /// The claims that may be in the file, with their keys and tickets (queue numbers). These allow
+    /// a direct lookup, so closing a session needs no table scan.
     claims: HashMap<ClaimId, (Key, RangeInclusive<i64>)>,
 }
 
@@ -97,7 +98,7 @@ impl HandleState {
         self.peer.as_ref().map(OwnPeer::lifeline).unwrap_or_default()
     }
 
-    /// All sessions that are not detached must already be closed.
+    /// Removes this handle's peer files. All sessions that are not detached must already be closed.
     pub(in super::super) fn remove_peer(&mut self) {
         if let Some(peer) = self.peer.take() {
             peer.remove();

@@ -1,4 +1,5 @@
-//! Migrates a file from an earlier layout. Only the `counter` table differs.
+//! Migrates a file from an earlier schema version, called a *layout*. Only the `counter` table,
+//! which generates fencing tokens, differs.
 //!
 //! | layout | release | counter |
 //! |---|---|---|
@@ -7,10 +8,12 @@
 //! | 3 | none | Same as layout 1. |
 //!
 //! Older versions cannot open a migrated file, but processes that already have it open keep working
-//! so that they can record a running job's outcome. All names that they use therefore remain, and
-//! they share the same queues and queue rule. For layout 2 processes, every fencing token is
-//! written to `last` during the boot in which the migration ran, which `exact_in` records. Their
-//! wake-ups use a different format, but an unparsable message wakes all of a process's waiters.
+//! so that they can record a running job's outcome. The migration therefore keeps every table and
+//! column that they use, and both versions share the same queues and grant locks by the same rule.
+//!
+//! Layout 2 processes only read `last`, so every fencing token is written to it until the next
+//! reboot. `exact_in` records the boot in which the migration ran. Their wake-ups use a different
+//! format, but an unparsable message wakes all of a process's waiters.
 
 use rusqlite::Transaction;
 

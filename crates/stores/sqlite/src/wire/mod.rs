@@ -1,4 +1,5 @@
-//! The database connection and its transactions. No other module uses the driver.
+//! `Wire` is the database connection and its current transaction. Only this module and its
+//! submodules use the SQLite driver.
 //!
 //! Every operation takes `now` as an argument. It is read while holding the write lock, so
 //! transactions make their decisions in timestamp order.
@@ -49,27 +50,29 @@ pub(super) struct FileStatus {
 }
 
 /// The maximum delay between attempts to take the write lock. Renewals and releases use the shorter
-/// one, which gives them priority over other processes too.
+/// one, so they also get ahead of other processes' requests.
 const MAX_BACKOFF_MICROS: u64 = 3200;
 const URGENT_MAX_BACKOFF_MICROS: u64 = 200;
 
-/// Must remain free when the database grows, because other programs may write before it reaches its
-/// new size.
+/// The disk space that must be left after the database grows. The file only reaches its new size at
+/// a checkpoint, and other programs may use up space before then.
 const MIN_FREE_BYTES: u64 = 128 << 10;
 
 const SYNCED: &str = "PRAGMA synchronous = FULL";
 const UNSYNCED: &str = "PRAGMA synchronous = NORMAL";
 
-/// What a transaction must make durable. Everything else reaches the disk soon afterwards.
+/// What must be synced to disk before a transaction's caller gets a response. Everything else
+/// reaches the disk soon afterwards.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Durability {
-    /// Nothing, so the transaction may be unable to grant. A renewal must not wait for the disk,
-    /// which the command under the lock may keep busy for longer than the lease. A claim that waits
-    /// for hours must not keep syncing either.
+    /// Nothing is synced, so the transaction may have no reserved fencing tokens to grant a lock.
+    ///
+    /// A renewal must not wait for the disk, which the program holding the lock may keep busy for
+    /// longer than the lease. A claim that waits for hours must not keep syncing either.
     Nothing,
-    /// The fencing token reservation, before any token is taken.
+    /// The fencing token reservation is synced before any token is taken.
     Fences,
-    /// The transaction itself as well, before the caller gets a response.
+    /// Both the reservation and the transaction itself are synced.
     All,
 }
 
@@ -77,8 +80,8 @@ pub(super) enum Durability {
 pub(super) struct Wire {
     conn: Connection,
     _files: FilesInUse,
-    /// In microseconds. With 0, the connection spins briefly for the write lock instead of
-    /// sleeping.
+    /// The longest sleep between attempts to take the write lock, in microseconds. With 0, the
+    /// connection spins briefly instead of sleeping.
     max_backoff: Arc<AtomicU64>,
     pub(super) database: DatabaseFile,
     boot: Boot,
@@ -98,7 +101,7 @@ pub(super) struct Wire {
     mailbox: Arc<Mailbox>,
     /// A lower bound on the database's size on disk, in pages and excluding the log.
     pages: u64,
-    /// Until then, opening a session skips the sweep for dead ones.
+    /// Until this time, opening a session skips the sweep for dead sessions.
     swept_until: i64,
     long_queues: LongQueues,
     after: AfterCommit,
@@ -108,7 +111,7 @@ pub(super) struct Wire {
 #[derive(Debug, Default)]
 struct LongQueues {
     since: i64,
-    /// The first ticket known to have that many ahead.
+    /// For each key, the first ticket known to have that many waiters ahead.
     tickets: HashMap<Key, i64>,
 }
 
@@ -213,7 +216,7 @@ impl Wire {
         ready
     }
 
-    /// SQLite does not allow this change within a transaction.
+    /// Sets whether commits are synced. SQLite does not allow this change within a transaction.
     fn set_durable(&mut self, durable: bool) -> Result<(), Failure> {
         if durable != self.durable {
             self.batch(if durable { SYNCED } else { UNSYNCED })?;
@@ -238,8 +241,8 @@ impl Wire {
     /// Returns whether the transaction grows the database, and fails if the disk is too full for
     /// that.
     ///
-    /// The new pages would fit in the log, but could never be checkpointed. The log would then run
-    /// out of space, and renewals would fail too.
+    /// On a full disk, the new pages would fit in the preallocated log but could never be
+    /// checkpointed. The log would then run out of space, and renewals would fail too.
     pub(super) fn grows(&mut self) -> Result<bool, Failure> {
         let wanted = u64::from(self.value::<u32>("PRAGMA page_count", [])?);
         if wanted <= self.pages {

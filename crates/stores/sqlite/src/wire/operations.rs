@@ -1,5 +1,8 @@
-//! Operations on claims, each within one transaction. They mirror [`leasehold_core::Table`], which
-//! the tests compare them against.
+//! Acquires, releases and inspects locks, each within one transaction. A *claim* is one request for
+//! a lock, which either holds it or waits in its queue.
+//!
+//! These operations mirror the in-memory [`leasehold_core::Table`], which the tests compare them
+//! against.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -15,7 +18,7 @@ use super::{Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::WakeMessage;
 
-/// Limits the search for the claim that a waiter watches.
+/// How far ahead a waiter searches for a claim to watch, past detached waiters.
 const MAX_DETACHED_SKIPPED: u32 = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -147,8 +150,8 @@ impl Wire {
                 return false;
             }
             lapse = lapse.min(entry.expires);
-            // A detached claim's process may be dead, leaving the claims ahead of it unwatched.
-            // Look further ahead, but only so far, because this read blocks all processes.
+            // A detached claim outlives its process, so it may no longer be watching the claims
+            // ahead of it. Look past it, but only so far, because this read blocks all processes.
             passed += 1;
             entry.fence.is_some() || !entry.detached || passed == MAX_DETACHED_SKIPPED
         })?;
@@ -156,7 +159,7 @@ impl Wire {
             self.expire_peer(peer)?;
         }
         let mut peers: Vec<String> = match ahead {
-            // A waiter ahead in this process watches for both.
+            // If the waiter ahead is in this process, its watch covers this claim too.
             Some(entry) if entry.fence.is_none() => {
                 self.is_foreign(&entry).then_some(entry.peer).into_iter().collect()
             }
@@ -171,8 +174,8 @@ impl Wire {
         Ok((peers, span(now, lapse)))
     }
 
-    /// If one claim is rejected, the earlier grants are released in the same transaction and never
-    /// become visible.
+    /// Grants all claims or none. If one is rejected, the earlier grants are released in the same
+    /// transaction and never become visible.
     pub(in super::super) fn enter_all(
         &mut self,
         now: i64,
@@ -235,7 +238,7 @@ impl Wire {
     fn drop_claim(&mut self, now: i64, key: &Key, ticket: i64, held: bool) -> Result<(), Failure> {
         self.delete(key, ticket)?;
         if !held && let Some(next) = self.nearest(now, key, Side::Behind, ticket, |_| true)? {
-            // This claim was watching the deleted one.
+            // The next claim was watching the deleted waiter, and must now watch another.
             self.notify(&next.peer, WakeMessage::Moved(next.id));
         }
         self.settle(now, key).map(drop)
@@ -260,7 +263,8 @@ impl Wire {
         Ok(true)
     }
 
-    /// Returns `None` if the claim is not held, or if the tokens are too far ahead of the clock.
+    /// Takes spare fencing tokens for a hold. Returns `None` if the claim is not held, or if the
+    /// tokens are too far ahead of the clock.
     pub(in super::super) fn reserve(
         &mut self,
         now: i64,
@@ -276,7 +280,6 @@ impl Wire {
         Ok(Some(Fences { first, count }))
     }
 
-    /// Returns the session's claim if it holds `key`.
     pub(super) fn held(
         &mut self,
         now: i64,

@@ -1,4 +1,5 @@
-//! Applies the queue rule to a key's rows, inside a transaction.
+//! Reads and updates a key's queue of claims (lock requests) inside a transaction. A claim is
+//! granted once its units, plus those ahead of it, fit within the limit.
 //!
 //! A queue is only read up to its first waiter, because later claims cannot affect earlier ones.
 //! The cost of a grant or release is therefore independent of the number of waiters.
@@ -17,7 +18,7 @@ use crate::wake::{OutgoingWake, WakeMessage};
 
 const MAX_WAITER_COUNT: u32 = 1000;
 
-/// Only a count that reached the maximum is cached.
+/// How long to remember that a queue has `MAX_WAITER_COUNT` waiters. Lower counts are not cached.
 const WAITER_COUNT_TTL_NANOS: i64 = 1_000_000_000;
 
 /// A queued claim, joined with its session.
@@ -88,7 +89,7 @@ macro_rules! read_claims {
 pub(super) const SELECT_QUEUE: &str = read_claims!("ORDER BY c.ticket");
 
 impl Wire {
-    /// Deletes any number of dead claims from the front of a queue, and grants those that now fit.
+    /// Deletes the dead claims at the front of a queue, and grants those that now fit.
     pub(super) fn settle(&mut self, now: i64, key: &Key) -> Result<Head, Failure> {
         let mut head = loop {
             let (head, lapsed) = self.read_head(now, key)?;
@@ -123,8 +124,8 @@ impl Wire {
         Ok(head)
     }
 
-    /// Settles the queue for a new `claim`, so that a dead process's waiter cannot keep it from
-    /// free units.
+    /// Like `settle`, but also removes dead processes' waiters that would keep the new `claim` from
+    /// taking free units.
     pub(super) fn settle_for(&mut self, now: i64, claim: &Claim) -> Result<Head, Failure> {
         loop {
             let head = self.settle(now, &claim.key)?;
@@ -176,7 +177,8 @@ impl Wire {
         Ok((Head { holders: living, next }, lapsed))
     }
 
-    /// Also wakes the claim behind each deleted waiter, because it was watching that waiter.
+    /// Deletes all of a queue's expired claims, and wakes the claim behind each deleted waiter,
+    /// because it was watching that waiter.
     pub(super) fn purge_expired(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
         let mut moved_up = false;
         for entry in self.rows(SELECT_QUEUE, [key.as_str()], entry)? {
@@ -260,8 +262,8 @@ impl Wire {
             .map_err(failure_of)
     }
 
-    /// For claims with 1,000 or more waiters ahead, the result is cached for a second. Otherwise
-    /// 10,000 simultaneous checks would keep the file busy for a minute.
+    /// Counts the live waiters ahead of `ticket`, up to 1,000. A count of 1,000 is cached for a
+    /// second, or 10,000 simultaneous checks would keep the file busy for a minute.
     pub(super) fn waiters_ahead(
         &mut self,
         now: i64,
@@ -330,7 +332,8 @@ impl Wire {
             ],
         )?;
         self.state.remember(session, claim, ticket);
-        // A late request may follow its claim's release within the same transaction.
+        // A late request may re-add a claim that was released earlier in this transaction, so the
+        // commit must not forget it.
         self.after.left.retain(|(left_by, left)| (left_by, *left) != (session, claim.id));
         Ok(())
     }
@@ -369,7 +372,6 @@ pub(super) fn fence_of(number: i64) -> Fence {
     Fence::new(number.unsigned_abs())
 }
 
-/// The time from `from` to `to`, or zero if that is negative.
 pub(super) fn span(from: i64, to: i64) -> Duration {
     Duration::from_nanos(u64::try_from(to.saturating_sub(from)).unwrap_or(0))
 }

@@ -1,4 +1,5 @@
-//! Reads, writes and expires records.
+//! Reads, writes and expires *records*: small versioned values with an expiry, which elections,
+//! jobs and rate limiters store under a key.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use super::Wire;
 use super::queue::key_of;
 use crate::failure::Failure;
 
-/// Deleting more than one makes the backlog shrink.
+/// Each new record deletes several expired ones, so that a backlog of them shrinks.
 const EXPIRED_DELETES_PER_INSERT: i64 = 4;
 
 impl Wire {

@@ -1,4 +1,5 @@
-//! Reserves fencing tokens on disk (see `fence.rs`), and handles reboots.
+//! Reserves fencing tokens on disk before a transaction uses them (`fence.rs` explains why), and
+//! clears the previous boot's sessions after a reboot.
 
 use leasehold_store::error::ErrorKind;
 
@@ -40,7 +41,7 @@ impl Wire {
     /// Reserves tokens with a synced commit. After a reboot, also clears the old boot's sessions.
     pub(super) fn reserve_on_disk(&mut self) -> Result<(), Failure> {
         let durable = self.durable;
-        // If a later step fails, the next transaction resets this.
+        // If a later step fails, syncing stays on until the next transaction resets it.
         self.set_durable(true)?;
         self.take_write_lock()?;
         // When many processes start together, only the first needs to sync.
@@ -63,9 +64,9 @@ impl Wire {
     /// Clears the sessions of an earlier boot, whose processes are dead and whose times are
     /// meaningless.
     ///
-    /// A live process proves that there was no reboot and only the id differs, as in a container
-    /// with its own `boot_id`. A session whose peer file was removed is kept if its times could be
-    /// from this boot.
+    /// If another process is still alive, there was no reboot and only the boot id differs, as in a
+    /// container with its own `boot_id`, so this fails. A session whose peer file was removed is
+    /// kept if its times could be from this boot.
     ///
     /// Detached sessions are kept, because their clients may run on other machines. They were last
     /// renewed before this boot, so they expire at most one TTL after it.
@@ -103,7 +104,7 @@ impl Wire {
         next
     }
 
-    /// SQLite may silently ignore the setting.
+    /// Reads `PRAGMA synchronous` back, because SQLite may silently ignore the setting.
     fn check_that_commits_are_synced(&self) -> Result<(), Failure> {
         if self.value::<i64>("PRAGMA synchronous", [])? >= 2 {
             return Ok(());

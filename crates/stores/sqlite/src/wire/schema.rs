@@ -21,7 +21,7 @@ use crate::boot::Boot;
 use crate::database_file::DatabaseFile;
 use crate::failure::Failure;
 
-/// Rows are small, and a commit writes whole pages.
+/// Pages are small, because a commit writes whole pages and each row needs little space.
 pub(super) const PAGE_SIZE: u64 = 1024;
 
 /// How long a transaction that must not sleep spins for the lock. Another process's transaction
@@ -96,14 +96,16 @@ pub(super) fn open(
     let wait = move |calls| on_busy(calls, &mut since, max_backoff.load(Ordering::Relaxed));
     conn.busy_handler(Some(wait)).map_err(failure_of)?;
     conn.set_prepared_statement_cache_capacity(64);
-    // Otherwise SQLite recompiles some statements on every use, in case other values allow a better
-    // plan. That takes longer than the rest of acquiring a lock.
+    // Keep query plans stable. Otherwise SQLite recompiles some statements on every use, in case
+    // other values allow a better plan, which takes longer than the rest of acquiring a lock.
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true).map_err(failure_of)?;
-    // Otherwise the last process to exit would sync, and the next would have to start a new log.
+    // Skip the checkpoint on close. Otherwise the last process to exit would sync, and the next
+    // would have to start a new log.
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).map_err(failure_of)?;
     reject_read_only(&conn, &database.path)?;
     let is_ready = layout_of(&conn, &database.path)? == (VERSION, true);
-    // The next steps may write to the log or checkpoint it.
+    // The next steps may write to the log or checkpoint it, which is unsafe if this process still
+    // has a replaced file's shared memory open.
     if FilesInUse::are_replaced_at(&database.path) {
         return Err(stale_files_error(&database.path));
     }
@@ -115,7 +117,8 @@ pub(super) fn open(
     Ok(conn)
 }
 
-/// SQLite's default busy handler sleeps for up to 100 ms, but our transactions take microseconds.
+/// Waits for the write lock, and returns whether to try again. SQLite's default busy handler sleeps
+/// for up to 100 ms, but our transactions take microseconds.
 fn on_busy(calls: i32, since: &mut Moment, max_backoff_micros: u64) -> bool {
     if calls == 0 {
         *since = clock::now();
@@ -202,7 +205,7 @@ fn init_schema(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Fa
     }
 }
 
-/// The inner error is permanent.
+/// The outer error may be a busy file, which the caller retries. The inner error is permanent.
 fn try_init_schema(
     conn: &mut Connection,
     path: &Path,

@@ -1,4 +1,7 @@
-//! Operations on sessions, each within one transaction.
+//! Opens, renews and closes sessions, each within one transaction.
+//!
+//! A *session* is a lease shared by a client's claims. It ends when it expires or its process dies,
+//! except that a *detached* session outlives its process.
 
 use leasehold_core::waiter::LEASE;
 use leasehold_core::{Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms};
@@ -11,7 +14,7 @@ use crate::failure::Failure;
 
 const MAX_ROWS_PER_SWEEP: i64 = 64;
 
-/// A sweep reads all sessions.
+/// Sweeps for dead sessions are spaced out, because each one reads all sessions.
 const SWEEP_INTERVAL_NANOS: i64 = 1_000_000_000;
 
 /// A session with more claims is closed by scanning the claims table.
@@ -32,8 +35,8 @@ impl Wire {
         self.add_session(now, id, terms, peer)
     }
 
-    /// Opens a session with its only claim, and closes it if the claim is rejected. The session
-    /// only needs a peer if the claim waits.
+    /// Opens a detached session together with its only claim, and closes it if the claim is
+    /// refused. The session only needs a peer file, for wake-ups, if the claim waits.
     pub(in super::super) fn enter_sole(
         &mut self,
         now: i64,
@@ -106,7 +109,8 @@ impl Wire {
             if self.grants {
                 self.end_session(now, id)?;
             } else {
-                // The waiters will notice that the session has expired.
+                // Deleting the session could grant its locks to waiters, but this transaction has
+                // no reserved fencing tokens. The waiters will notice the expiry themselves.
                 self.after.ended.push(id.clone());
             }
             return Ok(Renewed::Ended);
@@ -120,8 +124,10 @@ impl Wire {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Checking the session for holds scans all claims, but only the first heartbeat after a
-    /// renewal needs that.
+    /// Sets a waiter's session to the short lease, unless that would cut a hold short.
+    ///
+    /// Checking the session for holds scans all claims. Only the first call after a renewal needs
+    /// the scan, because later calls extend the lease.
     pub(in super::super) fn shorten(
         &self,
         now: i64,
@@ -196,7 +202,8 @@ impl Wire {
         Ok(())
     }
 
-    /// This is final, because expired sessions cannot be renewed.
+    /// Expires a dead peer's sessions, except detached ones. This is final, because expired
+    /// sessions cannot be renewed.
     pub(super) fn expire_peer(&self, peer: &str) -> Result<(), Failure> {
         self.run("UPDATE sessions SET expires = 0 WHERE peer = ?1 AND detached = 0", [peer])
     }

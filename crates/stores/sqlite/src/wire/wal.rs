@@ -17,16 +17,16 @@ use crate::failure::Failure;
 
 pub(super) const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Applied to every connection. Only checkpoints sync. The connection that restarts the log also
-/// truncates it to its own `journal_size_limit`.
+/// Applied to every connection, so that by default only checkpoints sync. All of them need the size
+/// limit, because whichever one restarts the log truncates it to its own limit.
 pub(super) const SETTINGS: &str = "
 PRAGMA synchronous = NORMAL;
 PRAGMA wal_autocheckpoint = 0;
 PRAGMA journal_size_limit = 1048576;
 ";
 
-/// A no-op write that syncs a new log's header. Otherwise the next lock would do that on its
-/// caller's thread.
+/// A no-op write that syncs a new log's header. Otherwise the next lock request would do that on
+/// its caller's thread.
 const PRIME_WAL: &str = "
 BEGIN IMMEDIATE;
 UPDATE counter SET last = last + 1;
@@ -38,7 +38,8 @@ COMMIT;
 /// it waits, and someone may have left a transaction open in a shell.
 const READER_TIMEOUT: Duration = Duration::from_millis(20);
 
-/// A process that opens an otherwise unused file has to read the whole log.
+/// A log this long is checkpointed on open. It must stay short, because a process that opens an
+/// otherwise unused file has to read the whole log.
 const CHECKPOINT_ON_OPEN_PAGES: i64 = 256;
 
 /// Opens a connection without reading anything yet.
@@ -57,8 +58,10 @@ pub(super) fn checkpoint_if_long(conn: &Connection) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Keeps the log within its preallocated space. Other processes are only blocked while the last
-/// pages are copied. SQLite only allows the restart once the whole log is in the database.
+/// Checkpoints and restarts the log, which keeps it within its preallocated space.
+///
+/// SQLite only allows the restart once the whole log is in the database. Other processes are only
+/// blocked while the last pages are copied.
 pub(in super::super) fn checkpoint_and_restart(path: &Path) -> Result<(), Failure> {
     let conn = connect(path)?;
     conn.busy_timeout(READER_TIMEOUT).map_err(failure_of)?;
