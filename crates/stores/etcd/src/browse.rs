@@ -15,7 +15,8 @@ use super::proto::{KeyValue, LeaseRequest, RangeRequest};
 use super::{queue, txn};
 
 const LIST_PAGE_SIZE: i64 = 1000;
-/// A holder runs the check for waiters once per quantum.
+/// Keeps `is_awaited` cheap, because a client calls it regularly while its tasks pass a lock
+/// around.
 const WAITER_CHECK_LIMIT: i64 = 8;
 const MAX_CONCURRENT_LOOKUPS: usize = 8;
 

@@ -1,6 +1,8 @@
-//! Tracks the claims that need client-side state. These are claims that are waiting or were granted
-//! after waiting, were handed between tasks, were rejected but may still exist, or have a request
-//! that may still arrive.
+//! Client-side state for claims (requests for a lock).
+//!
+//! A claim only has an entry if it is waiting, was granted after waiting, was handed between tasks,
+//! was rejected but may still exist in etcd, or is *in doubt*. In doubt means that a request to
+//! create it may still reach the server.
 
 use std::collections::HashMap;
 
@@ -53,8 +55,8 @@ pub(super) struct RemovalState {
 }
 
 impl Claims {
-    /// Must be called before sending an `enter`. The claim stays in doubt until
-    /// [`Claims::clear_doubt`]. Returns whether it already was.
+    /// Marks the claim as in doubt until [`Claims::clear_doubt`], and returns whether it already
+    /// was. Must be called before sending an `enter`.
     pub(super) fn mark_in_doubt(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
         let state = claims.entry(claim).or_insert(ClaimState::new(lease));
@@ -91,8 +93,8 @@ impl Claims {
         }
     }
 
-    /// Returns the waiter's fencing token and whether this call set it, or `None` if the claim is
-    /// no longer waiting or its key was recreated.
+    /// Gives a waiter `fence` unless it already has a token. Returns its token and whether this
+    /// call set it, or `None` if the claim is no longer waiting or its key was recreated.
     pub(super) fn grant(
         &self,
         claim: ClaimId,
@@ -108,8 +110,8 @@ impl Claims {
         Some((*waiting.fence.get_or_insert(fence), first))
     }
 
-    /// Keeps the rejection of a claim that etcd has or may still receive, until it is certainly
-    /// gone.
+    /// Remembers why a claim was rejected, until it is certain that etcd does not have the claim
+    /// and will not receive it.
     pub(super) fn record_rejection(&self, claim: ClaimId, lease: LeaseId, rejection: Rejection) {
         let mut claims = self.0.lock();
         let state = claims.entry(claim).or_insert(ClaimState::new(lease));

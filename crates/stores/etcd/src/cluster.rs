@@ -1,4 +1,5 @@
-//! A store handle's shared state. Most of its methods are in `steps/`.
+//! The state behind one `Etcd` value (a *handle*): its connections, watches, sessions and claims.
+//! The lock operations on this state are in `steps/`.
 
 use std::sync::Arc;
 
@@ -57,8 +58,8 @@ impl EtcdCluster {
         self.mailbox.forget(claim);
     }
 
-    /// If the lost claim's request may still arrive, the claim is kept until its release, which
-    /// makes that request harmless.
+    /// Forgets a lost claim, unless a request to create it may still arrive. It is then kept until
+    /// its release, which makes that request harmless.
     pub(super) fn forget_lost(&self, claim: ClaimId) {
         if !self.claims.removal_state(claim).in_doubt {
             self.forget(claim);

@@ -124,8 +124,8 @@ fn check_member(status: &StatusResponse) -> Vec<Finding> {
     found
 }
 
-/// Uses the status text, because listing alarms directly is a write, after which versions 3.5.0 to
-/// 3.5.4 may fail to restart (etcd#14429).
+/// Finds alarms in the member's status text, because listing them directly is a write, after which
+/// versions 3.5.0 to 3.5.4 may fail to restart (etcd#14429).
 fn check_alarm(error: &str) -> Finding {
     if error.contains("NOSPACE") {
         let message = "The NOSPACE alarm is active because the database reached its quota, so no \

@@ -1,8 +1,9 @@
 //! Derives fencing tokens from cluster revisions. No other file makes this conversion.
 //!
 //! Revisions increase with every write, across restarts and elections. A revision *proves* a grant
-//! if, at that revision, the claim's key exists and no claim ahead blocks it. The grant gets the
-//! first token in that revision's [`block`].
+//! if, at that revision, the key of the claim (the lock request) exists and no claim ahead blocks
+//! it. The grant gets the first token in that revision's [`block`]. Below, a *contender* is any
+//! holder or waiter, and a *detached* claim is one that outlives its process.
 //!
 //! - If the claim fit immediately, the write of its key proves the grant.
 //! - If it waited for some of the units, another write of its key does, because one release can

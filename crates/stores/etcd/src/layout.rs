@@ -45,8 +45,10 @@ impl LeaseId {
         SessionId::new(&format!("{:x}", self.0))
     }
 
-    /// Release 2145e984 let the server choose its ids. Later releases choose random ids, for which
-    /// the false positive rate grows by 3% a year from 2026.
+    /// Guesses whether the server chose this id, which identifies a hold from release 2145e984.
+    ///
+    /// Later releases choose random ids. The share of those that is mistaken for server-chosen
+    /// grows by 3% a year from 2026.
     ///
     /// Five bytes of a server's id are its start time in milliseconds (etcd's `pkg/idutil`). A
     /// start time in or after that release's year is considered plausible.
@@ -71,7 +73,7 @@ impl LeaseId {
     }
 }
 
-/// Unique per key. It has no slash, so it is never a contender.
+/// The etcd key of the record for `key`. It has no slash, so it is never a contender.
 pub(super) fn record_key(key: &Key) -> Vec<u8> {
     record_name(key.as_str()).into_bytes()
 }
@@ -88,8 +90,8 @@ pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
 
 const RECORD_PREFIX: &str = "leasehold:record:";
 
-/// The keys for fencing token offsets cannot collide with a record, but the permission for records
-/// covers them.
+/// The prefix for fencing token offsets (see `offsets.rs`). No record's key can start with it, but
+/// a user with permission for records can access it.
 pub(super) const OFFSET_PREFIX: &str = "leasehold:record:%fences:";
 
 /// The range of all keys under `K/`.
@@ -242,8 +244,8 @@ impl Contender {
         Some(self.label.as_ref()?.granted?.read(self.changed))
     }
 
-    /// The hold's fencing token, and a less likely alternative if the value does not say which
-    /// numbering its writer uses.
+    /// The hold's fencing token, and a less likely alternative. Earlier releases derive tokens from
+    /// revisions in different ways, and their values do not say which.
     pub(super) fn fences(&self) -> (Option<Fence>, Option<Fence>) {
         let is_open = |it: &Label| it.granted == Some(FenceMark::Here) && it.fences.is_none();
         let plain = self.label.as_ref().is_some_and(is_open).then(|| block::plain(self.changed));

@@ -1,9 +1,9 @@
-//! Pools leases so that records can share them.
+//! Lets records (stored values with an expiry) share the etcd leases that make them expire.
 //!
 //! A lease per write would double the commits of a client that writes often. Records with a similar
 //! retention therefore share a lease for as long as enough of it remains. Leases are never
-//! extended, so a record is kept for at least its retention, and at most five times as long plus
-//! the slack for a slow request.
+//! extended, so a record is kept for at least its retention. It is kept at most five times as long,
+//! plus the slack for a slow request and a few seconds of rounding.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::layout::LeaseId;
 #[derive(Debug, Default)]
 pub(super) struct LeasePool {
     by_class: Mutex<HashMap<u64, PooledLease>>,
-    /// The lease of a record that was read, whose class is unknown.
+    /// The lease of a record that this handle read. Its retention class is unknown.
     seen: Mutex<Option<PooledLease>>,
 }
 
@@ -71,7 +71,7 @@ impl LeasePool {
         self.seen.lock().is_none() && self.by_class.lock().is_empty()
     }
 
-    /// The lease lasts at least `span` after `from`.
+    /// Remembers the lease of a record that was read, which lasts at least `span` after `from`.
     pub(super) fn remember_read(&self, lease: LeaseId, from: Moment, span: Duration) {
         *self.seen.lock() = Some(PooledLease { lease, from, span });
     }

@@ -23,7 +23,8 @@ type Table = Arc<[(String, u64)]>;
 pub(super) struct Offsets(Mutex<Option<Table>>);
 
 impl Offsets {
-    /// A key's offset. The offsets are loaded once this handle has reported a grant.
+    /// A key's offset, or 0 if the offsets are not loaded yet. They are loaded before this handle
+    /// reports its first grant.
     pub(super) fn of(&self, key: &Key) -> u64 {
         let table = self.0.lock();
         let all = table.iter().flat_map(|table| table.iter());
@@ -67,7 +68,7 @@ impl Offsets {
     /// higher tokens.
     pub(super) async fn as_keys(cluster: &EtcdCluster, outer: &str) -> Result<Vec<Key>> {
         let table = match read(cluster).await {
-            // This user's tokens have no offset.
+            // A user who cannot read the offsets gets tokens without them.
             Err(error) if error.kind() == ErrorKind::Denied => Table::default(),
             table => table?,
         };

@@ -15,7 +15,8 @@ use super::proto::{
 pub(super) struct Procedure<Q, A> {
     pub(super) path: &'static str,
     pub(super) writes: bool,
-    /// Extracts the header if the response needed the cluster's consensus.
+    /// Extracts the header from a response that needed the cluster's consensus. `revisions.rs` uses
+    /// its revision to detect a rollback.
     pub(super) revision: fn(&A) -> Option<Header>,
     types: PhantomData<fn(Q) -> A>,
 }

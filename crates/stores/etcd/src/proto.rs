@@ -324,7 +324,7 @@ pub(super) struct LeaseResponse {
     pub(super) ttl: i64,
 }
 
-/// `Debug` is implemented manually to hide the password.
+/// Its `Debug` hides the password.
 #[derive(Clone, PartialEq, Eq, Message)]
 #[prost(skip_debug)]
 pub(super) struct AuthenticateRequest {
@@ -334,7 +334,7 @@ pub(super) struct AuthenticateRequest {
     pub(super) password: String,
 }
 
-/// `Debug` is implemented manually to hide the token.
+/// Its `Debug` hides the token.
 #[derive(Clone, PartialEq, Eq, Message)]
 #[prost(skip_debug)]
 pub(super) struct AuthenticateResponse {

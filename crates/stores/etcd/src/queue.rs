@@ -1,4 +1,5 @@
-//! Reads a key's queue, finds a claim's position, and chooses the contenders that it must watch.
+//! Reads a lock's queue, finds a claim's position in it, and chooses whom the claim must watch. The
+//! queue is the lock's holders and waiters (*contenders*), in the order their keys were created.
 
 use leasehold_core::line::{self, Share, holders};
 use leasehold_core::{Ahead, Fence, Key};
@@ -10,9 +11,9 @@ use super::proto::{Header, KeyValue, Operation};
 use super::wire::Wire;
 use super::{fence, layout, txn};
 
-/// A claim that would need more than this watches the whole queue instead.
+/// A claim that would need more watches than this watches the whole queue instead.
 const MAX_WATCHES: usize = 16;
-/// Makes a response of about a megabyte.
+/// This many key names make a response of about a megabyte.
 const NAME_PAGE_SIZE: i64 = 10_000;
 /// By default, a transaction allows 128 operations.
 const MAX_FETCHED_BY_NAME: usize = 100;
@@ -115,7 +116,8 @@ async fn read_contenders_by_name(
     Ok(Some((reply.ranges().flat_map(|found| found.kvs).collect(), revision)))
 }
 
-/// The revision is required, because it may prove a grant.
+/// Returns a response's revision. A missing one is an error, because a fencing token may be derived
+/// from it.
 pub(super) fn revision_of(
     wire: &Wire,
     attempt: &'static str,
@@ -126,7 +128,7 @@ pub(super) fn revision_of(
     header.map(|header| header.revision).ok_or_else(missing)
 }
 
-/// `ahead` must be ordered oldest first.
+/// Decides whether a claim of size `own` fits behind `ahead`, which must be ordered oldest first.
 pub(super) fn admission(ahead: &[Contender], own: Share) -> Admission {
     let shares = || ahead.iter().map(Contender::share);
     let holding = holders(shares().chain([own]));
@@ -156,8 +158,10 @@ pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender
     Some(candidates)
 }
 
-/// The first leasehold claim sets the queue's limit, because other libraries have no limit and
-/// conflicting claims are about to withdraw.
+/// Returns the queue's limit if it conflicts with `limit`.
+///
+/// The first leasehold claim sets the queue's limit. Other libraries' contenders have none, and
+/// later claims with a different limit are about to withdraw.
 pub(super) fn disagreement(ahead: &[Contender], limit: u32) -> Option<u32> {
     let first = ahead.iter().find(|contender| contender.label.is_some());
     line::disagreement(first.map(Contender::share), limit)

@@ -1,5 +1,5 @@
-//! Reads and writes records. Their keys are outside every queue, and their leases are separate from
-//! the sessions' leases.
+//! Reads and writes *records*: the small values with an expiry that elections, jobs and rate
+//! limiters store. Their keys are outside every lock's queue, and they do not use session leases.
 
 use std::time::Duration;
 
@@ -20,8 +20,10 @@ use crate::steps::hold::ProvenHold;
 const READ: &str = "read the record of";
 const MAX_LEASE_ATTEMPTS: u32 = 4;
 const WRITE: &str = "write the record of";
-/// Marks a history's key, after the store's prefix. A short-lived process reads its history in the
-/// background and waits for the write on exit, so the read prepares that write.
+/// Identifies the record that stores a lock's history.
+///
+/// A short-lived process reads that record in the background, but waits for the write on exit. The
+/// read therefore also looks up the record's lease, which makes the write faster.
 const HISTORY_KEY_MARKER: &str = "leasehold:history:";
 
 impl EtcdCluster {
@@ -29,7 +31,7 @@ impl EtcdCluster {
         let found = self.find_record(READ, key).await?;
         let prepares = key.as_str().contains(HISTORY_KEY_MARKER) && self.lease_pool.is_empty();
         if let Some(lease) = found.as_ref().filter(|_| prepares).map(|kv| LeaseId(kv.lease)) {
-            // Otherwise the write would have to reread the record and then query its lease.
+            // Look up the lease now, or the write would have to reread the record and query it.
             let from = clock::now();
             if let Ok(Some(left)) = self.time_left(lease).await {
                 self.lease_pool.remember_read(lease, from, left);
@@ -78,8 +80,8 @@ impl EtcdCluster {
         self.put_record(key, record, (vec![same], None), lease).await
     }
 
-    /// Overwrites any record under a hold. It still compares the current revision, so that a late
-    /// copy of the request cannot overwrite a later write.
+    /// Overwrites the record, provided that the claim holds its key. It also compares the record's
+    /// current revision, so that a late copy of the request cannot overwrite a later write.
     ///
     /// The same transaction writes the fencing token to the claim's key if it is missing, so that
     /// anyone who sees a new leader's record also sees its term.
@@ -179,7 +181,7 @@ impl EtcdCluster {
             }
             let from = clock::now();
             let ttl = i64::try_from(wanted.span.as_secs()).unwrap_or(i64::MAX);
-            // Even if the grant succeeded, it only left a lease without a record.
+            // Even if a failed request did create the lease, the record was not written.
             let lease = self.new_lease(WRITE, ttl).await;
             let lease = lease.map_err(|error| self.without_effect(error))?;
             self.lease_pool.put(wanted, lease, from, wanted.span);
@@ -193,8 +195,8 @@ impl EtcdCluster {
         self.wire.error(error.kind(), WRITE, detail).because(error)
     }
 
-    /// The slack must cover the longest call: one request to each member, one retry, and one more
-    /// with a new auth token.
+    /// The slack is the longest that the write can take: one request to each member, one retry, and
+    /// one more with a new auth token.
     fn lease_requirements(&self, record: &Record) -> LeaseRequirements {
         let config = self.wire.config();
         let members = u32::try_from(config.members.len()).unwrap_or(u32::MAX);

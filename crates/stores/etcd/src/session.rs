@@ -1,4 +1,5 @@
-//! Opens, renews and closes sessions. A session is an etcd lease plus a key attached to it.
+//! Opens, renews and closes sessions. A session is an etcd lease plus a *session key* attached to
+//! it. Its claims (lock requests) use the same lease, so they expire together.
 //!
 //! A renewal also includes a *roll call*, which checks that the session's claims still exist.
 
@@ -38,7 +39,7 @@ const RENEW: &str = "renew the session";
 struct KeptAlive {
     /// The lease's remaining time, which is zero or less if it is gone.
     seconds: i64,
-    /// The term that the member knew before it contacted the leader.
+    /// The Raft term that the member knew before it contacted the leader.
     term: u64,
 }
 
@@ -60,7 +61,8 @@ impl EtcdCluster {
         let request = GrantRequest { ttl: seconds(terms.ttl), id: random::positive()? };
         let ((), Reply { body: lease, copies }) =
             try_join(checking, self.make_lease(OPEN, request)).await?;
-        // Late copies of both requests could recreate the lease and the claim after their release.
+        // If the lease request was sent twice, create the session key now. Otherwise late copies of
+        // the lease and claim requests could recreate both after their release.
         let epoch = if copies { self.put_session(lease).await? } else { NO_SESSION_KEY };
         self.add_session(lease, terms, epoch);
         Ok(lease)
@@ -106,9 +108,10 @@ impl EtcdCluster {
         Ok(header.map_or(0, |header| header.revision))
     }
 
-    /// Uses a random id, because server-chosen ids are sequential. A detached hold's token contains
-    /// its lease id, which is enough to renew the lease, so a gateway client could guess and renew
-    /// other clients' leases.
+    /// Creates a lease with a random id, because server-chosen ids are sequential.
+    ///
+    /// A detached hold's token contains its lease id, which is enough to renew the lease. With
+    /// sequential ids, a gateway client could guess and renew other clients' leases.
     pub(super) async fn new_lease(&self, attempt: &'static str, ttl: i64) -> Result<LeaseId> {
         Ok(self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await?.body)
     }
@@ -166,7 +169,8 @@ impl EtcdCluster {
         // began.
         let (mut kept, (lost, term)) = futures::try_join!(self.keep_alive(lease), calling)?;
         // A deposed leader acknowledges keep-alives until it notices, and its successor never sees
-        // them. Any leader after `term` restarts the lease later than this call began.
+        // them. The keep-alive must therefore be from the roll call's term or later. Any leader
+        // elected after `term` restarts the lease's countdown, and does so after this call began.
         if kept.term < term {
             kept = self.keep_alive(lease).await?;
             if kept.term < term {
@@ -195,14 +199,15 @@ impl EtcdCluster {
         Ok(Renewed::Extended { lost })
     }
 
-    /// The leader responds without consulting the other members.
+    /// Extends the lease. The leader responds without consulting the other members, so this alone
+    /// does not prove that it is still the leader.
     async fn keep_alive(&self, lease: LeaseId) -> Result<KeptAlive> {
         let response = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
         Ok(KeptAlive { seconds: response.ttl, term: term_in(response.header) })
     }
 
-    /// Returns the claims in `roll` that no longer exist, and a term that no leader exceeded before
-    /// this call.
+    /// Returns the claims in `roll` that no longer exist, and a Raft term at least as high as that
+    /// of any leader elected before this call.
     ///
     /// This needs a quorum even if `roll` is empty. A leader that has lost its quorum therefore
     /// renews nothing, and a rollback to older data is detected.

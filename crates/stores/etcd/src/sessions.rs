@@ -1,4 +1,5 @@
-//! Client-side state for the sessions that this handle opened.
+//! Client-side state for the sessions that this store handle opened. The requests that open, renew
+//! and close them are in `session.rs`.
 
 use std::collections::HashMap;
 
@@ -16,14 +17,15 @@ struct OwnSessionState {
     owner: Note,
     /// Whether other processes may take over its claims.
     detached: bool,
-    /// The revision that last modified the session key. An `enter` is only valid in this epoch.
+    /// The revision that last modified the session key. An `enter` request only succeeds if its
+    /// epoch is still current, so writing the session key invalidates requests in flight.
     epoch: i64,
     /// The number of rollbacks detected when the session was opened.
     restores: u32,
     /// A single-claim session is only watched if its claim waits.
     watch: Option<WatchHandle>,
-    /// How often another client touched the session. `checked_changes` counts the changes that a
-    /// roll call has covered.
+    /// How often another client may have removed claims. `checked_changes` is how many of those
+    /// events were followed by a check that the claims still exist (a *roll call*).
     external_changes: u64,
     checked_changes: u64,
     renewals: u32,
@@ -95,7 +97,8 @@ impl Sessions {
         }
     }
 
-    /// Always true for another handle's session, which is not watched.
+    /// Whether claims may have been removed since the last roll call. Always true for another
+    /// handle's session, which is not watched.
     pub(super) fn is_suspect(&self, lease: LeaseId) -> bool {
         self.0
             .lock()

@@ -1,4 +1,5 @@
-//! The `Store` implementation for etcd.
+//! The `Store` implementation for etcd. It forwards each request to `EtcdCluster`, and adds the
+//! key's offset (see `offsets.rs`) to the fencing tokens in the result.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -35,7 +36,8 @@ impl Etcd {
         self.granted(key, fences).await.map(|()| place)
     }
 
-    /// Loading the offsets during the lease request means that the first grant need not wait.
+    /// Loads the offsets while the session is `opening`, so that the first grant need not wait for
+    /// them.
     async fn with_offsets<T>(&self, opening: impl Future<Output = T>) -> T {
         futures::join!(opening, self.offsets.load(&self.cluster)).0
     }

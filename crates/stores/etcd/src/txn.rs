@@ -6,9 +6,10 @@ use super::proto::{
     TxnRequest, TxnResponse,
 };
 
-/// Most queues are shorter.
+/// Most queues fit on one page of this size.
 pub(super) const FIRST_PAGE_SIZE: i64 = 128;
-/// For each page, the server reads and sorts all keys under the lock's name.
+/// Later pages are large, because for each one the server reads and sorts all keys under the lock's
+/// name.
 const LATER_PAGE_SIZE: i64 = 10_000;
 
 pub(super) const MAX_ATTEMPTS: u32 = 32;
@@ -73,7 +74,7 @@ pub(super) fn none_after(range: &(Vec<u8>, Vec<u8>), revision: i64) -> Compare {
     }
 }
 
-/// Reads in key order, so that the server need not read the rest of the range.
+/// Reads a range's first page in key order, so that the server need not read the rest to sort it.
 pub(super) fn first_page(range: &(Vec<u8>, Vec<u8>)) -> RangeRequest {
     let (key, range_end) = range.clone();
     RangeRequest {

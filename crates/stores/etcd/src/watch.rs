@@ -1,4 +1,5 @@
-//! Multiplexes a store handle's watches on one stream, and resumes them after an interruption.
+//! Multiplexes all of the store's etcd watches on one stream, and resumes them after an
+//! interruption. Waiters watch the keys ahead of them in a queue, and sessions watch their own key.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -381,8 +382,8 @@ fn concerns(purpose: &WatchPurpose, key: &[u8]) -> bool {
     }
 }
 
-/// Whether a new watch starts at the current revision, with its receiver rereading the queue to
-/// cover the gap.
+/// Whether a new watch starts at the current revision instead of at the waiter's last read. If
+/// there were writes in between, the waiter rereads the queue.
 ///
 /// etcd only serves watches that start in the past ten times a second (`syncWatchersLoop` in
 /// `mvcc/watchable_store.go`), so their events are up to 100 ms late. Starting from the revision of

@@ -49,7 +49,8 @@ const PING_INTERVAL: Duration = Duration::from_secs(6);
 const PING_TIMEOUT: Duration = Duration::from_secs(4);
 /// A member is considered slow if a caller drops a request after this long.
 const SLOW_MEMBER_THRESHOLD: Duration = Duration::from_millis(200);
-/// Per request. Every change to a role or user invalidates all auth tokens.
+/// The maximum number of logins per request. Several may be needed, because every change to a role
+/// or user invalidates all auth tokens.
 const MAX_LOGINS: u32 = 8;
 const MAX_RESPONSE_SIZE: usize = 64 << 20;
 
@@ -73,9 +74,9 @@ enum LoginToken {
 pub(super) struct Wire {
     config: Config,
     channels: Vec<Mutex<Option<Channel>>>,
-    /// Each member's reconnect backoff. They are all shortened together.
+    /// Each member's reconnect backoff. `shorten_backoff` affects all of them.
     paces: Vec<Pace>,
-    /// Since when each member has owed a response, in nanoseconds, or 0 if it owes none.
+    /// For each member, when its oldest unanswered request was sent, in nanoseconds, or 0 for none.
     silent_since: Vec<AtomicU64>,
     preferred: Mutex<Preferred>,
     failover: Notify,
@@ -87,7 +88,8 @@ pub(super) struct Wire {
     pub(super) revisions: Revisions,
 }
 
-/// The member that gets the requests, and how many connections were abandoned before.
+/// The member that currently gets the requests. `turn` counts failovers, so that several callers
+/// who see the same failure only fail over once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Preferred {
     pub(super) member: usize,
@@ -119,12 +121,14 @@ impl Wire {
         &self.config
     }
 
-    /// With a third of `ttl`, a dead connection is replaced in time for another renewal.
+    /// Caps the request timeout at a third of `ttl`, so that a dead connection is replaced in time
+    /// for another renewal.
     pub(super) fn cap_timeout_for_ttl(&self, ttl: Duration) {
         self.timeout.fetch_min(millis(ttl / 3), Ordering::Relaxed);
     }
 
-    /// Lasts until the result is dropped. Use it for requests that a hold depends on.
+    /// Shortens the reconnect backoff until the result is dropped. Use it for renewals and
+    /// releases.
     pub(super) fn shorten_backoff(&self) -> Hurry<'_> {
         self.paces[0].hurry()
     }
@@ -275,7 +279,6 @@ impl Wire {
         opened.unwrap_or_else(|_| Err(timeout_failure(timeout))).map(tonic::Response::into_inner)
     }
 
-    /// Makes one attempt on one member, within the timeout.
     async fn call_once<Q, A>(
         &self,
         at: Preferred,
@@ -342,7 +345,8 @@ impl Wire {
     ) -> Result<(Grpc<Channel>, Request<T>), Failure> {
         let mut request = Request::new(message);
         let metadata = request.metadata_mut();
-        // Otherwise a member that is cut off from the others would keep streams open.
+        // Require a leader. Otherwise a member that is cut off from the others would keep streams
+        // open.
         metadata.insert("hasleader", MetadataValue::from_static("true"));
         if let LoginToken::Known(token, account) = self.token(at).await? {
             *used = Some(account);
@@ -457,8 +461,8 @@ impl<'a> SlowMemberGuard<'a> {
         self.wire.silent_since[self.at.member].store(0, Ordering::Relaxed);
     }
 
-    /// Since when the member has owed a response. This spans requests, so that callers that give up
-    /// early and retry do not keep a dead connection in use.
+    /// When the member's oldest unanswered request was sent. This spans requests, so that callers
+    /// that give up early and retry do not keep a dead connection in use.
     fn silent_since(&self) -> Moment {
         match self.wire.silent_since[self.at.member].load(Ordering::Relaxed) {
             0 => self.since,

@@ -1,4 +1,9 @@
-//! Lock acquisition: adds a claim to a key's queue and determines whether it is granted.
+//! Lock acquisition: adds a claim (a request for a lock) to the lock's queue and determines whether
+//! it is granted.
+//!
+//! Requests that add a claim are conditional on the session's *epoch*, the revision that last
+//! modified its session key. A *detached* claim outlives its process, so several processes may
+//! request it. See `fence.rs` for how a revision *proves* a grant.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,8 +57,11 @@ impl EtcdCluster {
         EnterRequest { cluster: self, lease, claim, enter }.run().await
     }
 
-    /// The claims are in doubt until the response arrives, and stay so if the request is dropped or
-    /// may have taken effect. Releasing such a claim must also neutralize late requests.
+    /// Sends a transaction that may add the claims.
+    ///
+    /// They are *in doubt* until the response arrives, and stay so if the request is dropped or may
+    /// have taken effect. Releasing a claim in doubt must also invalidate late copies of the
+    /// request.
     pub(crate) async fn send_enter(
         &self,
         lease: LeaseId,
@@ -76,11 +84,12 @@ impl EtcdCluster {
         Ok(response?.body)
     }
 
-    /// Callers do not call `leave` for a rejected claim, but it may be queued, or a late copy of
-    /// its request could get a grant that is never released.
+    /// Removes rejected claims, because callers do not call `leave` for them. Such a claim may be
+    /// queued, or a late copy of its request could get a grant that is never released.
     ///
-    /// If the response is lost, the caller retries with the same claims and must get the same
-    /// rejection. Otherwise a stalled member could execute the removal late and delete a new hold.
+    /// If the removal's response is lost, the caller retries with the same claims and must get the
+    /// same rejection. If the retry were granted, a stalled member could execute the removal late
+    /// and delete the new hold.
     pub(crate) async fn withdraw_rejected(
         &self,
         lease: LeaseId,
@@ -186,8 +195,8 @@ impl EnterRequest<'_> {
         Err(self.contention_error())
     }
 
-    /// Returns `None` if this handle has not seen the claim queued, if the claim has since changed
-    /// or been deleted, or for [`Enter::Try`].
+    /// Reads a queued claim's position. Returns `None` if this handle has not seen the claim
+    /// queued, if the claim has since changed or been deleted, or for [`Enter::Try`].
     ///
     /// This uses a plain read, because a transaction that may write waits for the servers' disks
     /// and is rejected by a full database.
@@ -278,8 +287,9 @@ impl EnterRequest<'_> {
         Ok(FoundPlace::At { place, created })
     }
 
-    /// The claim is created before the queue is read, so of two concurrent claims with conflicting
-    /// limits, one sees the other.
+    /// Rejects a claim whose limit conflicts with the queue's, unless it is already granted. A
+    /// claim is created before the queue is read, so of two concurrent conflicting claims, one sees
+    /// the other.
     fn check_limit(&self, ahead: &[Contender], own: Option<&Contender>) -> Result<()> {
         let Some(limit) = queue::disagreement(ahead, self.claim.limit()) else { return Ok(()) };
         if let Some(own) = own {
@@ -308,7 +318,8 @@ impl EnterRequest<'_> {
         if let Some(fence) = known_fence.or(own.fence()) {
             return Ok(Some(Place::Held(fence)));
         }
-        // An exclusive claim has nothing ahead of it. Any other claim must have fit when created.
+        // Revision `last` proves the grant of an exclusive claim, which only fits with nothing
+        // ahead. Any other claim must have been created at that revision.
         let is_proven = self.claim.is_exclusive() || own.created == last;
         match standing {
             Admission::Fits if is_proven && self.cluster.sessions.is_sole_client(self.lease) => {
@@ -333,7 +344,8 @@ impl EnterRequest<'_> {
         }
     }
 
-    /// This is only informational, so errors and slow responses are ignored.
+    /// Adds the holder's remaining lease time to `ahead`. This is only informational, so errors and
+    /// slow responses are ignored.
     async fn add_time_left(&self, ahead: &mut Ahead, holder: Option<LeaseId>) {
         if let (Some(party), Some(holder)) = (&mut ahead.holder, holder)
             && let Ok(Ok(left)) =
@@ -343,7 +355,8 @@ impl EnterRequest<'_> {
         }
     }
 
-    /// If a watch event already gave the claim a fencing token, it keeps that.
+    /// Records the grant and returns the claim's fencing token. If a watch event already gave the
+    /// claim a token, it keeps that one.
     fn grant(&self, own: &Contender, fence: Fence) -> Fence {
         let claims = &self.cluster.claims;
         claims.mark_waiting(self.claim.id, self.lease, own.created);
@@ -454,7 +467,8 @@ impl EnterRequest<'_> {
     }
 }
 
-/// The outcome is unknown because the claim may be queued.
+/// Marks any error except a limit conflict as having an unknown outcome, because the claim may be
+/// queued.
 pub(crate) fn unknown_unless_rejected(error: Error) -> Error {
     if error.kind() == ErrorKind::Disagrees { error } else { error.outcome_unknown() }
 }

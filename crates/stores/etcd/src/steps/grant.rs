@@ -1,4 +1,5 @@
-//! Handles watch events: grants a waiter directly, or makes it reread the queue.
+//! Handles watch events. A change ahead of a waiter either grants it the lock or makes it reread
+//! the queue, and another client's write to a session key makes that session renew early.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,7 +59,8 @@ impl EtcdCluster {
         });
     }
 
-    /// Returns `false` if the outcome is unknown.
+    /// Writes the fencing token to the claim's key. Returns `false` if the request failed and
+    /// should be retried.
     async fn mark(&self, granted: &QueuedClaim, fence: Fence) -> bool {
         let QueuedClaim { lease, claim, created } = granted;
         let own = lease.claim_key(&claim.key, &claim.id);

@@ -1,4 +1,5 @@
-//! Verifies holds, amends them, and hands out their spare fencing tokens.
+//! Operations on a granted claim (a *hold*): checking that it is still held, changing its note or
+//! units, and handing out spare fencing tokens to the local tasks that inherit it.
 
 use leasehold_core::{Claim, Fence, Fences};
 use leasehold_store::block;
@@ -69,7 +70,8 @@ impl EtcdCluster {
     }
 
     pub(crate) async fn reserve(&self, lease: LeaseId, claim: &Claim) -> Result<Option<Fences>> {
-        // Several handles may use a session, but only the one that opened it hands these out.
+        // Several handles may use a session, but only the one that opened it hands out spare
+        // tokens.
         if !self.sessions.is_known(lease) || self.claims.spares_taken(claim.id) {
             return Ok(None);
         }

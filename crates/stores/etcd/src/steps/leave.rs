@@ -1,4 +1,5 @@
-//! Removes a claim, either for its owner or by force for an operator.
+//! Removes a holder or waiter (a *claim*) from a lock's queue, either because its owner releases it
+//! or because an operator revokes it.
 
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId, Key, Left};
@@ -33,7 +34,8 @@ impl EtcdCluster {
         self.remove_claim(lease, claim).await.map(drop)
     }
 
-    /// The first response was lost or late, and the first request probably removed the claim.
+    /// The error for a resent removal that found the claim gone, probably because the first request
+    /// removed it.
     fn lost_response_error(&self, attempt: &'static str) -> Error {
         let detail = "the lock is gone, but the first response was lost or late. The first \
                       request probably released it";
@@ -54,16 +56,18 @@ impl EtcdCluster {
         Ok(left)
     }
 
-    /// The claim must be held or already gone, and have no request in flight. The key is unique to
-    /// this claim, so deleting it cannot affect another.
+    /// Deletes a claim that is held or already gone, and has no request in flight. The key is
+    /// unique to this claim, so deleting it cannot affect another.
     async fn remove_held(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
         let own = lease.claim_key(&claim.key, &claim.id);
         let Reply { body, copies } = self.wire.call(LEAVE, &DELETE, txn::delete(&own)).await?;
         Ok(Reply { body: if body.deleted > 0 { Left::Released } else { Left::Gone }, copies })
     }
 
-    /// Removes a claim that may be waiting or have a request in flight. Writing the session key
-    /// neutralizes late requests, whose claims would never expire under the session's lease.
+    /// Removes a claim that may be waiting or have an `enter` request in flight.
+    ///
+    /// In the second case it also writes the session key, which makes that request fail. Otherwise
+    /// the request could recreate the claim, which would last as long as the session is renewed.
     async fn remove_and_read_queue(
         &self,
         lease: LeaseId,
@@ -116,8 +120,10 @@ impl EtcdCluster {
         self.force_remove(REVOKE, found, &[]).await
     }
 
-    /// A claim is granted as soon as it fits, without any write. It is therefore only removed if
-    /// its blockers are unchanged, and each retry follows a change to the queue.
+    /// Removes a claim only if it is still waiting.
+    ///
+    /// A claim is granted as soon as it fits, without any write, so the removal is conditional on
+    /// its blockers being unchanged. The loop only repeats after a change to the queue.
     pub(crate) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool> {
         loop {
             let line = queue::read(&self.wire, END_WAITER, key).await?;

@@ -99,7 +99,8 @@ impl<'a> EnterAllRequest<'a> {
         Err(first.contention_error())
     }
 
-    /// If any queue is not empty, the transaction reads the queues instead.
+    /// Builds the transaction that grants all claims if every queue is empty, and otherwise reads
+    /// the queues.
     fn grant_if_empty_request(&self, epoch: i64) -> TxnRequest {
         let below: Vec<_> =
             self.claims.iter().map(|claim| layout::child_range(&claim.key)).collect();

@@ -19,7 +19,8 @@ use tower_service::Service;
 pub(super) struct Connector {
     pub(super) member: Member,
     pub(super) pace: Pace,
-    /// The longest backoff to wait for.
+    /// How long to wait for the backoff before failing, unless `Wire::shorten_backoff` is in
+    /// effect.
     pub(super) max_backoff: Duration,
 }
 

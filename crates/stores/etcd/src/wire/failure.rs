@@ -42,8 +42,8 @@ pub(crate) impl Failure {
     }
 }
 
-/// etcd uses one code for several errors, so this also matches on the messages, which have not
-/// changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
+/// Classifies a gRPC status. etcd uses one code for several errors, so this also matches on the
+/// messages, which have not changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
 pub(super) fn classify(status: &Status) -> Failure {
     let text = status.message();
     let says = |part: &str| text.contains(part);
@@ -84,7 +84,8 @@ pub(super) fn classify(status: &Status) -> Failure {
             ErrorKind::Unsupported,
             "the server does not support this request. Check that it runs etcd 3.4 or newer",
         ),
-        // An etcd-compatible server may lack a code for this. A broken connection has a source.
+        // An etcd-compatible server may report a missing feature without a specific code. An error
+        // with a source is a broken connection instead.
         Code::Unknown if status.source().is_none() && failure::names_missing_feature(text) => (
             ErrorKind::Unsupported,
             "the server only implements part of the etcd API. Connect to etcd directly",

@@ -42,8 +42,8 @@ impl Wire {
     }
 }
 
-/// Has a long timeout, because hashing the password takes the server a tenth of a second and many
-/// clients may log in at once.
+/// The login has a long timeout, because hashing the password takes the server a tenth of a second
+/// and many clients may log in at once.
 async fn log_in(
     mut grpc: Grpc<Channel>,
     account: Account,
