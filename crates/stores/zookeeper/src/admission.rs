@@ -1,5 +1,8 @@
-//! Decides whether a claim is granted and whether its limit matches the queue's. Node names are
-//! usually enough, and otherwise the nodes' data is read.
+//! Decides whether a claim (a request for a lock) is granted, and whether its limit matches the
+//! queue's.
+//!
+//! A node's name gives its units and limit, so a listing is usually enough. A holder can later
+//! reduce its units, which only the node's data shows.
 
 use std::collections::HashSet;
 
@@ -76,8 +79,10 @@ impl Session {
         units
     }
 
-    /// The first leasehold claim sets the queue's limit, because other libraries have no limit and
-    /// conflicting claims are about to withdraw.
+    /// Returns the queue's limit if it conflicts with the claim's.
+    ///
+    /// The first leasehold claim sets the queue's limit. Other libraries' nodes have none, and
+    /// later claims with a different limit are about to withdraw.
     pub(super) async fn disagreement(
         &self,
         claim: &Claim,

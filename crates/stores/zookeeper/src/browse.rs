@@ -1,4 +1,5 @@
-//! Operations that work on any session: reading queues, listing keys and revoking claims.
+//! Operations that need a connection but no particular session: inspecting a lock's queue, listing
+//! keys and revoking claims.
 
 use futures::future::try_join_all;
 use leasehold_core::{ClaimId, Key, Line, LineHead};
@@ -11,9 +12,10 @@ use super::nodes::{parse_queue, queue_path, read_node, read_queue};
 use super::paths::{key_of, text_of};
 use super::wire::{ANY_VERSION, Code, EnsembleLink, Failure, FailureExt as _, Request, Sign, Stat};
 
-/// An ensemble may have millions of nodes that are not locks.
+/// Limits the search for keys, because an ensemble may have millions of nodes that are not locks.
 const MAX_SCANNED_NODES: usize = 200_000;
-/// A holder runs the check for waiters once per quantum.
+/// Keeps `is_awaited` cheap, because a client calls it regularly while its tasks pass a lock
+/// around.
 const WAITER_CHECK_LIMIT: i32 = 16;
 const MAX_CONCURRENT_REQUESTS: usize = 512;
 

@@ -1,4 +1,5 @@
-//! Tracks a session's claims, nodes and watches, and turns watch events into wake-ups.
+//! Client-side state for one session's claims (requests for a lock), each of which is a node in the
+//! lock's queue. It tracks their watches, and wakes waiters when a watch fires.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -10,6 +11,8 @@ use parking_lot::Mutex;
 use super::label;
 use super::wire::LinkEvent;
 
+/// The limit on the total length of a session's node paths.
+///
 /// Closing a session is one transaction that contains all of its node paths. If that exceeds
 /// 2,097,150 bytes (with the default `jute.maxbuffer`), the servers write it but cannot read it
 /// back, and can then neither continue nor restart (ZOOKEEPER-4306).
@@ -22,9 +25,11 @@ pub(super) struct ClaimNode {
     /// node (`czxid`). Transaction ids increase across restarts and elections, whereas the sequence
     /// number in the node's name can restart.
     pub(super) fence: Fence,
-    /// That transaction's other tokens, for local tasks that inherit the hold, if this handle
-    /// created the node. They cannot use a new transaction id, because the next waiter already has
-    /// its token, which must be greater.
+    /// That transaction's other tokens, for local tasks that inherit the hold. Only set if this
+    /// handle created the node.
+    ///
+    /// These tasks cannot use a new transaction id, because the next waiter's token was fixed when
+    /// it joined the queue, and must be greater than theirs.
     pub(super) spare: Option<Fences>,
 }
 
@@ -134,8 +139,9 @@ impl SessionClaims {
         self.state.lock().node_states.get(&claim).cloned()
     }
 
-    /// Must be called before requesting a node whose path has this `length`. Returns `false` and
-    /// changes nothing if the session has no room for another node.
+    /// Records that a node whose path has this `length` may exist, and must be called before
+    /// requesting it. Returns `false` and changes nothing if the session has no room for another
+    /// node.
     pub(super) fn mark_in_doubt(&self, claim: ClaimId, length: usize) -> bool {
         let mut state = self.state.lock();
         // Each path has a length prefix.
@@ -149,7 +155,8 @@ impl SessionClaims {
         true
     }
 
-    /// A known node keeps its spare fencing tokens, because tasks may already have some of them.
+    /// Records the claim's node. If it is already known, nothing changes, because tasks may already
+    /// have taken its spare fencing tokens.
     pub(super) fn set_node(&self, claim: ClaimId, node: ClaimNode) {
         let mut state = self.state.lock();
         match state.node_states.get(&claim) {
@@ -256,7 +263,8 @@ impl SessionClaims {
         }
     }
 
-    /// Deleting any of these nodes grants the claim, as long as they and its own node are watched.
+    /// Records that the deletion of any one of `paths` grants the claim. This only applies while
+    /// those nodes and the claim's own node are all watched.
     pub(super) fn set_grant_triggers(&self, claim: ClaimId, paths: HashSet<String>) {
         let mut state = self.state.lock();
         let Some(NodeState::Known { node, .. }) = state.node_states.get(&claim) else { return };
@@ -292,7 +300,8 @@ impl SessionClaims {
         self.disturb();
     }
 
-    /// Until the node is watched again, its deletion may be reported late.
+    /// Handles a data change, which consumed the watch. Until the node is watched again, its
+    /// deletion may be reported late, so its watchers cannot be granted by an event alone.
     fn changed(&self, path: &str) {
         let mut guard = self.state.lock();
         let state = &mut *guard;

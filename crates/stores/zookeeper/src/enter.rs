@@ -1,4 +1,5 @@
-//! Lock acquisition and release: how a claim joins a queue, waits in it and leaves it.
+//! Lock acquisition and release. A *claim* (a request for a lock) joins the queue by creating an
+//! ephemeral sequential node under the lock's path, and leaves by deleting it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,7 +119,8 @@ impl Session {
         Ok(left)
     }
 
-    /// Deletes the key's node, which only works if it has no children and no application data.
+    /// Restarts the sequence numbers by deleting the queue's parent node. That only works if it has
+    /// no children and no application data.
     async fn reset_sequence(&self, claim: &Claim) -> LinkResult<()> {
         let path = queue_path(&self.config, &claim.key);
         let Some((data, _)) = read_node(&self.link, path.clone()).await? else { return Ok(()) };
@@ -163,7 +165,8 @@ impl Session {
         Ok(Joined::Queued(node, queue))
     }
 
-    /// An error that claims to have no effect must leave no node behind.
+    /// Removes any node that a failed `create` left behind, unless the error already says that its
+    /// outcome is unknown.
     async fn clean_up_failed_create(&self, claim: &Claim, failure: Failure) -> Failure {
         if failure.sign == Sign::Cut {
             return failure;
@@ -196,7 +199,7 @@ impl Session {
         }
     }
 
-    /// Also lists the queue, in one round trip unless a parent was deleted.
+    /// Creates the claim's node and lists the queue, in one round trip unless a parent was deleted.
     async fn create(&self, claim: &Claim, parent: &str) -> LinkResult<(ClaimNode, Vec<String>)> {
         let path = format!("{parent}/{}", self.config.dialect.prefix(claim));
         if !self.claims.mark_in_doubt(claim.id, path.len() + SEQUENCE_DIGITS) {

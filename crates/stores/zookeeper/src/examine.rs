@@ -178,6 +178,8 @@ impl MemberReport {
     }
 }
 
+/// Compares a member's real `tickTime` with the assumed one.
+///
 /// A renewal waits half a tick for the member to report the session to the leader. If the assumed
 /// tick is too short, the renewal proves nothing.
 fn check_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Finding {

@@ -1,4 +1,5 @@
-//! Verifies holds, amends them, and hands out their spare fencing tokens.
+//! Operations on a granted claim (a *hold*): checking that it is still held, changing its note or
+//! units, and handing out spare fencing tokens to the local tasks that inherit it.
 
 use leasehold_core::{Claim, Enter, Fences};
 use leasehold_store::error::ErrorKind;

@@ -1,9 +1,10 @@
-//! Encodes the data in a claim's node, which serves `inspect` and is readable with `zkCli get`:
-//! `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
+//! Encodes the data in a holder's or waiter's node. `inspect` shows it, and it is readable with
+//! `zkCli get`: `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
 //!
-//! Format 1 has the same fields but leaves the fencing token ambiguous, because releases 2145e984
-//! and 22aa289d derive it differently. Both can read format 2. A claim with a newer or corrupt
-//! format has all the units in its name, and no known token.
+//! `leasehold=2` is the format version. Format 1 has the same fields but leaves the fencing token
+//! ambiguous, because releases 2145e984 and 22aa289d derive it differently. Both can read format 2.
+//! A claim with a newer or corrupt format is assumed to have all the units in its node's name, and
+//! its token is unknown.
 
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ use super::wire::Stat;
 
 const FORMAT: u32 = 2;
 
-/// Starts the default note from `leasehold acquire` in 22aa289d, but not in 2145e984.
+/// Release 22aa289d starts the default note of `leasehold acquire` with this, and 2145e984 does
+/// not, so it shows which of them wrote a format 1 node.
 const ACQUIRE_NOTE_PREFIX: &str = "acquire for process ";
 
 pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
@@ -31,8 +33,8 @@ pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     label.finish().into_bytes()
 }
 
-/// `named` is the number of units in the node's name, which cannot change, so the data records any
-/// lower number.
+/// Returns `data` with a new note and at most `wanted` units. The node's name says `named` units
+/// and cannot change, so the data records any lower number.
 pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<u8> {
     let units = units(data).min(wanted);
     let mut label = form_urlencoded::Serializer::new(String::new());
@@ -94,8 +96,8 @@ pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     party
 }
 
-/// Omits the fencing token. The remaining time is unknown, because the servers do not report when a
-/// session was last renewed.
+/// Describes a holder or waiter, without its fencing token. The remaining lease time is unknown,
+/// because the servers do not report when a session was last renewed.
 pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = Party::new(contender.share.units, contender.share.limit);
     party.age = age(stat.created_at);
@@ -118,8 +120,8 @@ pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     party
 }
 
-/// Uses this machine's clock, because the server reports the creation time but not its current
-/// time.
+/// A node's age by this machine's clock, because the server reports the creation time but not its
+/// current time.
 fn age(created_at_millis: i64) -> Option<Duration> {
     let created = u64::try_from(created_at_millis).ok()?;
     Some(Duration::from_millis((clock::wall_micros() / 1000).saturating_sub(created)))

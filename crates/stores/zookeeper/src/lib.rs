@@ -87,7 +87,8 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A renewal waits for half a tick, and there must be time to retry it.
+/// The shortest TTL, in multiples of the servers' `tickTime`. A renewal waits for half a tick, and
+/// there must be time to retry it.
 const MIN_TTL_TICKS: u32 = 5;
 
 /// A lock store backed by a ZooKeeper ensemble. Clones share the same sessions.
@@ -103,7 +104,8 @@ struct Ensemble {
     /// Shared by all sessions, because the gateway has one session per claim.
     parents: Arc<UsedParents>,
     sessions: Mutex<Sessions>,
-    /// Deduplicates resumptions, because two connections would steal a session from each other.
+    /// Lets concurrent requests share one attempt to resume a session, because two connections
+    /// would steal the session from each other.
     resuming: Flights<SessionId, Arc<Session>, Failure>,
     tick: OnceCell<Duration>,
 }

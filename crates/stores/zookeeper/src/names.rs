@@ -1,4 +1,5 @@
-//! Builds and parses the names of queue nodes, for leasehold and for other libraries.
+//! Builds and parses the node names in a lock's queue, both for leasehold's claims and for the
+//! locks of the Curator (Java) and kazoo (Python) libraries.
 
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId};
@@ -13,8 +14,8 @@ pub(super) enum Dialect {
     Kazoo,
 }
 
-/// These come from Curator's mutex (and the recipe in ZooKeeper's documentation), its read-write
-/// lock, its leader latch, and kazoo's locks.
+/// The text that precedes the sequence number in a name. These come from Curator's mutex (and the
+/// recipe in ZooKeeper's documentation), its read-write lock, its leader latch, and kazoo's locks.
 const SEQUENCE_MARKERS: [&str; 6] =
     ["lock-", "__READ__", "__WRIT__", "latch-", "__lock__", "__rlock__"];
 
@@ -44,9 +45,9 @@ pub(super) enum Recipe {
 impl Dialect {
     /// A claim's node name, without the sequence number that the server appends.
     ///
-    /// Except for a mutex, the name includes the share, so that a listing is enough to find the
-    /// holders. Readers and writers use the other libraries' markers, since those libraries only
-    /// read the marker and the sequence number.
+    /// Except for a mutex, the name includes the claim's units and limit, so that a listing is
+    /// enough to find the holders. Readers and writers use the other libraries' markers, since
+    /// those libraries only read the marker and the sequence number.
     pub(super) fn prefix(self, claim: &Claim) -> String {
         let share = if claim.limit() == 1 {
             String::new()
@@ -78,6 +79,8 @@ impl Contender {
         self.claim.is_some() && self.share.units > 1
     }
 
+    /// Whether the sequence number reliably orders this node.
+    ///
     /// Since ZooKeeper 3.6, the counter stops at its maximum (`DataTree.createNode`). Later nodes
     /// repeat that number, or get negative ones if several are created at once, so their order is
     /// unknown.

@@ -16,9 +16,9 @@ use super::queue::Queue;
 use super::wire::{Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TypedRequest};
 
 pub(super) const MAX_WRITE_ATTEMPTS: u32 = 16;
-/// The server may delete a new parent while it is still empty.
+/// Creating parents is retried, because the server may delete a new one while it is still empty.
 const MAX_PARENT_RETRIES: u32 = 5;
-/// The servers' `znode.container.checkIntervalMs`.
+/// How often the servers delete empty parents (the default `znode.container.checkIntervalMs`).
 const CONTAINER_SWEEP_INTERVAL: Duration = Duration::from_mins(1);
 
 pub(super) type LinkResult<T> = Result<T, Failure>;
@@ -44,7 +44,7 @@ impl UsedParents {
     }
 }
 
-/// The member may lag behind the leader, so it is synced first.
+/// Lists a lock's queue. The connected server may lag behind the leader, so it is synced first.
 pub(super) async fn read_queue(link: &EnsembleLink, parent: &str) -> LinkResult<Queue> {
     let synced = link.request(Request::sync(parent.to_owned()));
     let children = link.request(Request::children(parent.to_owned()));
@@ -52,7 +52,6 @@ pub(super) async fn read_queue(link: &EnsembleLink, parent: &str) -> LinkResult<
     parse_queue(children.await)
 }
 
-/// The queue is empty if the parent does not exist.
 pub(super) fn parse_queue(response: LinkResult<Vec<String>>) -> LinkResult<Queue> {
     match response {
         Ok(children) => Ok(Queue::of(&children)),

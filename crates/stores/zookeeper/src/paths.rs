@@ -29,8 +29,8 @@ fn path_to(text: &str) -> String {
 /// path every `%` is followed by two hexadecimal digits.
 pub(super) const RESERVED_ROOT: &str = "/%leasehold";
 
-/// The paths of a key's record, relative to the chroot. Each consists of a hash and the whole key,
-/// so that parents have few children and never need deleting.
+/// The paths of a key's record, relative to the chroot. Each has the whole key under one of 256
+/// parents, chosen by hash, so that parents have few children and never need deleting.
 ///
 /// Releases 22aa289d and 2145e984 use different hashes and only know their own path, so a record
 /// has both unless they coincide.

@@ -1,4 +1,5 @@
-//! Derives a queue from node names: who holds the lock, and which nodes a waiter must watch.
+//! Derives a lock's queue from the names of its child nodes: who holds the lock, and which nodes a
+//! waiter must watch.
 
 use std::ops::Range;
 
@@ -104,7 +105,7 @@ impl Queue {
     }
 }
 
-/// Each contender's effective share, which does not depend on those behind it.
+/// Each contender's effective units and limit, which do not depend on the contenders behind it.
 ///
 /// Another library's reader must not hold together with a semaphore claim, but has no limit to
 /// conflict with. Once a queue contains both, every contender from there on is treated as

@@ -1,4 +1,5 @@
-//! Stores records in nodes outside every queue.
+//! Stores *records*, the small values with an expiry that elections, jobs and rate limiters use.
+//! Their nodes are outside every lock's queue.
 //!
 //! | node under `/%leasehold` | data | purpose |
 //! |---|---|---|
@@ -9,9 +10,10 @@
 //! A record expires by the leader's clock and then becomes invisible. Its nodes are later
 //! overwritten, or deleted when another record is created.
 //!
-//! A record has one node per earlier release (see [`record_paths`]), and each write updates both
-//! atomically so that both releases see it. An earlier release only writes its own node. The most
-//! recently written node is therefore the record, even if it has expired and the other has not.
+//! A record has two nodes, because two earlier releases look for it at different paths (see
+//! [`record_paths`]). Each write updates both atomically so that both releases see it, but an
+//! earlier release only writes its own node. The most recently written node is therefore the
+//! record, even if it has expired and the other has not.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::repeat;
@@ -31,7 +33,8 @@ use super::wire::{
     TypedRequest,
 };
 
-/// Longer than any request from before a record's expiry can be in flight.
+/// How long an expired record's nodes are kept. No request sent before the expiry can still be in
+/// flight after this long.
 const EXPIRED_RETENTION: Duration = Duration::from_mins(10);
 const CREATES_PER_SWEEP: u64 = 16;
 const MAX_RECORDS_PER_SWEEP: usize = 64;
@@ -201,8 +204,8 @@ impl Records<'_> {
         Ok(try_join_all(parents.into_iter().map(guard)).await?.into_iter().flatten().collect())
     }
 
-    /// The leader's time and the nodes are both up to date, because the first request is a write
-    /// that a majority accepts.
+    /// Reads the leader's time and a record's nodes. Both are up to date, because the first request
+    /// is a write that a majority accepts.
     async fn read_with_time(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
         let ticked = self.link.request(Request::set(self.clock(), Vec::new(), ANY_VERSION));
         match futures::join!(ticked, self.nodes(paths)) {
@@ -315,6 +318,7 @@ impl Session {
         for _ in 0..MAX_WRITE_ATTEMPTS {
             let mut steps = vec![Request::Check { path: hold.clone() }];
             steps.extend(writes(&paths, versions.iter().copied(), record));
+            // A node turned out to be missing or present, so retry with the other kind of write.
             // Guess that the next node is in the same state, which it usually is.
             let (step, version) = match records.commit(steps).await? {
                 MultiOutcome::Done => return Ok(true),
@@ -331,7 +335,7 @@ impl Session {
     }
 }
 
-/// Any failure other than a write conflict is an error.
+/// Returns `false` for a write conflict, and an error for any other failure.
 fn is_done(outcome: MultiOutcome) -> LinkResult<bool> {
     match outcome {
         MultiOutcome::Done => Ok(true),

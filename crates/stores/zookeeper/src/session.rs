@@ -1,4 +1,5 @@
-//! Sessions, and how a renewal proves that one is alive.
+//! A ZooKeeper session, which serves as the lease for all of its locks, and how a renewal proves to
+//! the client that the ensemble has extended it.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -29,7 +30,7 @@ pub(super) struct Session {
     pub(super) relay_delay: Duration,
 }
 
-/// Another process can resume the session with this id.
+/// Encodes the session's id, password and TTL, so that another process can resume the session.
 pub(super) fn session_id(credentials: &Credentials, ttl: Duration) -> SessionId {
     use std::fmt::Write as _;
     let mut text = format!("{:016x}", credentials.id);
@@ -53,9 +54,10 @@ pub(super) fn credentials(session: &SessionId) -> Option<(Credentials, Duration)
 impl Session {
     /// See [`Store::renew`](leasehold_store::store::Store::renew).
     ///
-    /// A member only reports our activity at the leader's next ping, so its response alone proves
-    /// nothing. A member that is cut off keeps responding for a while, as the leader's timer for
-    /// the session runs down. A renewal therefore has three steps:
+    /// A member (the server that we are connected to) only reports our activity at the leader's
+    /// next ping, so its response alone proves nothing. A member that is cut off keeps responding
+    /// for a while, as the leader's timer for the session runs down. A renewal therefore has three
+    /// steps:
     ///
     /// 1. The member receives our `Touch`, no earlier than `began`.
     /// 2. The member reports it to the leader, within `relay_delay`.

@@ -100,7 +100,8 @@ impl Store for ZooKeeper {
         let _leaving = self.mailbox().leaving(claim.id);
         let _hurry = self.shared.preferred.shorten_backoff();
         let left = async { self.session(session).await?.leave(claim).await }.await;
-        // Servers allow few connections per address. The next request resumes the session.
+        // Disconnect from a resumed session that has no claims left here, because servers allow few
+        // connections per address. The next request resumes it again.
         if self
             .cached_session(session)
             .is_some_and(|cached_session| cached_session.claims.is_resumed_and_empty())

@@ -1,4 +1,5 @@
-//! One connection to a member, with its buffers and requests in flight.
+//! One connection to a ZooKeeper server, with its buffers and requests in flight. `link.rs` drives
+//! it, and replaces it when it breaks.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -18,7 +19,8 @@ const MAX_RESPONSE_SIZE: usize = 256 << 20;
 /// A short response is about 100 bytes.
 const READ_BUFFER_SIZE: usize = 4096;
 
-/// The server handles requests in order, so a renewal waits for all that are in flight.
+/// Requests in flight are limited, because the server handles them in order and a renewal has to
+/// wait for all of them.
 const MAX_IN_FLIGHT: usize = 512;
 
 /// Where to send a response, or `None` if no caller is waiting.
@@ -129,7 +131,7 @@ impl LinkOutput {
 }
 
 impl LinkInput {
-    /// Performs one read. This is cancel safe.
+    /// This is cancel safe.
     pub(super) async fn read(&mut self) -> Result<(), Failure> {
         match self.reader.read_buf(&mut self.bytes).await {
             Ok(0) | Err(_) => Err(Failure::cut()),

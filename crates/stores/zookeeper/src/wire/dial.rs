@@ -1,4 +1,4 @@
-//! Connects to one member and performs the handshake.
+//! Connects to one ZooKeeper server, and performs the handshake that opens or resumes a session.
 
 use std::io;
 
@@ -73,7 +73,7 @@ async fn handshake(
     }
 }
 
-/// Four-letter commands bypass the normal protocol.
+/// Sends an admin command such as `srvr`, which bypasses the normal protocol.
 pub(in super::super) async fn four_letter_command(
     config: &Config,
     member: &Member,

@@ -26,7 +26,8 @@ impl FrameWriter {
         self
     }
 
-    /// The limits on keys and notes bound the length.
+    /// Writes a length-prefixed byte string. The limits on keys and notes keep its length in an
+    /// `i32`.
     pub(super) fn bytes(&mut self, bytes: &[u8]) -> &mut Self {
         self.int(i32::try_from(bytes.len()).unwrap_or(i32::MAX));
         self.0.extend(bytes);

@@ -1,5 +1,5 @@
-//! A session's link to the ensemble. One task maintains a connection to a member, sends requests in
-//! call order, and reports watch events.
+//! A *link* carries one session's requests across reconnects. Its task maintains a connection to
+//! one server (*member*) of the ensemble, sends requests in call order, and reports watch events.
 //!
 //! The link sends no pings, so only requests keep the session alive.
 
@@ -28,14 +28,16 @@ use crate::config::Config;
 /// The backoff range between rounds of trying all members.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// No lease is at stake yet during the first connection.
+/// The shortest timeout for a new session's connection. It can be generous, because no lease is at
+/// stake yet.
 const MIN_OPEN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Most holds are released within this time. They skip the watch, which would add a tenth to the
-/// cost of acquiring and releasing.
+/// How long a new holder waits before watching its own node. Most locks are released sooner and so
+/// skip the watch, which would add a tenth to the cost of acquiring and releasing.
 const WATCH_DELAY: Duration = Duration::from_millis(50);
 
-/// How long a waiter waits after another process took over its session.
+/// How long a detached session stays disconnected before it reports `Idle`, which makes its waiters
+/// check again. Another process may have taken the session over.
 const TAKEOVER_RECHECK_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy)]
@@ -64,7 +66,6 @@ pub(in super::super) enum LinkEvent {
     Disconnected,
     /// The connection broke a while ago, and no request has needed one since.
     Idle,
-    /// The link has reconnected.
     Reconnected,
     /// The session has expired or was closed.
     Ended,
@@ -188,7 +189,7 @@ impl EnsembleLink {
         let _ = self.outgoing.send(Outgoing { request, reply: None });
     }
 
-    /// Does not wait for the response, which may be behind thousands of others.
+    /// Deletes a node without waiting for the response, which may be behind thousands of others.
     pub(in super::super) fn delete(&self, path: String) {
         let request = Request::Delete { path, version: message::ANY_VERSION };
         let _ = self.outgoing.send(Outgoing { request, reply: None });

@@ -40,7 +40,8 @@ impl Preferred {
         Self { first, members: (0..members).map(member).collect() }
     }
 
-    /// Lasts until the result is dropped. Use it for requests that a hold depends on.
+    /// Shortens the reconnect backoff until the result is dropped. Use it for renewals and
+    /// releases.
     pub(in super::super) fn shorten_backoff(&self) -> Hurry<'_> {
         self.members[0].pace.hurry()
     }
@@ -72,8 +73,8 @@ impl MemberDialer {
         Err(failure)
     }
 
-    /// Opens a new session on whichever member responds first. A session that another member also
-    /// opens has no claims and simply expires.
+    /// Opens a new session on whichever member responds first. If a slower member also opens one,
+    /// that session has no claims and simply expires.
     pub(super) async fn race(&mut self) -> Result<Connected, Failure> {
         let dialer = &*self;
         let open = |at| {
