@@ -1,5 +1,7 @@
-//! Renews a hold that another process handed over by its token. The library has no guard for such a
-//! hold, so each individual renewal establishes its deadline.
+//! Renews an adopted hold: one that another process acquired and handed over by its token.
+//!
+//! The library has no `Guard` to renew such a hold, so this module calls `Client::renew` in a loop
+//! and takes the deadline from each response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -105,12 +107,13 @@ impl AdoptedLease {
     }
 }
 
-/// Waits for a handed-over hold to finish, then closes its session, which the store handle would
-/// otherwise keep tracking.
+/// Waits until a hold that this process handed over has ended, then closes its session. The store
+/// connection would otherwise keep tracking that session.
 pub(crate) async fn forget_later(client: Client, grant: Grant) {
     loop {
         tokio::time::sleep(grant.ttl()).await;
-        // `check` would also return `None` just before expiry, when a renewal may still arrive.
+        // Read the queue instead of calling `check`, which also returns `None` just before expiry,
+        // when a renewal may still arrive.
         let Ok(line) = client.store().inspect(grant.key()).await else { continue };
         if !line.holders.iter().any(|holder| holder.claim.as_ref() == Some(grant.claim_id())) {
             client.end(&grant).await.ok();

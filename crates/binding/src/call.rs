@@ -94,7 +94,7 @@ enum Away {
 #[derive(Debug, Deserialize)]
 pub struct Call {
     op: Operation,
-    /// Handled by the transport.
+    /// Ignored here, because the transport matches responses to requests.
     #[serde(default, rename = "id")]
     _id: IgnoredAny,
     /// The engine's id. Defaults to the first one opened.
@@ -107,14 +107,14 @@ pub struct Call {
     keys: Vec<String>,
     #[serde(default)]
     prefix: String,
-    /// `None` waits forever. This and the following fields are shared by locks and jobs. They are
-    /// listed here so that a simple request buffers nothing in `request`.
+    /// `None` waits forever. This and the following fields are shared by locks and jobs. Declaring
+    /// them here avoids collecting them in the `request` map, which stays empty for a simple call.
     wait_ms: Option<u64>,
     ttl_ms: Option<u64>,
     owner: Option<String>,
     max_hold_ms: Option<u64>,
     detached: Option<bool>,
-    /// The ids of the caller's outer holds.
+    /// The ids of the holds that the caller keeps while it waits, for deadlock detection.
     within: Option<Vec<i64>>,
     away: Option<Away>,
     token: Option<String>,
@@ -126,11 +126,12 @@ pub struct Call {
     request: Map<String, Value>,
 }
 
-/// The future for a call. Each operation boxes its own, so a lock waiter is not as large as a job.
+/// The future that executes a call. Each operation boxes its own future, so that a waiting lock
+/// call does not take as much memory as a job call.
 pub struct Work {
     /// The future, which must be polled inside a Tokio runtime.
     pub future: BoxFuture<'static, Result<Reply>>,
-    /// Whether the work ignores cancellation, and closing the client waits for it.
+    /// If `true`, the work cannot be cancelled, and closing the client waits for it.
     pub lasts: bool,
 }
 
@@ -173,7 +174,8 @@ impl Work {
 
 /// Parses a JSON request. Errors name the invalid field.
 pub fn read<'a, T: Deserialize<'a>>(text: &'a [u8]) -> Result<T> {
-    // Parse again with path tracking, which is too slow for the common case.
+    // On an error, parse again to find the invalid field. Tracking the field's path is too slow to
+    // do for every request.
     serde_json::from_slice(text).map_err(|error| {
         let mut reader = serde_json::Deserializer::from_slice(text);
         let failed = serde_path_to_error::deserialize::<_, T>(&mut reader).err();

@@ -1,5 +1,8 @@
-//! Fetches credentials from the application's callback. The client polls for each request, so that
-//! no engine thread runs host-language code.
+//! Fetches the store's credentials from a callback in the application.
+//!
+//! No engine thread may run Python or JavaScript code, so the engine never calls the callback.
+//! Instead, the language client waits in a `credentials_wanted` request, runs the callback, and
+//! sends the result in a `credentials` request.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,7 +51,7 @@ impl CredentialsOptions {
 #[serde(deny_unknown_fields)]
 pub(crate) struct CallbackAnswer {
     ticket: u64,
-    /// Accepts any type, because a type error would quote the value.
+    /// Accepts any JSON type, because serde's type error would quote the password.
     password: Option<Value>,
     user: Option<String>,
     /// Negative if the credentials have already expired.
@@ -105,7 +108,8 @@ impl Callback {
         self.pending.lock().ticket
     }
 
-    /// Ignores a response to an earlier ticket, because its credentials may be outdated.
+    /// Completes the pending request. A response to an earlier ticket is ignored, because its
+    /// credentials may be outdated.
     pub(crate) fn respond(&self, reply: CallbackAnswer) {
         let mut pending = self.pending.lock();
         let is_current = pending.ticket == reply.ticket;

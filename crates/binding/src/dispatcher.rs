@@ -1,4 +1,5 @@
-//! Tracks a client's running calls, and cleans up when the client closes.
+//! Tracks the running calls of a Node or pipe client, so that they can be cancelled by id. When the
+//! client closes, it cancels the waits and releases the holds.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -19,8 +20,10 @@ use crate::problem::{Problem, Result};
 
 /// If no release is confirmed for this long, closing gives up and the remaining holds expire.
 const STALL_TIMEOUT: Duration = Duration::from_secs(3);
-/// Individual releases are retried on errors. More locks than this are released by closing their
-/// sessions, which takes one request on many stores.
+/// With more holds than this, a closing client releases its plain locks by closing their sessions,
+/// which takes one request on many stores.
+///
+/// Otherwise it releases each lock individually, because those releases are retried on errors.
 const MAX_INDIVIDUAL_RELEASES: usize = 32;
 
 /// Runs the calls of one Node thread or one pipe.
@@ -97,11 +100,12 @@ impl Dispatcher {
         // Let uncancellable calls deliver their results.
         let lasting = lasting.into_iter().map(|(task, _)| task.map(|_| Ok(())).right_future());
         let released = while_progressing(pending.chain(lasting).collect()).await;
-        // An unreachable store would delay the exit a second time.
+        // If the store is unreachable, closing the sessions would delay the exit a second time.
+        // Skip that unless some locks depend on it for their release.
         if released.is_err() && clients.is_empty() {
             return released;
         }
-        // The history would record a guard that outlives its session as lost.
+        // Drop the guards before closing their sessions, or the history would record them as lost.
         drop(guards);
         let closed = join_all(self.handles.engines().iter().map(|engine| engine.try_close())).await;
         closed.into_iter().fold(released, Result::and)

@@ -1,4 +1,8 @@
-//! The engine, which maps per-call options onto a few library clients that share one store.
+//! The engine: a language client's handle to one store.
+//!
+//! Python, Node, Java and Go set options such as the TTL and owner on each call, but the Rust
+//! library sets them per `Client`. The engine therefore caches a library client for each set of
+//! options, and all of them share the store's connections.
 
 use std::collections::{HashMap, VecDeque};
 use std::process;
@@ -49,7 +53,8 @@ pub struct HoldOptions {
     pub owner: Option<String>,
     /// The maximum duration of a hold.
     pub max_hold: Option<Duration>,
-    /// Whether [`Hold::detach`](crate::Hold::detach) is allowed.
+    /// Whether the hold may be handed to another process with
+    /// [`Hold::detach`](crate::Hold::detach).
     pub detached: bool,
 }
 
@@ -100,9 +105,10 @@ pub struct Engine {
 
 #[derive(Debug, Default)]
 struct Clients {
-    /// Calls with the same options share a session and a per-key queue.
+    /// The cached clients. Calls with the same options use the same client, and therefore share its
+    /// session and its per-key queues.
     kept: VecDeque<(HoldOptions, Arc<Client>)>,
-    /// Includes uncached clients, so that closing the engine finds their claims.
+    /// Every client, cached or not, so that closing the engine finds all their holds and waits.
     all: Vec<Weak<Client>>,
     has_ended: bool,
 }
@@ -160,7 +166,8 @@ impl Engine {
         options: &HoldOptions,
     ) -> Result<Arc<Client>> {
         let client = self.client(options)?;
-        // The caller sees a single client, so our other clients' idle holds must not block it.
+        // With `linger`, another of this engine's clients may still have an idle hold on the key.
+        // The caller sees a single client, so that hold must not block it.
         let others = self.lingering(Some(options));
         if !others.is_empty() {
             // Boxed to keep each waiter's future small.
@@ -208,7 +215,8 @@ impl Engine {
             clients.all.retain(|client| client.strong_count() > 0);
         }
         clients.all.push(Arc::downgrade(&client));
-        // A lease may cover a whole session, so a hold that can be handed over needs its own.
+        // A lease may cover a whole session, so a hold that can be handed over needs its own
+        // session. Its client is therefore not cached.
         if !options.detached {
             // An evicted client is dropped with its last hold.
             clients.kept.truncate(MAX_CACHED_CLIENTS - 1);
@@ -223,7 +231,9 @@ impl Engine {
         if let Some(host) = host {
             builder = builder.session_of(host);
         }
-        // Other stores keep a dead process's holds anyway, and detached holds cost them more.
+        // The parent's work may continue after this process dies, so its holds must last until
+        // their TTL. Only a store that frees a dead process's holds immediately needs detached
+        // holds for that. On other stores, they would only cost more.
         let outlives = self.for_parent && self.store.guarantees().has(Property::FreesAtOnce);
         builder =
             builder.demand(self.demand).ttl(options.ttl).detached(options.detached || outlives);
@@ -241,8 +251,8 @@ impl Engine {
         Ok(builder.build()?)
     }
 
-    /// Rejects all later claims. Call this before [`Engine::close`] at process exit, or other
-    /// threads could open new sessions.
+    /// Rejects all later attempts to acquire a hold. Call this before [`Engine::close`] at process
+    /// exit, or other threads could open new sessions.
     pub fn refuse_claims(&self) {
         self.clients.lock().has_ended = true;
     }

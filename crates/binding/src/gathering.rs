@@ -11,8 +11,8 @@ use tokio::sync::oneshot;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
-/// A full batch starts before the loop's iteration finishes, so that the store works in parallel
-/// with the loop.
+/// Once this many calls are queued, they start without waiting for the end of the event loop's
+/// iteration, so that the store works in parallel with the loop.
 const BATCH_SIZE: usize = 16;
 /// The event loop may be blocked, so calls start after this delay regardless.
 const MAX_BATCH_DELAY: Duration = Duration::from_millis(1);
@@ -55,7 +55,8 @@ impl<T> Gathering<T> {
         self.queue.lock().is_open
     }
 
-    /// Queues a call. If this returns a gate, spawn a task that passes it to [`Gathering::serve`].
+    /// Queues a call. The first call of a batch returns a *gate*, which resolves when the batch
+    /// should start. Spawn a task that passes the gate to [`Gathering::serve`].
     pub fn add(&self, call: T) -> Option<oneshot::Receiver<()>> {
         let mut queue = self.queue.lock();
         queue.calls.push_back(call);

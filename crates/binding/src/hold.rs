@@ -1,4 +1,5 @@
-//! A single type for every kind of hold, and the reply that carries it.
+//! `Hold`, the one type that language clients use for a lock, leadership, job run or idempotency
+//! key, and `Reply`, the result of a call.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ use crate::problem::{Problem, Result, with_timeout};
 
 /// A release that times out continues in the background.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
-/// A parent process's deadline may be this much earlier than ours, because of pipe latency.
+/// When serving a parent process over the pipe, the parent's deadline for a hold may be this much
+/// earlier than ours, because of the pipe's latency.
 const MAX_PARENT_SKEW: Duration = Duration::from_millis(250);
 /// The skew on a machine that is not overloaded.
 const USUAL_PARENT_SKEW: Duration = Duration::from_millis(10);
@@ -40,9 +42,10 @@ pub struct Hold {
 
 #[derive(Debug)]
 pub(crate) enum HoldKind {
-    /// Includes the client, because closing that releases all its locks together.
+    /// A plain lock and its client. Closing the client releases all its locks together.
     Lock(Guard, Option<Arc<Client>>),
-    /// Includes a client without holds, for cleaning up after the handover.
+    /// A lock that can be handed to another process. The client has no holds of its own, and closes
+    /// the lock's session once the handed-over hold has ended.
     Detached(Guard, Client),
     Adopted(Adopted, Client),
     /// Shared with any `proclaim` in progress.
@@ -94,8 +97,11 @@ pub(crate) fn unreleased(mut cause: Problem) -> Problem {
     cause
 }
 
-/// Gives up a run, first waiting out an imminent deadline. A run that the caller stopped for
-/// `max_hold` is only recorded as failed after our own deadline.
+/// Gives up a job run without a result.
+///
+/// If the hold is about to be lost, this waits for the loss first. The caller may have stopped the
+/// run at its own, slightly earlier `max_hold` deadline, and such a run is only recorded as failed
+/// once our deadline has passed too.
 async fn give_up(turn: Turn) -> leasehold::Result<Released> {
     if turn.guard().remaining() < MAX_PARENT_SKEW {
         let _ = tokio::time::timeout(MAX_PARENT_SKEW, turn.guard().lost()).await;
@@ -170,9 +176,10 @@ impl Hold {
         }
     }
 
-    /// Waits out an imminent loss. The parent's deadline is rounded down, so its release of a hold
-    /// that it considers lost could otherwise arrive in time, hiding the loss from metrics and
-    /// history.
+    /// If the hold is about to be lost, waits until it is.
+    ///
+    /// The parent process's deadline is rounded down, so it may release a hold that it considers
+    /// lost just before our deadline. Without this wait, metrics and history would miss that loss.
     pub(crate) async fn await_imminent_loss(&self) {
         let left = self.remaining();
         if !left.is_zero() && left < USUAL_PARENT_SKEW {
@@ -193,8 +200,8 @@ impl Hold {
         if let Some(HoldKind::Lock(guard, client)) = lock { Some((guard, client?)) } else { None }
     }
 
-    /// Turns a job run into a plain lock, so that releasing it is recorded as a crash. A run that
-    /// is given up would be retried forever, even if it kills its process every time.
+    /// Turns a job run into a plain lock, so that releasing it is recorded as a crash. If the run
+    /// were given up instead, a job that kills its process every time would be retried forever.
     pub(crate) fn abandon_run(&self) {
         if let Some(turn) = self.take_turn() {
             *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard(), None));

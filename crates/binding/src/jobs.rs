@@ -11,7 +11,7 @@ use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind, Reply};
 use crate::problem::{ANSWER, OPTIONAL_REQUEST_TIMEOUT, Result, with_timeout};
 
-/// The retry delay after a store error, and the interval between liveness probes.
+/// The retry delay after a store error, and the interval between checks that the store responds.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Engine {
@@ -58,8 +58,8 @@ impl Engine {
         }
     }
 
-    /// Starting a job that is due soon takes a while, so separate probes detect an unresponsive
-    /// store.
+    /// Makes one attempt to start the job. The attempt waits if the job is due soon, so a timeout
+    /// cannot detect an unresponsive store. Separate reads check the store in the meantime.
     async fn try_to_begin(&self, client: &Client, job: &Job) -> leasehold::Result<Begin> {
         let silence = async {
             let mut pause = RETRY_INTERVAL / 5;
@@ -84,6 +84,8 @@ impl Engine {
     }
 }
 
+/// Whether the request comes from our ShedLock provider for Java.
+///
 /// ShedLock does not expose its schedule, so the provider uses a random UUID as each trigger's
 /// version, and skips the task within `lockAtLeastFor`.
 fn is_shedlock_trigger(request: &JobRequest, wait: Option<Duration>) -> bool {
@@ -111,7 +113,7 @@ async fn to_reply(job: &Job, begun: Begin) -> Reply {
         _ => None,
     };
     let mut answer = json!(JobAnswer { holder, ..JobAnswer::not_now(job, begun, times) });
-    // Unlike the gateway, the engine omits a `null` turn.
+    // Unlike the gateway, the engine omits the `turn` field instead of sending `null`.
     answer.as_object_mut().map(|fields| fields.remove("turn"));
     Reply::Value(answer)
 }

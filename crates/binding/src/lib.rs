@@ -1,12 +1,12 @@
-//! The engine behind the clients for other languages. Python and Node load it as a native module,
-//! and the others talk to a child process through the [`pipe`].
+//! The engine, which gives clients in other languages direct access to a store. Python and Node
+//! load it as a native module, and the others talk to a child process through the [`pipe`].
 //!
-//! Each client has one API for both gateways and direct store access. An [`Engine`] therefore
+//! Each client has one API for both HTTP gateways and direct store access. An [`Engine`] therefore
 //! accepts the gateway's options, and its responses and [`Problem`]s use the gateway's formats. The
-//! rules for leases, jobs and rate limits stay in the library.
+//! rules for leases, jobs and rate limits stay in the `leasehold` crate, called "the library" here.
 //!
 //! All futures must be polled inside a Tokio runtime, such as [`Runtime`]. Dropping a future leaves
-//! no claim behind.
+//! no claim (a hold or a queue position) behind.
 
 mod adopted;
 mod call;

@@ -101,8 +101,10 @@ impl Engine {
         Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))
     }
 
-    /// Waits for the lock, then makes a final attempt. That identifies the holder, and acquires a
-    /// free key if the wait was used up by connecting or by earlier requests in this process.
+    /// Waits for the lock, then makes a final attempt.
+    ///
+    /// The attempt tells the caller who holds the key. It also acquires a free key if the whole
+    /// wait was spent connecting, or queued behind earlier requests in this process.
     async fn lock_within(&self, client: &Client, lock: &Lock, wait: Duration) -> Result<Guard> {
         let wait_error = match wait_first(wait, lock.lock_within(wait)).await? {
             Break(guard) => return Ok(guard),
@@ -167,12 +169,14 @@ impl Engine {
     }
 }
 
-/// Waits inside the caller's holds. Boxed, so that waiters that do not use it stay small.
+/// Tells the library which holds the caller keeps during `waiting`, for deadlock detection. The
+/// future is boxed, so that calls that do not take this path stay small.
 fn inside<F: Future>(outer: Vec<OuterHold>, waiting: F) -> impl Future<Output = F::Output> {
     leasehold::inside(outer, Box::pin(waiting))
 }
 
-/// Runs the wait before a final attempt. `Continue` carries the store error that interrupted it.
+/// Runs the timed wait that precedes a final attempt. Returns `Break` on success, and `Continue` if
+/// the final attempt is needed, with the store error that ended the wait, if any.
 pub(crate) async fn wait_first<T>(
     wait: Duration,
     waiting: impl Future<Output = leasehold::Result<T>>,

@@ -1,4 +1,4 @@
-//! Forwards the library's log to the host language.
+//! Forwards the library's log to the host language, such as Python or JavaScript.
 
 use std::fmt::{self, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -34,7 +34,7 @@ struct Forwarder<F>(F);
 
 impl<F: Fn(Level, String) + 'static> Subscriber for Forwarder<F> {
     fn enabled(&self, about: &Metadata<'_>) -> bool {
-        // A driver's log may contain the tokens in its requests.
+        // Forward only our own events, because a store driver may log the tokens in its requests.
         about.is_event() && *about.level() <= max_level() && about.target().starts_with("leasehold")
     }
 

@@ -45,7 +45,7 @@ pub fn snapshot() -> Value {
     json!({ "start_ms": start_ms, "bounds": BUCKETS, "metrics": families })
 }
 
-/// The body of `count`, which reports an event that only the client sees.
+/// The body of a `count` request, which reports an event that only the language client sees.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CountRequest {

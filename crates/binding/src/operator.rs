@@ -35,7 +35,8 @@ impl Engine {
     pub async fn break_holds(&self, key: &str, request: &BreakRequest) -> Result<Value> {
         let (key, client) = (parse_key(key)?, &self.reader);
         request.check()?;
-        // Otherwise the next acquisition would reuse the broken idle hold.
+        // First release any idle hold that this engine keeps on the key because of `linger`.
+        // Otherwise the next acquisition would reuse it after it was broken.
         self.release_idle(key.as_str()).await;
         let reading = leasehold::inspect_after(client.store().as_ref(), &key, None);
         let line = with_timeout(ANSWER, reading).await?;

@@ -1,4 +1,5 @@
-//! Serves the engine to a parent process over JSON lines. `docs/pipe.md` specifies the protocol.
+//! Implements `leasehold pipe`, the child process through which the Java and Go clients reach a
+//! store. It exchanges JSON lines with its parent, as specified in `docs/pipe.md`.
 
 mod lines;
 mod watchdog;
@@ -30,7 +31,8 @@ use crate::problem::{Problem, Result};
 const PROTOCOL: u32 = 1;
 /// How long to keep writing responses after the parent has closed the input.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(200);
-/// The parent treats a silent child as stopped.
+/// How often to send a heartbeat while reading a flood of requests. The parent treats a silent
+/// child as stopped.
 const FLOOD_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(20);
 const SHUTDOWN_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 const MAX_REQUESTS_PER_YIELD: usize = 16;
@@ -54,7 +56,8 @@ struct Grant<'a> {
     waited_ms: u64,
 }
 
-/// Parsed first, because a later protocol may have different fields.
+/// The version in an `open` request. It is parsed before the other fields, which a later protocol
+/// may change.
 #[derive(Debug, Deserialize)]
 struct Version {
     protocol: u32,
@@ -138,7 +141,7 @@ pub async fn serve<S: Into<ConfiguredStore>>(
                 // Let the store connection make progress during the flood.
                 tokio::task::yield_now().await;
             }
-            // A flood must not starve renewals.
+            // Yield regularly, so that a flood of requests cannot starve the renewal tasks.
             tokio::task::consume_budget().await;
         }
         finished = pipe.finish().await;
@@ -181,7 +184,7 @@ impl Pipe {
     async fn finish(&self) -> Result<()> {
         self.dispatcher.handles.abandon_runs();
         let mut finishing = pin!(self.dispatcher.finish(&[]));
-        // A parent that never held anything only gets responses to its requests.
+        // If the parent never had a hold, send no `busy` or `closed` lines unless closing is slow.
         let mut reports_progress = self.dispatcher.handles.has_had_holds();
         let finished = loop {
             if reports_progress {
@@ -283,7 +286,8 @@ impl Pipe {
         let (ttl, hold, is_break) = (call.ttl(), call.hold(), op == "break");
         let request = Request { id, began: clock::now(), ttl, hold, is_break };
         let handles = &self.dispatcher.handles;
-        // The parent cannot know whether this process has released a hold that it neglected.
+        // The watchdog releases holds that the parent has stopped checking on, and the parent
+        // cannot know when. An unknown id therefore means a lost hold, not an invalid request.
         if request.hold.is_some_and(|number| !handles.has_hold(number)) {
             let ended = if op == "release" { Ok(false.into()) } else { Err(Problem::ended()) };
             self.respond(&request, ended.map(Reply::Value));
@@ -310,7 +314,8 @@ impl Pipe {
         match outcome {
             Ok(Reply::Value(value)) => self.outbox.send(&Answer { id, value }),
             Ok(Reply::Holds(holds)) => {
-                // Measure this before `left_ms`, so that their sum is never too long.
+                // The parent adds `waited_ms` and `left_ms` to get its deadline. Measuring
+                // `waited_ms` first ensures that the sum is never too long.
                 let waited_ms = millis(clock::now().since(began));
                 let holds: Vec<_> =
                     holds.into_iter().map(|hold| self.watchdog.begin(hold, ttl)).collect();

@@ -60,7 +60,7 @@ impl Problem {
         Self { holder, ..Self::new(Kind::Held, format!("{key:?} is not free")) }
     }
 
-    /// `ahead` describes the first member.
+    /// The error for a pool with no free member. `ahead` describes who is blocking the first one.
     pub(crate) fn none_is_free(members: &[Lock], ahead: &Ahead) -> Self {
         let (count, first) = (members.len(), members[0].key());
         let detail = format!("none of the {count} pool members is free (the first is {first:?})");

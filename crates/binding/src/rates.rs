@@ -13,8 +13,8 @@ use crate::problem::Result;
 const MAX_GENERATION_SIZE: usize = 10_000;
 
 impl Engine {
-    /// Takes permits, serving waiters in order. Returns the gateway's decision format, plus
-    /// `alone`.
+    /// Takes permits, serving waiters in order. The result has the gateway's format, plus `alone`,
+    /// which is `true` if this process decided without the store.
     ///
     /// With `is_open`, this process enforces the rate locally while the store is unreachable.
     pub async fn take(
@@ -42,7 +42,7 @@ impl Engine {
         if let Some(limiter) = recent.get(&name) {
             return Ok(limiter.clone());
         }
-        // The library shares the state of an earlier limiter that still exists.
+        // If this limiter is still alive in `earlier`, the library gives the new one its state.
         let away = if is_open { Away::Open } else { Away::Closed };
         let limiter = request.limiter(&self.reader, key, away)?;
         if recent.len() >= MAX_GENERATION_SIZE {

@@ -1,4 +1,4 @@
-//! The engine thread, which renews holds and never runs host-language code.
+//! The engine thread, which renews holds in the background and never runs Python or JavaScript.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -16,7 +16,8 @@ pub struct Runtime(blocking::Client);
 impl Runtime {
     /// Starts the thread.
     pub fn start() -> Result<Self> {
-        // Only this client's runtime is used, because it lets a lone caller do its own I/O.
+        // The in-memory store is never used. The blocking client is only here for its runtime,
+        // which lets a single caller do its I/O on its own thread.
         Ok(Self(blocking::Client::open("memory:")?))
     }
 
@@ -25,8 +26,8 @@ impl Runtime {
         Ok(self.0.block_on(future)?)
     }
 
-    /// Polls `future` once on the current thread. That is usually enough for a file-based lock, or
-    /// for a hold that passes between tasks.
+    /// Polls `future` once on the current thread. That is usually enough to acquire a file-based
+    /// lock, or one that another task in this process hands over.
     pub fn poll<F: Future + ?Sized>(
         &self,
         mut future: Pin<&mut F>,

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 
 /// The maximum request size, including the newline.
 pub(super) const MAX_REQUEST_SIZE: usize = 1 << 20;
-/// Log lines are dropped while this many bytes are unread.
+/// Log lines and heartbeats are dropped while this many bytes are waiting to be written.
 const MAX_BACKLOG: usize = 1 << 16;
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 

@@ -1,5 +1,7 @@
-//! Watches the parent's holds. Notifies it of losses, and releases holds that it has stopped
-//! checking on, which a paused parent would otherwise keep forever.
+//! Watches the holds that `leasehold pipe` keeps for its parent process, and reports their loss.
+//!
+//! The parent checks on each hold with regular `remaining` requests. If those stop, the hold is
+//! released, because this process would otherwise renew it forever for a paused parent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,8 +21,10 @@ use crate::hold::Hold;
 /// Differs from the module path, because users' log filters depend on it.
 const LOG_TARGET: &str = "leasehold_binding::pipe::attendance";
 
-/// Most holds in a busy service are released before they need a watcher task. The parent tracks the
-/// deadline itself, so this only delays the notification of a broken hold.
+/// How long a new hold goes without a watcher task. Most holds in a busy service are released
+/// sooner, and never need one.
+///
+/// The parent tracks the deadline itself, so this only delays the notification of a broken hold.
 const WATCH_DELAY: Duration = Duration::from_millis(10);
 
 #[derive(Debug)]
@@ -51,8 +55,11 @@ pub(super) struct GrantedHold {
 }
 
 impl WatchedHold {
-    /// Keeps the hold while the parent may work for `left`, plus time for it to stop. An adopted
-    /// hold's TTL may exceed the request's `ttl`.
+    /// Postpones the release, because the parent is about to be told that it may work for `left`.
+    /// Returns `left` in milliseconds.
+    ///
+    /// The release waits for `ttl`, or for `left` plus time for the work to stop if that is longer.
+    /// It can be longer for a hold adopted from another process, whose TTL may exceed `ttl`.
     fn extend(&mut self, left: Duration) -> u64 {
         self.until = self.until.max(clock::now() + self.ttl.max(left + left / 6));
         millis(left)
@@ -95,7 +102,8 @@ impl HoldWatchdog {
         }
     }
 
-    /// Returns how many milliseconds the parent may keep working.
+    /// Records that the parent checked on a hold. Returns how many milliseconds it may keep
+    /// working.
     pub(super) fn check_in(&self, number: i64) -> u64 {
         let left = self.handles.hold(number).map_or(Duration::ZERO, |hold| hold.remaining());
         let mut holds = self.holds.lock();
@@ -131,7 +139,7 @@ impl HoldWatchdog {
             self.report_loss(number, watched);
         }
         if is_lost {
-            // The parent's work needs the rest of the lease to stop.
+            // Do not release yet, because the parent's work needs the rest of the lease to stop.
             self.wait_until_neglected(number).await;
         }
         if let Some(watch) = self.holds.lock().remove(&number).and_then(|it| it.watch) {
