@@ -1,5 +1,5 @@
-//! Briefly caches store queries, so that many dashboards and probes cost the store no more than
-//! one.
+//! Briefly caches store queries, so that many dashboards and probes put no more load on the store
+//! than a single one.
 //!
 //! Some queries get slower with the number of keys, so each runs at most a tenth of the time while
 //! the store is responding.
@@ -27,19 +27,19 @@ use crate::holds::sessions::Sessions;
 use crate::outage::timeout_error;
 
 const KEYS_MAX_AGE: Duration = Duration::from_secs(1);
-/// How long a prefix query waits for its turn before it falls back to the list of all keys.
+/// Prefix queries run one at a time. After waiting this long, one also tries the list of all keys.
 const PREFIX_WAIT: Duration = Duration::from_secs(2);
 const PING_MAX_AGE: Duration = Duration::from_secs(1);
 const QUEUES_MAX_AGE: Duration = Duration::from_secs(2);
 /// How long a caller waits for a slow query before it gets the stale result.
 const FALLBACK_DELAY: Duration = Duration::from_secs(1);
 const MAX_STALE_AGE: Duration = Duration::from_mins(2);
-/// A query over all keys cannot be started again while it runs.
+/// Bounds a hung query, which blocks all other callers of the same query while it runs.
 const QUERY_TIMEOUT: Duration = Duration::from_mins(1);
-/// Building the election list reads every key's record.
+/// Longer than the others, because building the election list reads every key's record.
 const ELECTIONS_MAX_AGE: Duration = Duration::from_secs(5);
 const JOBS_MAX_AGE: Duration = Duration::from_secs(1);
-/// Each health check acquires a test lock.
+/// This is long because each health check acquires a test lock.
 const HEALTH_MAX_AGE: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
@@ -162,7 +162,7 @@ impl Cache {
         self.wait_graph.get_or_query(QUEUES_MAX_AGE, reading).await
     }
 
-    /// The callers that are queued inside their clients.
+    /// Reads the clients' reports of callers that wait in-process, which the store's queues omit.
     pub(crate) async fn contention(&self) -> leasehold::Result<Arc<Contention>> {
         let store = Arc::clone(self.sessions.client.store());
         let reading = async move { Ok(Contention::read(store.as_ref()).await) };
@@ -255,9 +255,11 @@ impl<T> Default for CachedQuery<T> {
 }
 
 impl<T: Send + Sync + 'static> CachedQuery<T> {
-    /// Runs `query`, unless another caller's query started less than `max_age` before this call, or
-    /// after it. A result stays cached for at least ten times its query's duration, and the store
-    /// is not queried again before then.
+    /// Returns the cached result if its query started no earlier than `max_age` before this call,
+    /// and otherwise runs `query`.
+    ///
+    /// A result stays cached for at least ten times its query's duration, and the store is not
+    /// queried again before then.
     async fn get_or_query(
         &self,
         max_age: Duration,

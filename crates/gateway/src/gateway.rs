@@ -63,7 +63,7 @@ impl Default for Settings {
     }
 }
 
-/// Limits on the claims that a gateway tracks.
+/// Limits on the claims (holds and queue positions) that a gateway tracks.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct Capacity {

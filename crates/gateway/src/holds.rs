@@ -1,4 +1,4 @@
-//! Tracks the claims that the gateway makes for its callers.
+//! Tracks the claims (holds and queue positions) that the gateway makes for its callers.
 
 pub(crate) mod clients;
 pub(crate) mod leases;

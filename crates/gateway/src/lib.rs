@@ -1,9 +1,9 @@
 //! The HTTP gateway behind `leasehold serve`, which provides locks to applications in any language.
 //! See `docs/http.md` for its manual.
 //!
-//! The gateway keeps no state that clients depend on. A hold is a detached claim in the store, and
-//! its token contains everything that a gateway needs. Several gateways can therefore share one
-//! store, and any of them can serve any hold.
+//! The gateway keeps no state that clients depend on. Each hold is *detached*: it lives in the
+//! store without being tied to a process, and its token contains everything that a gateway needs.
+//! Several gateways can therefore share one store, and any of them can serve any hold.
 
 mod cache;
 mod dashboard;

@@ -51,7 +51,7 @@ pub(crate) struct Problem {
 impl Problem {
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         let (status, page, title) = kind.parts();
-        // These resolve themselves quickly.
+        // These conditions pass quickly, so their responses get a `Retry-After` header.
         let transient_kinds =
             [Kind::TooManyWaiting, Kind::Overloaded, Kind::Closing, Kind::StoreAway];
         Self {

@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::transport::connections;
 
-/// A longer validity would also delay a resignation.
+/// How long a positive response is valid by default. A longer time would delay a resignation.
 const DEFAULT_VALID_MS: u64 = 1_000;
 /// Both the timeout for looking up the leader, and how long the result is cached.
 const LEADER_LOOKUP_WINDOW: Duration = Duration::from_millis(800);

@@ -63,7 +63,7 @@ struct Feed {
     reports: broadcast::Sender<Arc<FeedReport>>,
     subscribed: Arc<Notify>,
     polls: u64,
-    /// The poll that the newest subscriber is waiting for.
+    /// The number of the poll that will give the newest subscriber its initial state.
     awaited: u64,
 }
 
@@ -80,7 +80,6 @@ struct FeedEvents {
     state: Vec<Text>,
 }
 
-/// Serializing strings and numbers cannot fail.
 fn text(event: &impl Serialize) -> Text {
     serde_json::to_string(event).unwrap_or_default().into()
 }
@@ -88,8 +87,8 @@ fn text(event: &impl Serialize) -> Text {
 #[derive(Debug)]
 struct Subscriber {
     reports: broadcast::Receiver<Arc<FeedReport>>,
-    /// The first poll started after subscribing, or `None` once the initial state was sent. An
-    /// earlier poll could be older than a response that the client has already seen.
+    /// The number of the first poll that starts after subscribing, or `None` once the initial state
+    /// was sent. An earlier poll could be older than a response that the client has already seen.
     first: Option<u64>,
     is_failing: bool,
 }
@@ -148,7 +147,8 @@ impl Feeds {
         subscribed: Arc<Notify>,
         mut source: F,
     ) {
-        // The last poll that was broadcast. All earlier subscribers have the state.
+        // The number of the last poll that was broadcast. Subscribers from before that poll already
+        // have their initial state.
         let mut last_broadcast = 0;
         loop {
             tokio::select! {
@@ -175,15 +175,16 @@ impl Feeds {
                 Ok(changes) if changes.is_empty() && !is_awaited => continue,
                 Ok(changes) => {
                     last_broadcast = poll_number;
-                    // Omit the state if possible. For a long queue it takes megabytes, and a slow
-                    // client retains up to `MAX_SUBSCRIBER_LAG` reports.
+                    // Include the full state only if a new subscriber needs it. For a long queue it
+                    // takes megabytes, and a slow client retains up to `MAX_SUBSCRIBER_LAG`
+                    // reports.
                     let state = if is_awaited { source.state() } else { Vec::new() };
                     let events = [changes, state];
                     let [changes, state] = events.map(|events| events.iter().map(text).collect());
                     Ok(FeedEvents { changes, state })
                 }
                 Err(error) => {
-                    // Recent subscribers still need the state.
+                    // A subscriber may still lack its initial state, so send it with the next poll.
                     last_broadcast = 0;
                     Err(text(&Event::trouble(source.key(), json!(Problem::from(error)))))
                 }

@@ -6,7 +6,8 @@ use leasehold::{Client, Error, Gap, Key, Listing};
 
 use crate::cache::reading::{is_election, read_within_budget};
 
-/// Above this many keys, only those with waiters are checked.
+/// If more keys than this are in use, only those with waiters are checked for an election, in
+/// addition to the store's own list of elections.
 const MAX_KEYS_TO_CHECK: usize = 1_000;
 
 #[derive(Debug)]

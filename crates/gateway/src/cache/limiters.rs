@@ -23,7 +23,8 @@ pub(crate) struct PermitCounts {
     pub(crate) refused: u64,
 }
 
-/// A two-generation cache, keyed by rate limit.
+/// A cache keyed by rate limit. Entries are moved to `previous` periodically, and dropped at the
+/// next rotation unless they were used in between.
 #[derive(Debug)]
 struct RecentRates<T> {
     current: HashMap<RateName, T>,
@@ -31,7 +32,8 @@ struct RecentRates<T> {
     since: Moment,
 }
 
-/// Includes the quota, because callers may mistakenly use one key with several rates.
+/// Identifies a rate limit. It includes the quota, because callers may mistakenly use one key with
+/// several rates.
 pub(crate) type RateName = (Key, Quota);
 
 impl<T> Default for RecentRates<T> {

@@ -1,4 +1,7 @@
-//! Keeps a wait for permits alive across several HTTP requests.
+//! Keeps a wait for rate limit permits alive across several HTTP requests.
+//!
+//! If a request ends before its wait does, the wait is *parked* here, so that the caller's next
+//! request can resume it without losing its place.
 
 use std::collections::HashMap;
 use std::sync::Arc;

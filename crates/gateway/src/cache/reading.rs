@@ -26,7 +26,7 @@ where
     let reading = stream::iter(keys).map(move |key: Key| {
         let reading = read(key);
         async move {
-            // An embedded store never yields, and renewals need this thread too.
+            // A read from an in-process store never yields, and renewals need this thread too.
             tokio::task::yield_now().await;
             reading.await
         }

@@ -1,4 +1,5 @@
-//! Scans every key's queue, for sorting, searching and finding late renewals.
+//! Takes snapshots of every key's holders and waiters, so that the dashboard can sort and search
+//! them and find late renewals.
 //!
 //! Each round reads for a few seconds, starting with the stalest keys. The rest keep their previous
 //! snapshot, so successive rounds cover a store of any size.

@@ -1,4 +1,4 @@
-//! Detects late renewals.
+//! Detects holders whose renewal is overdue, so that operators can see them before they expire.
 //!
 //! Stores do not report a hold's TTL, but each renewal resets its remaining time to the TTL. The
 //! gateway therefore estimates it as the longest remaining time that it has seen.
@@ -10,7 +10,7 @@ use leasehold::store::ClaimId;
 use leasehold::{Moment, Party, clock};
 use parking_lot::Mutex;
 
-/// Only holds with this note can be released by owner name.
+/// The note on holds taken through the Dapr API. Only these can be released by owner name.
 pub(crate) const DAPR_NOTE: &str = "dapr";
 const MIN_PRUNE_SIZE: usize = 1024;
 

@@ -56,8 +56,8 @@ pub struct HoldEvent {
 }
 
 impl HoldEvent {
-    /// Creates an event for a hold. The claim id is hashed, because it is enough to release the
-    /// hold.
+    /// Creates an event for a hold. The claim id is hashed, because anyone who knows it could
+    /// release the hold.
     fn about(key: &Key, claim: &ClaimId) -> Self {
         let hash = Sha256::digest(claim.as_bytes());
         let short = hash.iter().take(8).fold(0_u64, |short, byte| (short << 8) | u64::from(*byte));
@@ -110,7 +110,8 @@ impl HoldEvents {
 #[derive(Debug, Default)]
 pub(crate) struct HoldLog {
     events: OnceLock<HoldEvents>,
-    /// This gateway's grants and their times, because a token reveals neither fence nor owner.
+    /// The event and time of each grant made here. A release is logged with these details, because
+    /// its request contains neither the fencing token nor the owner.
     grants: Mutex<HashMap<ClaimId, (HoldEvent, Moment)>>,
 }
 

@@ -1,10 +1,14 @@
-//! Finds claims that expired or were released elsewhere, and closes their sessions.
+//! The reaper: a background task that finds claims (holds and queue positions) that expired or were
+//! released at another gateway, and closes the store session that each one has.
+//!
+//! It checks each claim on its own schedule (`tracked.rs`), and all of them in a *full sweep* when
+//! `sessions.rs` needs room.
 //!
 //! A session is only closed after the store reports that its claim is gone. That is safe because
 //! the query is sent after the claim was made, every store responds from its latest data, and a
-//! finished claim never returns. During a quarantine, the store may have lost the claim, so its
-//! response proves nothing. The sweep never releases a hold, because only the holder knows when its
-//! work has stopped.
+//! finished claim never returns. During a quarantine (a period in which the store may have
+//! forgotten its holders), a missing claim proves nothing. The sweep never releases a hold, because
+//! only the holder knows when its work has stopped.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -88,7 +92,8 @@ fn finish(sessions: &Sessions, full_sweep: &FullSweep, read: usize) {
     let live_claims =
         full_sweep.claims.iter().filter(|claim| state.claims.contains_key(claim)).count();
     (state.live_claims, state.read) = (live_claims, read);
-    // Rejected callers keep retrying, so limit their sweeps to a tenth of the time.
+    // Callers that a full gateway rejects keep retrying, and each retry would request a sweep.
+    // Limit those sweeps to a tenth of the time.
     let rest = (now.since(full_sweep.began) * 10).max(TICK_INTERVAL);
     state.full_until = sessions.is_full(&state, live_claims).then_some(now + rest);
     drop(state);
@@ -155,8 +160,8 @@ async fn close_session(sessions: &Sessions, grant: Grant) {
     let tracked = sessions.state.lock().claims.get(claim).map(|it| (it.may_close, it.has_waited));
     let Some((may_close, has_waited)) = tracked else { return };
     let ending = async {
-        // The handle tracks a queue position until told otherwise. On stores with per-claim leases,
-        // it also tracks holds.
+        // The store handle keeps state for a queue position until it is told to forget the claim.
+        // On stores with per-claim leases, it does the same for holds.
         if has_waited || sessions.has_per_claim_leases() {
             let _ = client.forget_claim(&grant).await;
         }

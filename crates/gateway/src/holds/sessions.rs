@@ -1,10 +1,12 @@
-//! Tracks this gateway's claims. Each has a session, which costs the store handle a subscription,
-//! watch or connection, and the server a row or lease.
+//! Tracks this gateway's claims (holds and queue positions) and limits their number.
+//!
+//! Each claim has its own store session. That costs a subscription, watch or connection in the
+//! store handle (this process's side of the store), and a row or lease on the server.
 //!
 //! The gateway is not notified when a claim expires or is released at another gateway. `reaper.rs`
 //! therefore sweeps all claims whenever their number has grown by half, and new claims wait if it
-//! falls behind. At any request rate, this keeps the tracked claims below about twice the live
-//! ones.
+//! falls behind. At any request rate, this keeps the number of tracked claims below about twice the
+//! number of live ones.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -22,7 +24,8 @@ use crate::holds::tracked::TrackedClaim;
 use crate::outage::with_timeout;
 use crate::problem::{Kind, Problem};
 
-/// A hung server must not delay the keys on other servers.
+/// How long the reaper waits for one round of checks before it starts the next, so that a hung
+/// server does not delay the keys on other servers.
 pub(crate) const SWEEP_TIMEOUT: Duration = Duration::from_secs(1);
 const MIN_REMEMBERED_CLAIMS: usize = 4096;
 
@@ -50,7 +53,7 @@ pub(crate) struct SessionsState {
     in_flight: usize,
     /// The number of claims that survived the last full sweep, lowered as claims finish here.
     pub(crate) live_claims: usize,
-    /// The number of queue entries that this sweep read, including other clients' claims.
+    /// The number of queue entries that the last full sweep read, including other clients' claims.
     pub(crate) read: usize,
     /// The number of full sweeps started.
     pub(crate) sweeps: u64,
@@ -60,7 +63,8 @@ pub(crate) struct SessionsState {
     /// Until this time, a full gateway rejects claims without sweeping, because the last sweep
     /// freed nothing.
     pub(crate) full_until: Option<Moment>,
-    /// Two generations of claims that were released or counted as lost.
+    /// The claims that were recently released or counted as lost, so that none is counted twice.
+    /// The older of the two sets is dropped when the newer one is full.
     ended: [HashSet<ClaimId>; 2],
 }
 
@@ -98,7 +102,9 @@ impl Sessions {
         Arc::new(Self { client, metrics, log, leases, max_claims, batch_size, state, wake, swept })
     }
 
-    /// The growth in claims since the last full sweep, in steps. A step is proportional to a
+    /// How much the number of claims has grown since the last full sweep, in steps.
+    ///
+    /// One step triggers a sweep, and at two, new claims wait for it. A step is proportional to a
     /// sweep's cost, so the amortized cost per claim is constant.
     pub(crate) fn growth(&self, state: &SessionsState) -> usize {
         let step = self.batch_size.max(state.live_claims.max(state.read) / 2);
@@ -183,9 +189,11 @@ impl Sessions {
         });
     }
 
-    /// Tracks a queue position before its wait resumes. It may come from another gateway, and if
-    /// the caller disconnects, the store handle would have a claim for which no result is ever
-    /// recorded.
+    /// Tracks a queue position before its wait resumes.
+    ///
+    /// The position may come from another gateway, and the caller may disconnect before `track`
+    /// records a result. The store handle would then keep a claim that the reaper does not know
+    /// about.
     ///
     /// Returns the position, including the start of its wait if this gateway knows it.
     pub(crate) fn track_resumed(&self, place: Grant) -> Grant {
@@ -196,7 +204,8 @@ impl Sessions {
         if tracked.token() == place.token() { tracked } else { place }
     }
 
-    /// Adds the note to a grant parsed from a token, if this gateway made the grant.
+    /// A grant parsed from a token lacks the hold's note. If this gateway tracks the same grant,
+    /// returns that copy instead.
     pub(crate) fn restore_note(&self, read: Grant) -> Grant {
         let tracked =
             self.state.lock().claims.get(read.claim_id()).map(|tracked| tracked.grant.clone());
@@ -210,7 +219,8 @@ impl Sessions {
         self.leases.observe(holder, ttl)
     }
 
-    /// With per-claim leases, closing a session cannot affect another process's claims.
+    /// Whether each claim has its own lease. If so, closing a session cannot affect another
+    /// process's claims.
     pub(crate) fn has_per_claim_leases(&self) -> bool {
         self.client.store().guarantees().lease == LeaseScope::Claim
     }

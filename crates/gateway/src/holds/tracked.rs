@@ -1,4 +1,5 @@
-//! Tracks one claim's expiry and schedules the reaper's checks.
+//! Tracks when one hold or queue position expires, and schedules the checks in which `reaper.rs`
+//! asks the store whether it still exists.
 //!
 //! The store does not record how a hold ended. The gateway therefore keeps checking a hold whose
 //! renewal is late, until just before its lease expires. If it is gone by then, it was released,
@@ -9,7 +10,7 @@ use std::time::Duration;
 use leasehold::metrics::HoldMetrics;
 use leasehold::{Grant, Moment};
 
-/// Does not apply to a claim that is about to expire.
+/// The minimum time between checks of a claim, unless it is about to expire.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum time between the final check and the lease's expiry, if the TTL allows it.
 const FINAL_CHECK_MARGIN: Duration = Duration::from_millis(500);
@@ -34,7 +35,8 @@ pub(crate) struct TrackedClaim {
     /// The earliest time that the hold can expire. `None` for a queue position, or if the hold is
     /// renewed elsewhere and the store does not report its remaining time.
     expires_at: Option<Moment>,
-    /// Only the store's value reflects renewals at other gateways.
+    /// Whether `expires_at` is based on the remaining time that the store reported. Only then does
+    /// it reflect renewals at other gateways.
     is_expiry_from_store: bool,
 }
 
@@ -61,8 +63,8 @@ impl TrackedClaim {
         }
     }
 
-    /// The fraction of the holder's time that remains, or `None` if another gateway may have
-    /// renewed it unnoticed.
+    /// The fraction of the holder's working time per renewal that is still left, or `None` if
+    /// another gateway may have renewed the hold unnoticed.
     pub(crate) fn margin(&self, now: Moment) -> Option<f64> {
         let left = self.expires_at?.since(now);
         let margin = left.saturating_sub(self.drift()).div_duration_f64(self.grant.acts_for());
@@ -80,7 +82,9 @@ impl TrackedClaim {
         self.is_expiry_from_store = left.is_some();
         self.expires_at = match left {
             Some(left) => Some(expires_at.max(queried_at + left)),
-            // A ZooKeeper renewal extends the lease by up to two extra ticks.
+            // The store reports no remaining time. A hold that is alive well past its expiry was
+            // renewed elsewhere, so its expiry is now unknown. The margin allows for ZooKeeper,
+            // where a renewal extends the lease by up to two extra ticks.
             None => (queried_at < expires_at + lapse_delay * 3).then_some(expires_at),
         };
     }

@@ -200,7 +200,7 @@ impl TokenFile {
 
 /// Removes values from a parse error, because the file may contain a pasted token.
 fn without_values(message: &str) -> String {
-    // These field names are ours.
+    // This message only names one of our own fields, so it is safe to show.
     if message.starts_with("missing field ") {
         return message.to_owned();
     }
@@ -254,9 +254,11 @@ impl Caller {
         Err(self.forbidden(verb, &format!("{key:?}")))
     }
 
-    /// Rejects a rate limit on a key that is assigned to another token. A key has one record, so
-    /// the rate limit would break that token's job or election. An all-keys scope is not enough
-    /// here: the caller needs a scope with a prefix, or permission to lock the key.
+    /// Rejects a rate limit on a key under a prefix that another token may lock.
+    ///
+    /// The store keeps one record per key, so the rate limit would break that token's job or
+    /// election. An all-keys `limit` scope is not enough for such a key: the caller needs a scope
+    /// with a prefix, or permission to lock the key.
     pub(crate) fn check_rate_limit_scope(&self, access: &Access, key: &Key) -> Result<(), Problem> {
         let names = |token: &Token, verb| {
             token.allow.iter().any(|it| !it.prefix.is_empty() && it.allows(verb, key.as_str()))
@@ -304,7 +306,7 @@ impl Caller {
         // Dapr clients use their own header.
         let token = token.or_else(|| parts.headers.get("dapr-api-token")?.to_str().ok());
         let Some(token) = token.and_then(|token| access.find_token(token)) else {
-            // Not a warning, because anyone can trigger it.
+            // Logged as info, because anyone could flood the log with warnings.
             tracing::info!(%address, "rejected a request without a valid token");
             let detail = match token {
                 Some(_) => {

@@ -286,7 +286,8 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
         return Ok(read);
     }
     Err(match text.rsplit_once(", expected ") {
-        // An unknown field's name may be a misplaced value.
+        // Show the field's path only for an invalid value. The name of an unknown field may be a
+        // misplaced token.
         Some((said, expected)) if said.starts_with("invalid ") && path != "." => {
             format!("`{path}`: expected {}", in_words_of_json(expected))
         }

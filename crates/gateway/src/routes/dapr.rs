@@ -20,7 +20,8 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 
-/// With the drift margin, this fits in the maximum TTL of one day.
+/// The longest expiry in seconds. With the margin for clock drift that `lock` adds, it fits in the
+/// maximum TTL of one day.
 const MAX_EXPIRY: u32 = 77_759;
 
 /// A lock request in Dapr's format.
@@ -77,8 +78,8 @@ pub(crate) async fn lock(
 ) -> Result<Json<Locked>, Problem> {
     let key = key(&store, &body.resource_id, &body.lock_owner)?;
     caller.require(Verb::Acquire, &key)?;
-    // A Dapr client works for the full time that it requested, so add the drift margin, which is a
-    // tenth of the TTL.
+    // A Dapr client works for the full time that it requested, but a holder may only use nine
+    // tenths of its TTL. The rest is a margin for clock drift, so add that here.
     let acts_for = Duration::from_secs(body.expiry_in_seconds.into());
     let ttl = acts_for * 10 / 9 + Duration::from_millis(1);
     let ttl = ttl.max(gateway.client.store().guarantees().min_ttl);

@@ -17,7 +17,8 @@ use crate::request::input::Name;
 
 /// Stops nginx from buffering events until the stream closes.
 const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
-/// Streams are limited in time, because their access token may have been revoked.
+/// The access token is only checked when a stream starts, so this limits how long a revoked token
+/// keeps receiving events.
 const MAX_STREAM_DURATION: Duration = Duration::from_mins(10);
 
 /// Streams events until the client disconnects, the gateway shuts down or the stream times out. A

@@ -1,4 +1,4 @@
-//! Routes for freezing and unfreezing a key.
+//! Routes for freezing a key, which blocks new holders, and for lifting the freeze.
 
 use std::sync::Arc;
 

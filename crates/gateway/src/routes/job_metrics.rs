@@ -1,5 +1,7 @@
-//! Prometheus metrics for all jobs. Each scrape reads them from the store, so they exist even if no
-//! host starts the job, until `leasehold forget` removes it.
+//! Renders the health of all jobs as Prometheus gauges for `/metrics`.
+//!
+//! The values come from the job records in the store, through the gateway's cache. A job therefore
+//! has metrics even if no host starts it any more, until `leasehold forget` removes its record.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -79,7 +81,9 @@ fn render(jobs: &[JobStatus], may_read: impl Fn(&JobStatus) -> bool) -> String {
         (format!("{{health=\"{}\"}}", health.as_str()), number(count))
     });
     gauge(&mut text, "jobs", "The number of jobs that the token may read, by health", counts);
-    // Unhealthy jobs go first, so that the limit hides no alert. Versioned jobs go last.
+    // Sort the least healthy jobs first, so that `MAX_JOBS` cuts healthy ones before any that
+    // should raise an alert. Within each health state, periodic jobs come before jobs that run once
+    // per version, which have no `period_begins`.
     shown.sort_by_cached_key(|job| (job.health(), job.last.period_begins.is_none()));
     let cut = shown.split_off(readable.min(MAX_JOBS));
     let help = "Jobs omitted because the token may not read them, or because there are too many";

@@ -109,7 +109,7 @@ pub(crate) async fn begin(
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
                 let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
-                // Migrations in released clients only wait out a freeze if the outcome is
+                // In released clients, a migration only waits for a frozen key if the outcome is
                 // `running`.
                 let outcome = if body.migration { "running" } else { answer.outcome };
                 return Ok(Json(JobAnswer { outcome, holder, ..answer }));

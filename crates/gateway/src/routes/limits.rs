@@ -64,7 +64,7 @@ pub(crate) async fn take(
         None | Some(0) => limiter.try_acquire(permits).await?,
         Some(wait_ms) => Box::pin(wait(&gateway, &caller, &limiter, &body, wait_ms)).await?,
     };
-    // A wait that the caller will resume is not counted as denied.
+    // A denial with a zero `retry_after` is a wait that the caller will resume, so do not count it.
     if decision.allowed || !decision.retry_after.is_zero() {
         gateway.limiters.lock().count(&limiter, permits, decision.allowed);
     }
@@ -123,7 +123,7 @@ async fn wait(
         decision = &mut waiting => return Ok(decision?),
         seen = interrupted => seen?,
     };
-    // The available permits are reserved for waiters.
+    // `peek` may show free permits, but those are reserved for waiters.
     (denial.allowed, denial.remaining) = (false, 0);
     if total > longest {
         gateway.rate_waits.park(name, waiting);

@@ -1,4 +1,5 @@
-//! The dashboard's routes for paginated queues and store health.
+//! The dashboard's routes for store health and for pages of keys with their holders and waiters.
+//! The API calls a key's holders and waiters its *line*.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

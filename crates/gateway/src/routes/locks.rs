@@ -1,4 +1,7 @@
 //! Routes for acquiring, renewing, checking and releasing locks.
+//!
+//! A request that waits but is not granted in time gets a `place`: a token for its queue position,
+//! with which the caller resumes the wait in its next request.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -124,7 +127,8 @@ pub(crate) async fn take(
     let claimed = claim(gateway, caller, &client, &lock, place, request.wait_ms, &nesting).await?;
     gateway.sessions.log.claimed(kind, &caller.name, owner, &claimed, note);
     if let (Some(office), Claimed::Held(grant, _)) = (&office, &claimed) {
-        // A caller with a queue position already has the token, and will retry.
+        // If announcing the leader fails, release a new claim, because the caller never gets its
+        // token. A caller that resumed a queue position already has the token, and will retry.
         let undelivered = is_new.then(|| UndeliveredGrant::new(&gateway.sessions, grant));
         // Boxed to keep the futures of lock waiters small.
         if !gateway.call_store(Box::pin(office.announce(grant, false))).await? {
@@ -176,7 +180,8 @@ pub(crate) async fn wait(
             () = ended.cancelled() => {}
         }
     });
-    // A queued claim returns on time by itself. This timeout covers an unresponsive store.
+    // Once the claim is queued, `wait_over` ends the wait. This timeout covers an unresponsive
+    // store.
     let limit = ANSWER.max(wait + WAIT_TIMEOUT_MARGIN);
     let mut deadlock_error = None;
     let claiming = Box::pin(async {
@@ -245,8 +250,8 @@ pub(crate) fn granted(grant: &Grant, deadline: Moment, began: Moment) -> Result<
     let now = clock::now();
     let (left_ms, waited_ms) = (millis(deadline.since(now)), millis(now.since(began)));
     if left_ms == 0 {
-        // Leave the claim to expire instead of releasing it. The caller may have retried at another
-        // gateway and been granted the lock there.
+        // The grant arrived too late to be used. Leave the claim to expire instead of releasing it,
+        // because the caller may have retried at another gateway and been granted the lock there.
         return Err(timeout_error().into());
     }
     let (key, fence) = (grant.key().to_string(), grant.fence().map_or(0, Fence::get));

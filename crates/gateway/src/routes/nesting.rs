@@ -1,4 +1,5 @@
-//! Deadlock detection for a claim whose caller already holds other locks.
+//! Deadlock detection for a lock request whose caller already holds other locks, which it lists in
+//! the request's `within` field.
 
 use leasehold::{Claimed, Client, ErrorKind, Fence, Grant, Key, Lock, OuterHold, Wait};
 use leasehold_operations::{LockRequest, OnDeadlock, Within};
@@ -30,7 +31,8 @@ impl Nesting {
         let mut holds = Vec::new();
         for Within { key, fence } in within {
             let key = input::key(key).map_err(|problem| problem.if_invalid("`within`"))?;
-            // Otherwise a caller could abort waits on other callers' keys.
+            // Ignore keys that the caller may not lock. Otherwise it could fake a deadlock, and
+            // abort waits on other callers' keys.
             if caller.can(Verb::Acquire, key.as_str()) {
                 holds.push(OuterHold::new(key, Fence::new(*fence)));
             }

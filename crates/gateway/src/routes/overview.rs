@@ -23,7 +23,7 @@ use crate::holds::leases;
 use crate::problem::Problem;
 use crate::request::access::{Caller, Verb};
 
-/// A query that times out keeps running for the next caller.
+/// How long to wait for each section. A slower query keeps running for the next caller.
 const SECTION_TIMEOUT: Duration = Duration::from_secs(6);
 const MAX_PER_LIST: usize = 5;
 const MAX_HOLDERS: usize = 10;
@@ -192,7 +192,8 @@ impl BusyLine {
     }
 }
 
-/// The keys, with their holders, whose waiters may all be queued inside clients.
+/// The keys for which clients report callers waiting in-process, each with its holders. Such a key
+/// may have no waiter in the store.
 fn reported_lines(scan: &Scan, contention: &Contention) -> Vec<(Key, Line)> {
     let reported = scan.snapshots.iter().filter(|(key, _)| contention.queued(key).is_some());
     reported.map(|(key, it)| (key.clone(), Line::new(it.line.holders.clone(), vec![]))).collect()

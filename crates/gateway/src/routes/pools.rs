@@ -1,4 +1,5 @@
-//! Routes for acquiring any lock in a pool, and for rebalancing partitions.
+//! Routes for acquiring any one lock from a pool of keys (its *members*), and for rebalancing
+//! partitions among workers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -237,7 +238,8 @@ fn none_is_free() -> Problem {
     Problem::new(Kind::Held, "no member of the pool is free. Retry later, or wait with `wait_ms`")
 }
 
-/// Releases the claims that the caller does not know about. If that fails, they expire.
+/// Releases the holds and queue positions whose tokens the caller has not received. If that fails,
+/// they expire.
 ///
 /// Only the caller may release its `places`. It may also have sent them to another gateway, and
 /// been granted one of them there.

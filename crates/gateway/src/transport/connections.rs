@@ -32,13 +32,16 @@ use tower_service::Service as _;
 use crate::problem::{Kind, Problem};
 use crate::transport::tls::Tls;
 
-/// This includes idle time between requests. It exceeds the 60 s keep-alive of nginx and load
-/// balancers, whose next request would fail with a 502 if the gateway closed the connection first.
+/// The timeout for a request's headers, including idle time between requests.
+///
+/// It exceeds the 60 s keep-alive of nginx and load balancers, whose next request would fail with a
+/// 502 if the gateway closed the connection first.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(75);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS handshake (RFC 8446, section 5.1).
 const HANDSHAKE_BYTE: u8 = 22;
-/// The token is in a header, so anyone can use this many bytes per connection.
+/// Headers are buffered before their token is checked, so even an unauthenticated caller can use
+/// this much memory per connection.
 const MAX_HEADER_SIZE: usize = 32 * 1024;
 const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay after `accept` runs out of resources. It is also the grace period for sending a
@@ -128,7 +131,7 @@ impl Connection {
         if first != [HANDSHAKE_BYTE] {
             return self.serve_http(stream, Router::new().fallback(needs_tls)).await;
         }
-        // Not warnings, because anyone can trigger them.
+        // Failures are logged as info, because anyone could flood the log with warnings.
         let address = self.peer.ip();
         match timeout_at(until, acceptor.accept(stream)).await {
             Ok(Ok(secure)) => self.serve_http(secure, app).await,

@@ -18,8 +18,8 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{CertificateError, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
-/// File contents are compared, because timestamps miss a retargeted symlink, as in a Kubernetes
-/// secret.
+/// How often the files are reread. Their contents are compared, because timestamps miss a
+/// retargeted symlink, as in a Kubernetes secret.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A gateway's TLS certificate and, optionally, the CAs for verifying client certificates.
@@ -144,7 +144,8 @@ impl TlsFiles {
     }
 }
 
-/// rustls checks dates before the issuer, so no root certificates are needed.
+/// Says whether a certificate has expired or is not valid yet. rustls checks dates before the
+/// issuer, so no root certificates are needed.
 fn out_of_date(certificate: &CertificateDer<'_>) -> Option<&'static str> {
     let parsed = ParsedCertificate::try_from(certificate).ok()?;
     let (nobody, now) = (RootCertStore::empty(), UnixTime::since_unix_epoch(clock::wall()));
