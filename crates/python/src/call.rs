@@ -1,5 +1,7 @@
-//! An in-flight request. The caller polls it, so a lock that is immediately available needs no
-//! thread switch.
+//! `Call`, an in-flight request, and `Bell`, which wakes an event loop when a call can progress.
+//!
+//! The Python caller polls the request's future on its own thread, so a lock that is immediately
+//! available needs no thread switch.
 
 use std::sync::Arc;
 use std::task::{Poll, Wake, Waker};
@@ -35,8 +37,8 @@ enum Stage {
 }
 
 impl Stage {
-    /// Returns the work to poll. New work first starts any delegated calls, to preserve their
-    /// order.
+    /// Returns the work to poll. If it has not started yet, this first starts any calls that are
+    /// queued for the engine thread, so that it cannot overtake them.
     fn into_work(self, runtime: &Runtime) -> Work {
         let work = match self {
             Self::Begun(work) => return work,
@@ -66,7 +68,8 @@ impl Call {
         Self { work: Mutex::new(Some(stage)), releases, may_be_ready: true }
     }
 
-    /// For work that always needs the store, so that a blocking caller runs it all without the GIL.
+    /// Marks a call that cannot finish without waiting for the store. A blocking caller then skips
+    /// the initial poll with the GIL held.
     pub(crate) fn needing_store(mut self) -> Self {
         self.may_be_ready = false;
         self
@@ -80,7 +83,7 @@ impl Call {
         Self::new(Stage::Delegable(Box::new(request)), None)
     }
 
-    /// Creates a call that finishes a hold, which happens even if it is never polled.
+    /// Creates a call that releases or finishes a hold. Its work runs even if it is never polled.
     pub(crate) fn lasting(
         work: impl Future<Output = Result<Outcome>> + Send + 'static,
         releases: BackgroundReleases,

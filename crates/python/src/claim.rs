@@ -1,4 +1,5 @@
-//! A request for a single lock, which can be delegated to the engine thread.
+//! A request to acquire a single lock. The caller either polls it itself, or delegates it to the
+//! engine thread if its event loop is busy (`delegation.rs`).
 
 use std::sync::Arc;
 use std::task::Waker;

@@ -70,7 +70,8 @@ pub(crate) fn delegate<T: Send + 'static>(
 
 async fn do_next() {
     let begin = |mut work: BoxFuture<'static, ()>| {
-        // Bypass Tokio's cooperative budget, so that the first poll gets as far as a caller's.
+        // Bypass Tokio's cooperative budget, so that the first poll gets as far as it would on the
+        // Python caller's thread.
         let ended = unconstrained(work.as_mut()).now_or_never();
         ended.is_none().then_some(work)
     };

@@ -1,4 +1,4 @@
-//! The Python `Hold` class.
+//! The Python `Hold` class: a granted lock, leadership, job run or idempotency key.
 
 use std::sync::Arc;
 use std::task::{Context, Waker};
@@ -63,7 +63,8 @@ impl Hold {
             self.end.lock().get_or_insert_with(|| (ok, begin(&hold).shared())).clone();
         let ending = async move {
             let ended = end.await;
-            // An earlier release must not be reported as a successfully recorded run.
+            // If the first call was different, such as a plain release, its result must not be
+            // reported as a successfully recorded run.
             if first == ok { ended.map(json) } else { begin(&hold).await.map(json) }
         };
         Call::lasting(ending, self.releases.clone())
@@ -81,7 +82,7 @@ impl Hold {
         if is_forked() { 0.0 } else { self.hold().remaining().as_secs_f64() }
     }
 
-    /// Has the courier thread call `tell` when the hold is lost. This needs no task.
+    /// Registers `tell`, which a callback thread calls when the hold is lost. This needs no task.
     fn watch(&self, tell: Py<PyAny>) {
         let waker = Waker::from(Arc::new(LossWaker(tell)));
         let mut loss: BoxFuture<'static, ()> = Box::pin(self.hold().lost());
@@ -124,7 +125,7 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        // A released hold is only memory, and `discard` costs a system call.
+        // A released hold only owns memory, so skip `discard`, which costs a system call.
         if self.end.get_mut().is_some() && self.loss.get_mut().is_none() {
             return;
         }

@@ -51,8 +51,8 @@ pub(crate) fn runtime() -> Result<&'static Runtime> {
     Ok(RUNTIME.get_or_init(|| started))
 }
 
-/// Drops a value inside the runtime, so that its releases are sent immediately. A forked child
-/// leaks it instead.
+/// Drops a value inside the runtime, so that any holds in it are released immediately. A forked
+/// child leaks the value instead.
 pub(crate) fn discard<T: Send>(value: T) {
     if is_forked() {
         std::mem::forget(value);
@@ -61,8 +61,8 @@ pub(crate) fn discard<T: Send>(value: T) {
     }
 }
 
-/// Runs `work`, on another thread if this one has lost Tokio's thread-locals. That happens under
-/// uWSGI, which finalizes Python in a C exit handler.
+/// Runs `work`, on another thread if Tokio's thread-locals on this one have been destroyed. That
+/// happens under uWSGI, which finalizes Python in a C exit handler.
 pub(crate) fn with_thread_locals<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     let current = tokio::runtime::Handle::try_current();
     if !current.is_err_and(|error| error.is_thread_local_destroyed()) {

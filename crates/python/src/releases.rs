@@ -1,4 +1,4 @@
-//! Runs releases to completion after their callers have abandoned them.
+//! Finishes a release in the background if its Python caller was cancelled or interrupted.
 
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -11,8 +11,8 @@ use crate::process::{runtime, with_thread_locals};
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// An engine's background releases. Each holds a receiver while it runs. The channel's value is the
-/// number of times the engine was closed.
+/// Tracks an engine's background releases. Each one holds a receiver of this channel while it runs,
+/// so `closed` waits for all of them. The value counts how often the engine was closed.
 #[derive(Clone, Default)]
 pub(crate) struct BackgroundReleases(watch::Sender<u64>);
 
@@ -43,7 +43,8 @@ impl BackgroundReleases {
         *self.0.borrow()
     }
 
-    /// Waits for background releases, because closing the session could cut off a job run's record.
+    /// Waits for the background releases before the engine closes. Closing the session earlier
+    /// could keep a job run's result from being recorded.
     pub(crate) async fn finish(&self) {
         self.0.send_modify(|close_count| *close_count += 1);
         let _ = tokio::time::timeout(CLOSE_TIMEOUT, self.0.closed()).await;
