@@ -1,4 +1,5 @@
-//! Runs one Node thread's calls, and releases its holds when it exits.
+//! Runs the calls of one Node thread (the main thread or a worker) on the shared Tokio runtime,
+//! delivers their responses, and releases the thread's holds when it exits.
 
 use std::fmt::{self, Write as _};
 use std::future::poll_fn;
@@ -21,7 +22,8 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// Tokio's timers can block the event loop for another millisecond.
+/// How long a call may block the event loop to do its own I/O. Tokio's timer resolution can add
+/// another millisecond.
 const MAX_BLOCKING_TIME: Duration = Duration::from_millis(1);
 
 /// Shared by all Node threads. Never dropped, because the process may exit at any time.
@@ -42,8 +44,8 @@ pub(crate) struct NodeThread {
     runtime: &'static Runtime,
     /// `None` after the thread exits, when Node frees the function.
     listener: Mutex<Option<Listener>>,
-    /// Pending responses as an unterminated JSON array. Each follows its call's id, or 0 for a log
-    /// line. They are batched because calling into JavaScript costs far more than parsing.
+    /// Pending responses as an unterminated JSON array: `[id,response,id,response`. A log line has
+    /// the id 0. They are batched because calling into JavaScript costs far more than parsing.
     responses: Arc<Mutex<String>>,
 }
 
@@ -234,7 +236,8 @@ impl NodeThread {
         }
     }
 
-    /// `ended` lists the job runs that finished, with their exit codes. Can be called repeatedly.
+    /// Cancels this thread's waits and releases its holds. `ended` lists the job runs that
+    /// finished, with their exit codes. Can be called repeatedly.
     pub(crate) fn finish(self: &Arc<Self>, ended: &[(i64, i32)]) {
         THREADS.lock().retain(|thread| !Arc::ptr_eq(thread, self));
         self.listener.lock().take();
