@@ -24,10 +24,13 @@ pub(crate) fn try_wait() -> io::Result<Child> {
     }
 }
 
-/// Reaps all exited children. The guardian's status is not needed, because its socket shows that it
-/// has died. PID 1 in a container also has to reap orphaned processes.
+/// Reaps all exited children, including the orphans that PID 1 in a container inherits.
+///
+/// This may discard the exit status of the guardian, the watchdog process for a command. That is
+/// harmless, because its closed socket shows that it has died.
 pub(crate) fn reap() {
-    // `__WNOTHREAD` (wait(2)), because another thread waits for a kubeconfig's login plugin.
+    // Reap only this thread's children (`__WNOTHREAD` in wait(2)), because another thread may be
+    // waiting for a kubeconfig's login plugin.
     let of_this_thread = if cfg!(linux) { 0x2000_0000 } else { 0 };
     let options = WaitOptions::NOHANG | WaitOptions::from_bits_retain(of_this_thread);
     while let Ok(Some((pid, status))) = rustix::process::wait(options) {

@@ -22,7 +22,6 @@ pub const SHELL: &str = "sh -c";
 
 const SH: &CStr = c"/bin/sh";
 
-/// These have no executable.
 const SHELL_BUILTINS: [&str; 8] =
     ["cd", "source", "export", "exec", "eval", "set", "ulimit", "umask"];
 

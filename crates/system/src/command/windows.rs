@@ -20,7 +20,6 @@ use crate::{console, control};
 /// The prefix that runs a shell command line.
 pub const SHELL: &str = "cmd /c";
 
-/// These have no executable.
 const SHELL_BUILTINS: [&str; 16] = [
     "call", "cd", "cls", "copy", "del", "dir", "echo", "exit", "md", "mkdir", "move", "ren",
     "rmdir", "set", "start", "type",

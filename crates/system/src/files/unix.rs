@@ -166,8 +166,8 @@ fn directory_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("/"))
 }
 
-/// Gives the group the same access to a file as to its directory, since a user who may replace the
-/// file may as well write to it. As with SQLite's own files, the umask is ignored.
+/// In a group-writable directory with the set-group-ID bit, lets the group write to the file, since
+/// its members could replace the file anyway. As with SQLite's own files, the umask is ignored.
 fn share_as(directory: &Path, file: &File) -> io::Result<()> {
     const SHARED: u32 = 0o2020;
     if fs::metadata(directory)?.mode() & SHARED != SHARED {

@@ -84,7 +84,7 @@ impl Users {
         false
     }
 
-    /// Does nothing, because other files in the directory inherit the same list.
+    /// Does nothing, because other files in the directory inherit the same access control list.
     pub fn hand_over(self, _path: &Path) -> io::Result<()> {
         Ok(())
     }
@@ -116,7 +116,8 @@ fn prefix_of(path: &Path) -> Option<Prefix<'_>> {
     }
 }
 
-/// Adds `\\?\` to a long real path, for code that does not do so itself as `std` does.
+/// Adds the `\\?\` prefix to a long real path. `std` does this itself, but SQLite and direct
+/// Windows API calls need it added.
 pub(crate) fn long_name(path: &Path) -> PathBuf {
     let (prefix, rest) = match (prefix_of(path), path.to_str()) {
         (_, Some(text)) if text.len() < LONG_PATH_THRESHOLD => return path.to_owned(),
@@ -145,7 +146,8 @@ pub fn create_empty(path: &Path, _temp_path: &Path) -> io::Result<()> {
     }
 }
 
-/// Returns `None`, because an elevated process's files also inherit their directory's list.
+/// Returns `None`, because an elevated process's files also inherit their directory's access
+/// control list.
 #[must_use]
 pub fn owner_under_sudo(_directory: &Path) -> Option<u32> {
     None

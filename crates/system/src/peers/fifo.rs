@@ -1,7 +1,8 @@
-//! Waits for a peer to exit on Linux.
+//! Waits for a peer (another process that uses the same SQLite store) to exit on Linux.
 //!
-//! A blocking wait for the peer's lock cannot be cancelled, so a long-lived peer also keeps a FIFO
-//! open, and others wait for it to close. The FIFO is only a hint.
+//! A live peer holds a lock on its file, but a blocking wait for that lock cannot be cancelled. A
+//! long-lived peer therefore also keeps a FIFO open, and others wait for it to close. The FIFO is
+//! only a hint to check the lock again.
 
 use std::io::{self, PipeReader, PipeWriter, Write as _};
 use std::os::fd::OwnedFd;
@@ -50,7 +51,7 @@ impl PeerEnd {
 pub struct Stop(PipeReader, PipeWriter);
 
 impl Stop {
-    /// Creates a stop that has not been raised.
+    /// Creates a `Stop` that has not cancelled anything yet.
     pub fn new() -> io::Result<Self> {
         io::pipe().map(|(reader, writer)| Self(reader, writer))
     }

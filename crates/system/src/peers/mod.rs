@@ -1,8 +1,9 @@
-//! Process liveness detection through files in a shared directory.
+//! Lets the processes that share a SQLite store detect each other's exit, through files in a shared
+//! directory.
 //!
-//! A *peer* has a name that is never reused, and creates the file `NAME.lock`. It is alive as long
-//! as any process has a copy of its [`Lifeline`](crate::Lifeline) open. Another program cannot make
-//! a live peer look dead by opening or locking its file.
+//! Each such process is a *peer*. It has a name that is never reused, and creates the file
+//! `NAME.lock`. It is alive as long as any process has a copy of its [`Lifeline`](crate::Lifeline)
+//! open. Another program cannot make a live peer look dead by opening or locking its file.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

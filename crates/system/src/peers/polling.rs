@@ -1,4 +1,5 @@
-//! Waits for a peer to exit on macOS and Windows, by polling.
+//! Waits for a peer (another process that uses the same SQLite store) to exit on macOS and Windows,
+//! by polling.
 //!
 //! There is no exit notification. On macOS, `poll(2)` does not report that a FIFO has lost its
 //! writer (<https://github.com/oven-sh/bun/pull/37823>).
@@ -42,7 +43,7 @@ pub struct Stop {
 }
 
 impl Stop {
-    /// Creates a stop that has not been raised.
+    /// Creates a `Stop` that has not cancelled anything yet.
     pub fn new() -> io::Result<Self> {
         Ok(Self { is_raised: Mutex::new(false), raised: Condvar::new() })
     }

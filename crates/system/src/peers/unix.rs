@@ -1,4 +1,5 @@
-//! Peers on Unix, where a live peer holds a `flock(2)` lock on its file.
+//! Liveness of peers (the processes that share a SQLite store) on Unix. A live peer holds a
+//! `flock(2)` lock on its file.
 //!
 //! The lock belongs to the open file description, so a child forked without `exec` shares it. The
 //! descriptors are close-on-exec.
@@ -39,8 +40,8 @@ impl Folder {
         // Another process may see the directory before it has its final mode.
         DirBuilder::new().mode(0o700).create(path)?;
         if rustix::process::geteuid().is_root() {
-            // SQLite does the same for its files. If this fails, the database's owner gets an error
-            // that says what to do.
+            // Give the directory to the database's owner, as SQLite does with its files. If this
+            // fails, the owner gets an error that says what to do.
             let _ = lchown(path, Some(users.owner), None);
         }
         // New files inherit the directory's group: through the set-group-ID bit on Linux

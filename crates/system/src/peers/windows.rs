@@ -1,4 +1,5 @@
-//! Peers on Windows, where a live peer keeps its file open for writing.
+//! Liveness of peers (the processes that share a SQLite store) on Windows. A live peer keeps its
+//! file open for writing.
 //!
 //! A file lock would be released when the process that took it exits, whereas write access lasts
 //! until the last copy of the handle is closed. Other processes open the file for reading without

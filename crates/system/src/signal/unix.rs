@@ -11,7 +11,7 @@ use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
 use super::number::{ENDING, Signal};
 use crate::children;
 
-/// While this is set, a signal terminates the process immediately.
+/// While this is set, the handlers from `prepare` and `end_at_once` terminate the process.
 static HAS_NO_LISTENER: LazyLock<Arc<AtomicBool>> =
     LazyLock::new(|| Arc::new(AtomicBool::new(true)));
 

@@ -30,8 +30,8 @@ use rustix::io::Errno;
 struct OpenFile {
     inode: (Dev, u64),
     data: OwnedFd,
-    /// A separate description, because a mapping of `data` would keep locks alive in a forked
-    /// child.
+    /// A second open file description, which holds the locks. If `data` held them, its memory
+    /// mapping would keep them alive in a forked child.
     locks: OwnedFd,
     users: usize,
 }
@@ -199,7 +199,8 @@ extern "C" fn after_fork() {
     let _ = FORKING.try_with(Cell::take);
 }
 
-/// A child inherits OFD locks, and would keep the write lock if its parent died in a transaction.
+/// Closes the lock descriptors in a forked child. The child inherits OFD locks, and would otherwise
+/// keep the write lock if its parent died in a transaction.
 extern "C" fn in_child() {
     let Ok(Some(mut open)) = FORKING.try_with(Cell::take) else { return };
     for file in open.files.drain(..) {

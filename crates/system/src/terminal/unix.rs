@@ -25,7 +25,7 @@ pub struct Terminal {
     mask: SigSet,
 }
 
-/// The next command must not inherit a blocked signal.
+/// Unblocks TTOU, so that the next command does not inherit it as blocked.
 impl Drop for Terminal {
     fn drop(&mut self) {
         let _ = self.mask.thread_set_mask();
@@ -37,7 +37,7 @@ impl Terminal {
     #[must_use]
     pub fn open() -> Option<Self> {
         let device = OpenOptions::new().read(true).write(true).open("/dev/tty").ok()?;
-        // Without this, handing over the terminal from the background would stop this process. A
+        // Block TTOU, or handing over the terminal from the background would stop this process. A
         // handler would not help, because the kernel would resend the signal forever.
         let blocked = SigSet::from(NixSignal::SIGTTOU);
         let mask = blocked.thread_swap_mask(SigmaskHow::SIG_BLOCK).ok()?;

@@ -1,4 +1,5 @@
-//! Process tree membership on Linux: all descendants of this process, however they were started.
+//! Finds and signals a command's processes on Linux. They are all the descendants of this process,
+//! however they were started.
 //!
 //! An orphaned process is reparented to the nearest subreaper above it (`PR_SET_CHILD_SUBREAPER` in
 //! prctl(2)), and [`contain`] makes this process a subreaper. Descendants therefore cannot escape,
@@ -43,8 +44,8 @@ pub(super) fn this_program() -> io::Result<PathBuf> {
 #[derive(Debug, Default)]
 pub(super) struct Members {
     signalled: Signalled,
-    /// Full scans are needed because a child that dies slowly, or belongs to another user, keeps
-    /// its own children.
+    /// When KILL next goes to all descendants, and not just to this process's children. That is
+    /// needed because a child that dies slowly, or belongs to another user, keeps its own children.
     next_scan: Option<Moment>,
 }
 
@@ -95,8 +96,10 @@ impl Members {
     }
 }
 
-/// Waits for a deadline, child state changes and terminal keys. The timer counts suspended time, so
-/// if the deadline passes during a suspend, the wait returns immediately on resume.
+/// Waits for a deadline, child state changes and signals from terminal keys such as Ctrl-C.
+///
+/// The timer counts suspended time, so if the deadline passes during a suspend, the wait returns
+/// immediately on resume.
 #[derive(Debug)]
 pub(super) struct Waker {
     timer: OwnedFd,

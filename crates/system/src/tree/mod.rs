@@ -1,4 +1,5 @@
-//! A command's process tree, and the channel between the CLI and the guardian that watches it.
+//! The processes of a command that runs under a lock, and the channel between the CLI and the
+//! guardian, a watchdog process that kills them if the CLI is killed or stopped.
 //!
 //! The CLI re-executes itself as a [`Guardian`] process, which owns the [`Tree`]. The CLI decides
 //! when the processes must terminate, and the backend decides which ones belong to the tree:

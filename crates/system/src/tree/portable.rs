@@ -1,7 +1,8 @@
-//! Process tree membership using only POSIX.
+//! Finds and signals a command's processes using only POSIX, as on macOS.
 //!
-//! The tree is the guardian's group, plus a group that the command creates for itself, as `timeout`
-//! does. Processes in any other group cannot be reached.
+//! The tree is the process group of the guardian (the watchdog process that starts the command),
+//! plus a group that the command creates for itself, as `timeout` does. Processes in any other
+//! group cannot be reached.
 
 use std::io::{self, Read as _};
 use std::os::fd::{AsFd as _, BorrowedFd};
@@ -43,7 +44,7 @@ pub(super) struct Members {
     /// The groups that may still have processes. An empty group is dropped, because its id may be
     /// reused.
     groups: Vec<Pid>,
-    /// Many programs abort on a second termination signal.
+    /// Whether a termination signal was already sent. Many programs abort on a second one.
     is_terminating: bool,
 }
 
@@ -85,10 +86,10 @@ impl Members {
     }
 
     /// Moves the guardian out of its group, so that it can kill the group and see it disappear.
-    /// Until then, it stays in the group to receive terminal keys.
+    /// Until then, it stays in the group to receive signals from terminal keys such as Ctrl-C.
     ///
-    /// A new group takes its creator's process id, and the guardian's is already in use, so a
-    /// temporary child provides one.
+    /// A new group takes its creator's process id, but the guardian's id already names the group
+    /// that it is leaving. It therefore joins the group of a temporary child.
     #[expect(unsafe_code, reason = "a new program would take longer, and may be missing")]
     fn leave(&self) -> io::Result<()> {
         if !self.groups.contains(&getpgrp()) {

@@ -1,4 +1,5 @@
-//! Types shared by all process tree backends.
+//! Types shared by all process tree backends. The *guardian* is the watchdog process that starts a
+//! command for the CLI.
 
 use crate::Lifeline;
 use crate::command::Ended;

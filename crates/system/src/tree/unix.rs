@@ -1,4 +1,5 @@
-//! The guardian's side of a process tree on Unix.
+//! The guardian's side of a process tree on Unix. The guardian is a watchdog process that starts a
+//! command for the CLI, and kills the command's processes if the CLI is killed or stopped.
 //!
 //! The command starts in the guardian's process group. The group therefore exists before the
 //! command does, and can be given the terminal in advance.
@@ -156,9 +157,11 @@ impl Tree {
         }
     }
 
-    /// Forwards a terminal key to a command that has left the foreground group. Under a shell this
-    /// is unnecessary, because the command would lead that group and `timeout` would not create a
-    /// new one.
+    /// Forwards a signal from a terminal key, such as Ctrl-C, to a command that has left the
+    /// foreground group.
+    ///
+    /// Under a shell this is unnecessary, because the command would lead that group and `timeout`
+    /// would not create a new one.
     fn forward_key(&mut self, signal: Signal) {
         if let Some(command) = self.command_elsewhere()
             && kill_process_group(command, signal.raw()).is_err()

@@ -1,4 +1,5 @@
-//! The CLI's side of a process tree on Unix: the guardian child process and a socket to it.
+//! The CLI's side of a process tree on Unix. It starts the guardian, a watchdog process that runs
+//! the user's command, and talks to it over a socket.
 
 use std::io::{self, IoSlice};
 use std::mem::MaybeUninit;
@@ -90,7 +91,7 @@ impl Guardian {
         if !control.push(SendAncillaryMessage::ScmRights(&files)) {
             return Err(io::ErrorKind::OutOfMemory.into());
         }
-        // No flag is needed, because Rust's runtime ignores PIPE.
+        // `MSG_NOSIGNAL` is not needed, because Rust's runtime ignores PIPE.
         let parts = [IoSlice::new(message)];
         let sent = rustix::net::sendmsg(socket, &parts, &mut control, SendFlags::empty())?;
         if sent == message.len() { Ok(()) } else { Err(io::ErrorKind::WriteZero.into()) }

@@ -1,4 +1,5 @@
-//! The guardian's side of a process tree on Windows.
+//! The guardian's side of a process tree on Windows. The guardian is a watchdog process that starts
+//! a command for the CLI, and kills the command's processes if the CLI is killed or stopped.
 //!
 //! The command is in a job object, which is used for KILL, and in the guardian's process group,
 //! which is used for Ctrl-Break.
@@ -89,7 +90,7 @@ pub struct Tree {
     inbox: Inbox,
     events: Sender<Event>,
     phase: Phase,
-    /// Many programs abort on a second termination signal.
+    /// Whether a termination signal was already sent. Many programs abort on a second one.
     is_terminating: bool,
     has_reported_event: bool,
     killed: bool,
@@ -193,8 +194,9 @@ impl Tree {
 
     /// Sends Ctrl-Break to the group for a termination signal, and ignores other signals.
     ///
-    /// A key press already reaches every process on the console, including the command. This is
-    /// needed because another program can send an event to the CLI's group alone.
+    /// The CLI has to forward signals because another program can send an event to the CLI's group
+    /// alone. A key press already reaches every process on the console, so nothing is sent if this
+    /// process has just received an event too.
     pub fn send(&mut self, signal: Signal) {
         if ENDING.contains(&signal) {
             self.is_terminating = true;

@@ -1,8 +1,8 @@
-//! The pipes between the CLI and its guardian on Windows. They cannot be polled, so threads read
-//! them.
+//! The pipes between the CLI and its guardian (the watchdog process for a command) on Windows. They
+//! cannot be polled, so threads read them.
 //!
 //! Pipes cannot carry files either, so the CLI duplicates its handles into the guardian and appends
-//! their values to the message.
+//! their values to the message as a *trailer*.
 #![expect(unsafe_code, reason = "std cannot give a handle to another process")]
 
 use std::io::{self, Read};

@@ -1,4 +1,5 @@
-//! The CLI's side of a process tree on Windows.
+//! The CLI's side of a process tree on Windows. It starts the guardian, a watchdog process that
+//! runs the user's command in a job object.
 //!
 //! The CLI and the guardian each hold a handle to the job object, and neither is a member. If one
 //! dies, the other can kill the tree and wait for it to exit. If both die, the last handle closes
@@ -168,7 +169,7 @@ impl Guardian {
 impl Drop for Guardian {
     fn drop(&mut self) {
         self.close();
-        // The guardian may be suspended.
+        // Kill the command's processes from here, because the guardian may be suspended.
         let _ = self.job.kill();
         let _ = self.process.wait();
     }

@@ -1,4 +1,5 @@
-//! Short messages between local processes, addressed to [peers](crate::peers::Folder::address).
+//! Short messages with which the processes that share a SQLite store wake each other. Each is sent
+//! to a [peer's address](crate::peers::Folder::address).
 //!
 //! Sending never blocks, so a message may be lost. A message is never split when sent, but one read
 //! may return several.
