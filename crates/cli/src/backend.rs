@@ -1,5 +1,5 @@
-//! The switch between a store that this process connects to, and gateways in front of one. Both
-//! sides return the same types, so each subcommand has one way to print its result.
+//! `Backend` lets a subcommand use either a direct connection to a store or HTTP gateways in front
+//! of one. Both return the same types, so each subcommand prints its result in one way.
 
 use std::fmt;
 use std::time::Duration;
@@ -143,7 +143,8 @@ impl Backend {
         }
     }
 
-    /// The holders and waiters. Fails if a quarantine may hide the only holder.
+    /// Returns the holders and waiters. Fails if there is no holder but the store is in quarantine,
+    /// because a store that just restarted may have forgotten one.
     pub(crate) async fn known_line(&self, key: &Key) -> Result<Line> {
         if let Self::Store(client) = self {
             return leasehold::inspect_after(client.store().as_ref(), key, None).await;
@@ -177,7 +178,8 @@ impl Backend {
         }
     }
 
-    /// The recent incidents, or those since a time that may depend on the store's current time.
+    /// Returns the recent incidents, or those after the time that `since` computes from the store's
+    /// current time.
     pub(crate) async fn incidents(
         &self,
         since: Option<impl Fn(Duration) -> Duration>,

@@ -89,7 +89,8 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
     }
 }
 
-/// Builds a client that holds no locks itself, for inspecting locks and managing detached grants.
+/// Builds a client that holds no locks itself. It inspects locks, and manages detached holds, which
+/// outlive the process that acquired them.
 fn plain_client(common: &Common) -> Result<Client, Failure> {
     client_for("this subcommand", common)
 }

@@ -71,7 +71,6 @@ pub(crate) const OF_A_COMMAND: &[u8] =
 /// The exit codes of `limit`, besides the command's own.
 pub(crate) const OF_A_LIMIT: &[u8] = &[UNAVAILABLE, BUSY, TIMEOUT, CANNOT_RUN, NOT_FOUND];
 
-/// Formats the table rows for one subcommand's `codes`.
 pub(crate) fn some_help(codes: &[u8]) -> String {
     let mut text = "Exit codes:".to_owned();
     if codes.contains(&CANNOT_RUN) {

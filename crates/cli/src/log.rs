@@ -37,7 +37,8 @@ pub(crate) fn init(Args { common, verb, .. }: &Args, output: Output) {
     let registry = tracing_subscriber::registry().with(traces);
     let registry = registry.with(LossRecorder.with_filter(LevelFilter::WARN));
     if common.verbose == 0 {
-        // `torture` opens the store many times, and each handle warns about the same settings.
+        // `torture` opens the store many times and would repeat the same warnings each time, so
+        // print each only once.
         let printed = matches!(verb, Verb::Torture(_)).then(Mutex::default);
         registry.with(ShortMessages { output, printed }.with_filter(level)).init();
     } else {
@@ -54,10 +55,9 @@ pub(crate) fn init(Args { common, verb, .. }: &Args, output: Output) {
     }
 }
 
-/// Prints the library's warnings in the CLI's own format.
 struct ShortMessages {
     output: Output,
-    /// The messages so far, if each should be printed only once.
+    /// The messages printed so far, or `None` if repeats are allowed.
     printed: Option<Mutex<HashSet<String>>>,
 }
 

@@ -32,7 +32,8 @@ use crate::exit::Outcome;
 use crate::output::Output;
 
 fn main() -> ExitCode {
-    // Check this first, because every command waits for a guardian to start.
+    // This executable also runs as the guardian, the process that starts and kills a user's
+    // command. Check for that first, because every command waits for its guardian to start.
     if guardian::is_this_process() {
         return guardian::main();
     }
@@ -54,9 +55,10 @@ fn main() -> ExitCode {
     otel::shutdown();
     let code = exit::code(&outcome);
     if is_for_eval && code != 0 {
-        // `eval "$(leasehold acquire …)"` succeeds on empty output, so the script would continue
-        // without the lock. Ignore print errors, which would hide the original failure. No lock is
-        // held any more, so a signal may kill the process if stdout blocks.
+        // `eval "$(leasehold acquire …)"` succeeds on empty output, so print a failing command to
+        // keep the script from continuing without the lock. Ignore print errors, which would hide
+        // the original failure. No lock is held any more, so a signal may kill the process if
+        // stdout blocks.
         signal::end_at_once();
         let _ = output.print(&format!("(exit {code})\n"));
     }

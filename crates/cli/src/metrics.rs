@@ -160,8 +160,8 @@ fn unix_seconds() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }
 
-/// Copies the previous run's end gauges from the file, unless `text` has its own. Otherwise, a hung
-/// job would have no such series, and alerts on its last end could not fire.
+/// Copies the previous run's exit code and end time from the file, unless `text` has its own.
+/// Otherwise, a hung job would have no such series, and alerts on its last end could not fire.
 fn keep_last_end(path: &Path, key: &Key, text: &mut String) {
     // A pipe or a device has no previous run, and reading it could block forever.
     let Some(Ok(before)) = path.is_file().then(|| leasehold::input::read_file(path)) else {

@@ -1,4 +1,5 @@
-//! Tells the `./leasehold` script which store feature it must build for a command line.
+//! Tells the repository's `./leasehold` build script which Cargo feature is missing for the store
+//! that a command line selects.
 
 use std::io::Write as _;
 use std::path::PathBuf;

@@ -132,7 +132,7 @@ impl Output {
         })
     }
 
-    /// The reader of a full pipe may be stalled.
+    /// Waits until stdout has room. A blocking write to a full pipe would stall the async runtime.
     pub(crate) async fn wait_until_writable() {
         while !stdio::has_room() {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -155,7 +155,7 @@ impl Output {
     pub(crate) fn json(self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value)
             .map_err(|error| Failure::new(exit::INTERNAL, error.to_string()))?;
-        // JSON strings allow some control characters that a terminal would interpret.
+        // Escape the control characters that JSON strings allow but a terminal would interpret.
         let mut line = String::with_capacity(text.len() + 1);
         for character in text.chars() {
             if is_hidden(character) {

@@ -1,5 +1,7 @@
-//! A client for gateways (`leasehold serve`). It sends the requests of `leasehold-operations` to
-//! the routes in `docs/http.md`, and returns the library's result types.
+//! A client for gateways (`leasehold serve`), which give access to a store over HTTP.
+//!
+//! It sends the requests of `leasehold-operations` to the routes in `docs/http.md`, and returns the
+//! library's result types.
 
 mod address;
 mod client;

@@ -15,7 +15,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_millis(50);
 /// Messages beyond this limit are dropped.
 const MAX_QUEUED_MESSAGES: usize = 1024;
 
-/// The first message is the one being written.
+/// The messages to write. The first stays in the queue until its write has finished.
 static QUEUE: Mutex<VecDeque<Vec<u8>>> = Mutex::new(VecDeque::new());
 static CHANGED: Condvar = Condvar::new();
 static THREAD_STARTED: LazyLock<bool> =

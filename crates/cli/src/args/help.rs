@@ -123,7 +123,6 @@ pub(super) fn topics() -> impl Iterator<Item = Command> {
     })
 }
 
-/// The text of all topics, for the man page.
 pub(crate) fn all_topics() -> String {
     TOPICS.map(|topic| (topic.text)()).join("\n\n")
 }

@@ -58,7 +58,8 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
         }
         let Some(line) = with_endless_wait(&line) else { return Err(error) };
         read(&line).map_err(|other| {
-            // In `KEY --wait 5`, report the duration. In `--wait KEY --nonsense`, report the flag.
+            // Choose the more useful error. For `KEY --wait 5` that is the invalid duration, and
+            // for `--wait KEY --nonsense` it is the unknown flag.
             let is_stray = other.kind() == ErrorKind::UnknownArgument
                 && !text_of(&other, ContextKind::InvalidArg).starts_with('-');
             let is_wait = text_of(&error, ContextKind::InvalidArg).starts_with("--wait [");

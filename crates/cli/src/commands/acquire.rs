@@ -32,15 +32,15 @@ pub(crate) async fn acquire(args: AcquireArgs, common: &Common, output: Output) 
     outcome.map_err(|failure| args.lock.codes.apply(failure))
 }
 
-/// Formats the grant as a shell `export`, with the values safely quoted.
 fn shell_exports(grant: &GrantOutput<'_>, names_key: bool) -> String {
     let [token, key] = [&*grant.token, grant.key].map(|word| word.replace('\'', r"'\''"));
     let key = if names_key { format!(" LEASEHOLD_KEY='{key}'") } else { String::new() };
     format!("export LEASEHOLD_TOKEN='{token}' LEASEHOLD_FENCE='{}'{key}\n", grant.fence)
 }
 
-/// Names the calling process. The holder's name contains our own process id, which is about to
-/// disappear, so an operator might otherwise think that the lock is abandoned and break it.
+/// A note that names the calling process. The holder's name contains our own process id, which is
+/// about to disappear, so an operator might otherwise think that the lock is abandoned and break
+/// it.
 fn default_note() -> String {
     format!("acquire for process {}", leasehold_system::process::parent_id())
 }
@@ -130,7 +130,8 @@ async fn hand_over(
         let message = format!("the lock on {key:?} was lost before it could be printed: {cause}");
         return Err(Failure::new(exit::NOT_BEGUN, message));
     }
-    // Detach first, so that this process never renews a hold that the script already knows.
+    // Stop renewing before printing the token, so that this process never renews a hold that the
+    // script already controls.
     let token = guard.detach();
     let granted = GrantOutput {
         key: key.as_str(),

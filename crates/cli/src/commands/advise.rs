@@ -15,7 +15,6 @@ use crate::output::{FAINT, Output, STRONG, printable};
 /// For holds longer than this, losses are counted per hour instead of per hold.
 const HOUR: Duration = Duration::from_hours(1);
 
-/// A lock with its recorded statistics and the resulting advice.
 struct AdvisedLock {
     key: Key,
     stats: Experience,
@@ -90,7 +89,8 @@ impl AdvisedLock {
         self.stats.held / u32::try_from(self.stats.holds).unwrap_or(u32::MAX).max(1)
     }
 
-    /// Both words have the same length, to keep tables aligned.
+    /// The unit in which losses are counted. Both words have the same length, to keep tables
+    /// aligned.
     fn loss_unit(&self) -> &'static str {
         if self.average_hold() > HOUR { "hours" } else { "holds" }
     }
@@ -205,7 +205,6 @@ fn losses(risk: Risk) -> String {
     format!("{}, at most {}", format_count(risk.expected), format_count(risk.at_most))
 }
 
-/// Formats a number of holds, with one decimal place if it is small.
 fn format_count(number: f64) -> String {
     if number == 0.0 || number >= 10.0 { format!("{number:.0}") } else { format!("{number:.1}") }
 }

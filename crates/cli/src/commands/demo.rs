@@ -1,4 +1,4 @@
-//! `leasehold demo`: demonstrates a distributed lock with real processes.
+//! `leasehold demo`: demonstrates a distributed lock with two child processes, called nodes.
 
 mod election_and_job;
 mod locking;
@@ -117,7 +117,6 @@ const fn actor(node: usize) -> Actor {
 }
 
 impl Stage<'_> {
-    /// Waits until a node's request is granted, and returns the fencing token.
     fn await_grant(&mut self, node: usize) -> io::Result<u64> {
         match self.nodes[node].report()? {
             NodeReport::Granted { fence } => Ok(fence),

@@ -19,7 +19,7 @@ struct FenceOutput<'a> {
     resource: &'a str,
     accepted: bool,
     fence: u64,
-    /// The former name of `fence`.
+    /// The same value as `fence`, for scripts that still read its former name.
     token: u64,
     greatest: u64,
 }
@@ -101,7 +101,6 @@ fn write(args: &FenceWrite, output: Output) -> exit::Result {
     report(&args.file.to_string_lossy(), fence, written, &args.fence, output)
 }
 
-/// Reads the fencing token from `--fence`, or from the variable that `run` sets.
 fn fence_of(args: &FenceArgs) -> Result<Fence, Failure> {
     if let Some(fence) = args.fence {
         return Ok(fence);

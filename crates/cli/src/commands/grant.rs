@@ -12,7 +12,7 @@ use crate::duration::show;
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
-/// `renew` only needs the fencing token for its output.
+/// How long `renew --json` spends looking up the fencing token, which it only needs for its output.
 const FENCE_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The output of `check` and `renew` with `--json`. The field names are part of the interface.
@@ -46,7 +46,8 @@ pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> 
     held_or_lost(args, standing.is_some(), "")
 }
 
-/// Reports the remaining time that the renewal guarantees. A later query could only report less.
+/// Renews the hold, and reports the remaining time that the renewal guarantees. A later query could
+/// only report less.
 pub(crate) async fn renew(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
     let (backend, token) = (plain_backend(common)?, token(args)?);
     let deadline = backend.renew(&args.key, &token).await?;
@@ -99,7 +100,6 @@ fn held_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
     }
 }
 
-/// Reads the hold's token from `--token`, stdin or the environment.
 fn token(args: &GrantArgs) -> Result<String, Failure> {
     let token = match args.token.as_deref() {
         Some("-") => leasehold::input::read_text(std::io::stdin()).map_err(|error| {

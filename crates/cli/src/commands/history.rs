@@ -36,7 +36,8 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     let has_entries = !whole.holds.is_empty() || !whole.runs.is_empty();
     let [at, since] = [args.at, args.since].map(|time| time.map(|time| time.span(whole.now)));
     let requested = at.or(since.map(|(first, _)| (first, Duration::MAX)));
-    // Unrecorded runs make a job's whole earlier history incomplete, but that only fails `--since`.
+    // A job with unrecorded runs has its whole earlier history marked as incomplete. That makes
+    // `--since` exit with 1, but not `--at` for a time since the first recorded run.
     let recorded = whole.runs.iter().find(|run| run.state != RunState::Missed);
     let is_covered =
         at.zip(recorded).is_some_and(|((at, _), run)| (run.started..=whole.now).contains(&at));
@@ -87,7 +88,6 @@ fn describe_no_holds(history: &KeyHistory, requested: TimeSpan) -> String {
     format!("{STRONG}{key}{STRONG:#} has no recorded holds {}{doubt}\n", when(requested))
 }
 
-/// Describes how far back the history goes, if it is incomplete.
 fn coverage(history: &KeyHistory) -> Option<String> {
     let since = local(history.complete_since, DAY_AND_TIME);
     (!history.is_complete).then(|| format!("the history is only complete since {since}"))
@@ -123,7 +123,7 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
         let heading = ["started", "ended", "held", "waited", "owner", fence, "state", "note"];
         text += &table(heading, history.holds.iter().map(hold_row));
     }
-    // Only a run's hold records who broke the lock.
+    // A run does not record who broke its lock, so show that from the job's holds.
     for hold in history.holds.iter().filter(|hold| shows_runs && hold.state == HoldState::Broken) {
         let (time, owner) = (local(hold.seen, DAY_AND_TIME), printable(&hold.owner));
         let _ = writeln!(text, "{time}  the lock held by {owner} was {}", state(hold));

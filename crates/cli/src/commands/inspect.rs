@@ -15,7 +15,8 @@ use crate::exec::waiting::{describe, describe_quarantine};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
-/// Applies to holders and waiters separately. A long queue would push the holder off the screen.
+/// How many holders, and how many waiters, are shown on a terminal. A long queue would otherwise
+/// push the holder off the screen.
 pub(crate) const MAX_ON_SCREEN: usize = 20;
 
 /// A key's holders and waiters for `--json`. The field names are part of the interface.
@@ -102,7 +103,8 @@ pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> S
     text + &others(*more_waiters)
 }
 
-/// Reads what clients have reported about their local queues.
+/// Reads what clients have reported about callers that wait inside them, which the store's own
+/// queues do not show.
 pub(crate) async fn contention(store: &dyn Store, output: Output) -> Contention {
     let contention = Contention::read(store).await;
     if !contention.is_complete() {
@@ -136,8 +138,8 @@ pub(crate) fn party_details(party: &Party, verb: &str) -> String {
     match party.left {
         Some(left) if party.is_freeze() => details.push(format!("expires in {}", show(left))),
         Some(left) => details.push(format!("expires in {} unless renewed", show(left))),
-        // Another program's claim expires with its session in ZooKeeper, and may have no TTL in
-        // Redis.
+        // A lock taken by another program has no known expiry. In ZooKeeper it lasts as long as its
+        // session, and in Redis it may have no TTL.
         None if party.claim.is_none() => details.push("may never expire".to_owned()),
         None => {}
     }
@@ -158,7 +160,7 @@ fn share(units: u32, limit: u32) -> Option<String> {
         (_, 1) => None,
         (1, u32::MAX) => Some("reads".to_owned()),
         (u32::MAX, u32::MAX) => Some("writes".to_owned()),
-        // With stored slots, a claim is a fraction of the whole key.
+        // With `--slots stored`, `units` is a fraction of the whole key instead of a slot count.
         (_, u32::MAX) => {
             Some(format!("{:.1} % of the capacity", f64::from(units) / f64::from(limit) * 100.0))
         }

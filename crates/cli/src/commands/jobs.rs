@@ -73,7 +73,8 @@ async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, S
     } else {
         describe_empty_list("job", &args.prefix, &backend)
     };
-    // A monitor must not create the file: the path may be wrong, and the runners may be other users.
+    // Do not create a missing SQLite file. The path may be wrong, and the jobs may run as users
+    // other than the one that is monitoring them.
     #[cfg(feature = "sqlite")]
     if is_a_missing_file(&settings.store.value) {
         return Ok((Listing::default(), nothing));
@@ -106,7 +107,8 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
         if args.json {
             output.json(&JobOutput {
                 key: key.as_str(),
-                // Scripts written for release 2145e984 expect milliseconds (docs/upgrading.md).
+                // If only release 2145e984 has run the job, print the period in milliseconds, which
+                // scripts written for that release expect (docs/upgrading.md).
                 period: if run.is_former { run.period.clone() } else { period(run) },
                 state: run.state.as_str(),
                 owner: &run.owner,
@@ -206,7 +208,6 @@ fn human(job: &JobStatus) -> String {
     )
 }
 
-/// One line for each recent operator action, oldest first.
 fn recent_actions(job: &JobStatus) -> String {
     let (max_count, age) = ACTION_LIMITS;
     let last = job.actions.iter().skip(job.actions.len().saturating_sub(max_count));

@@ -23,7 +23,8 @@ struct LeaderOutput<'a> {
     changes: Option<u64>,
 }
 
-/// Holds no locks, so a signal may kill the process immediately, even while stdout is blocked.
+/// Installs no signal handlers, because it holds no locks. A signal therefore kills the process
+/// immediately, even while stdout is blocked.
 pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let election = client.election(args.name.clone())?;
@@ -63,7 +64,7 @@ pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -
 fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failure> {
     if args.json {
         let Event { event, fence: term, owner, changes, .. } = Event::of_office(&args.name, now);
-        // Unlike the shared event type, the CLI also shows a note that contains a span.
+        // `Event` hides a note that only identifies a trace span, but this output includes it.
         let address = if let Observed::Leads(who) = now { Some(who.note.as_str()) } else { None };
         let (name, owner) = (args.name.as_str(), owner.as_deref());
         return output.json(&LeaderOutput { event, name, term, address, owner, changes });

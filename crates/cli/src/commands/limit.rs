@@ -20,7 +20,8 @@ use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 use crate::remote::{Permits, Remote};
 
-/// The help text quotes the sum of this and the limiter's one-second timeout.
+/// The help text for `--when-unavailable` quotes the sum of this and the limiter's one-second
+/// timeout, so keep them in sync.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The output of `--json`. The field names are part of the interface.

@@ -90,8 +90,10 @@ async fn details(
     Ok((head, is_done, callers))
 }
 
-/// A store only reports its quarantine per key, so this reads one key, which covers only one shard.
-/// Errors are ignored, because listing may need fewer permissions.
+/// Returns the time left if the store is in quarantine, in which it may have forgotten holders.
+///
+/// A store only reports this per key, so this reads one key, which covers only one shard. Errors
+/// are ignored, because a user who may list keys may not be allowed to read them.
 async fn quarantine(backend: &Backend, prefix: &str, keys: &[Key]) -> Option<Duration> {
     // Prefer a listed key, because a gateway logs a warning if the access token may not read it.
     let listed = keys.first().filter(|_| backend.client().is_none()).cloned();

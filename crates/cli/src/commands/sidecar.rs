@@ -66,7 +66,8 @@ pub(crate) async fn sidecar(
                 }
                 Err(error) => break Err(Failure::from(error)),
             }
-            // Signals must not cut this short, because an earlier response may still be valid.
+            // Signals must not cut this short, because the application may still be acting on an
+            // earlier response that said this node is the leader.
             sidecar.resign().await;
         };
         signals.run_cleanup(sidecar.resign()).await;

@@ -99,7 +99,6 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     conclude(args, &report, output)
 }
 
-/// Writes the requested files, and returns the exit code for the verdict.
 fn conclude(args: &TortureArgs, report: &Report, output: Output) -> exit::Result {
     let written = write_files(args, report, output);
     if report.verdict.is_ok() {
@@ -145,15 +144,16 @@ fn apply_warnings(warnings: &[String], is_strict: bool, report: &mut Report, out
     }
 }
 
-/// Some guarantees depend on server settings, which a store learns when it opens its first session,
-/// even if it rejects that session.
+/// Returns the store's guarantees after trying one lock. Some depend on server settings, which the
+/// store only learns on its first attempt to open a session, even if that attempt fails.
 async fn learn_guarantees(bench: &UserStore) -> Guarantees {
     let store = bench.handle();
     let _ = try_once(Arc::clone(&store), turmoil::usual_ttl(&store.guarantees())).await;
     store.guarantees()
 }
 
-/// Fails if the store would reject every worker, which must not be reported as a violation.
+/// Tries one lock, and fails if the store rejects it. It would then reject every worker too, which
+/// must not be reported as a safety violation.
 async fn try_once(store: Arc<dyn Store>, ttl: Duration) -> leasehold::Result<()> {
     let client = Client::builder().shared_store(store).ttl(ttl).history(false).build()?;
     let tried = client.mutex("trial")?.try_lock().await.map(drop);
@@ -162,7 +162,6 @@ async fn try_once(store: Arc<dyn Store>, ttl: Duration) -> leasehold::Result<()>
     tried.or_else(|error| if error.is_transient() { Ok(()) } else { Err(error) })
 }
 
-/// Rejects a TTL below the store's minimum, and a linger that the workers would reject.
 fn check_times(
     store: &str,
     minimum: Duration,

@@ -20,7 +20,7 @@ use crate::output::{FAINT, Output, STRONG};
 /// Polling faster would only add load on the store.
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Each search reads every non-empty queue.
+/// Deadlock searches are expensive, because each reads every non-empty queue.
 const MIN_DEADLOCK_SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// An event, as `--json` prints it. The field names are part of the interface.
@@ -36,7 +36,8 @@ struct WatchOutput<'a> {
     done: bool,
 }
 
-/// Holds no locks, so a signal may kill the process immediately, even while stdout is blocked.
+/// Installs no signal handlers, because it holds no locks. A signal therefore kills the process
+/// immediately, even while stdout is blocked.
 pub(crate) async fn watch(args: &WatchArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let printer = Printer { key: args.key.as_str(), json: args.json, output };

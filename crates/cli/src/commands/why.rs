@@ -93,7 +93,8 @@ fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers])
     if let Some(deadlock) = describe_deadlock(why) {
         let _ = writeln!(text, "{deadlock}");
     }
-    // A freeze only becomes the holder once the earlier holder has finished.
+    // An operator's freeze queues like a waiter, and only becomes the holder once the earlier
+    // holder has finished.
     let holder = why.links.first().map(|link| &link.holder);
     if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
         let freeze = describe(freeze) + &party_details(freeze, "waiting");

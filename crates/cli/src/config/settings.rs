@@ -60,8 +60,8 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// `--quiet` does not hide these warnings, because they are the only sign that the lock may not
-    /// exclude other clients.
+    /// Loads the settings and prints warnings about ineffective ones. `--quiet` does not hide
+    /// these, because they are the only sign that the lock may not exclude other clients.
     pub(crate) fn load_and_warn(common: &Common, flags: Flags) -> Result<Self, Failure> {
         let settings = Self::load(common, flags, &process_environment)?;
         for warning in &settings.warnings {
@@ -140,7 +140,8 @@ impl Settings {
         self.provider.clone()
     }
 
-    /// Runs the credentials command ahead of a request that has a short timeout.
+    /// Runs the credentials command now, so that it does not use up a later request's short
+    /// timeout.
     pub(crate) async fn prefetch(&self) {
         if let Some(provider) = &self.provider {
             provider.prefetch().await;
@@ -264,15 +265,17 @@ impl Settings {
         if error.kind() == ErrorKind::Unsupported { self.with_origins(error) } else { error.into() }
     }
 
-    /// Converts an error about settings that may each be valid but do not work together. The
-    /// message names where they came from, and the most direct origin determines the exit code.
+    /// Converts an error about settings that may each be valid but do not work together.
+    ///
+    /// The message names where they came from. It is a configuration error if none came from a flag
+    /// but some came from the environment or the file.
     pub(crate) fn with_origins(&self, error: leasehold::Error) -> Failure {
         let url_error = leasehold::stores::connect(&self.store.value).err();
         let is_the_store = url_error.is_some_and(|it| it.to_string() == error.to_string());
         self.with_store_origin_if(is_the_store, error)
     }
 
-    /// Use this if the caller knows whether the store's URL alone is at fault.
+    /// Like `with_origins`, for a caller that knows whether the store's URL alone is at fault.
     pub(crate) fn with_store_origin_if(
         &self,
         is_the_store: bool,

@@ -40,8 +40,9 @@ pub(crate) fn predict_start_failure(program: &OsStr) -> Option<Failure> {
     command::obstacle(program).map(|error| cannot_start(program, &error))
 }
 
-/// Rejects a command that could never start with `added` more bytes in its environment. A missing
-/// program is allowed, because the lock's current holder may be installing it.
+/// Rejects a command that could never start once leasehold has added `added` bytes to its
+/// environment. A missing program is allowed, because the lock's current holder may be installing
+/// it.
 pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
     let is_no_program = |word: &&OsString| word.is_empty() || is_assignment(word);
     if let Some(failure) =
@@ -52,8 +53,8 @@ pub(crate) fn check(words: &[OsString], added: usize) -> Result<(), Failure> {
     command::flaw(words, added).map_or(Ok(()), |flaw| Err(Failure::new(exit::CANNOT_RUN, flaw)))
 }
 
-/// How long before the deadline the command is killed. This leaves time for the kernel to tear down
-/// the command, and for a busy machine to schedule this process.
+/// How long before the lease deadline the command is killed. This leaves time for the kernel to
+/// tear down the command, and for a busy machine to schedule this process.
 pub(crate) fn kill_margin(grace: Duration) -> Duration {
     (grace / 5).min(Duration::from_millis(500))
 }

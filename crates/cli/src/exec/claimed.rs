@@ -33,7 +33,8 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{JobStart, Need, Remote, Waiter};
 
-/// The initial and maximum delay when the lock was granted but the work could not start.
+/// The initial and maximum delay before acquiring the lock again, if it was granted but the job run
+/// or leadership term could not be started.
 const RETRY_DELAYS: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// What must be acquired before a command can run.
@@ -117,8 +118,8 @@ impl CommandClaim<'_> {
         }
     }
 
-    /// Returns the outcome if a freeze blocked a versioned job. The exit code of `failure` would
-    /// wrongly suggest that another host is running the job.
+    /// Returns the outcome if `once --version` failed to get the lock because an operator froze the
+    /// key. The exit code of `failure` would wrongly suggest that another host is running the job.
     async fn outcome_if_frozen(
         &self,
         backend: &Backend,
@@ -399,8 +400,8 @@ impl CommandRunner<'_> {
         };
         let (may_wait, rejections) = (wait != Some(Duration::ZERO), Cell::new(0_u8));
         let observe = |error: &leasehold::Error| {
-            // Report the second rejection, because nested and non-waiting calls fail after the
-            // first.
+            // Only print "waiting" at the second rejection, because nested and non-waiting calls
+            // fail after the first instead of waiting.
             if error.kind() == ErrorKind::InProgress
                 && rejections.replace(rejections.get().saturating_add(1)) == 1
             {
@@ -442,7 +443,8 @@ impl CommandRunner<'_> {
         }
     }
 
-    /// `waited` is the time spent in earlier waits.
+    /// Acquires the claim. `waited` is the time spent in earlier waits, which counts against the
+    /// wait's timeout when connected directly to a store.
     async fn claim(&self, waited: Duration, signals: &mut Signals) -> Result<ClaimResult, Failure> {
         match (self.claimed, &self.backend) {
             (CommandClaim::Idempotent(args, payload), _) => tokio::select! {
@@ -456,7 +458,8 @@ impl CommandRunner<'_> {
         }
     }
 
-    /// A gateway starts the job run or the leadership term as part of the grant.
+    /// Acquires the claim through a gateway, which starts the job run or the leadership term as
+    /// part of the grant.
     async fn claim_at_gateway(
         &self,
         remote: &Remote,
@@ -498,8 +501,10 @@ impl CommandRunner<'_> {
         })
     }
 
-    /// The store may become unreachable after the grant but before the run or term is recorded.
-    /// Nothing has run yet, so this retries until the wait times out.
+    /// Acquires the claim directly from a store.
+    ///
+    /// The store may become unreachable after the grant but before the job run or leadership term
+    /// is recorded. Nothing has run yet, so this retries until the wait times out.
     async fn claim_in_store(
         &self,
         client: &Client,

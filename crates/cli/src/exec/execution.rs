@@ -1,4 +1,5 @@
-//! Starts a command under a hold, sets its environment, and releases the hold after it exits.
+//! Starts a command once its lock is held, sets its environment, and releases the lock after it
+//! exits.
 
 use std::ffi::OsString;
 use std::time::Duration;
@@ -27,19 +28,20 @@ use crate::otel;
 use crate::output::Output;
 use crate::remote::{RemoteTurn, RunEnd};
 
-/// An unreleased hold expires after its TTL.
+/// How long to wait for the store to confirm a release. An unreleased hold expires after its TTL.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long to wait for the library to signal a loss that the clock already shows.
+/// How long to wait for the library to signal the loss of a lock, when the clock already shows that
+/// it is lost.
 const LOSS_SIGNAL_TIMEOUT: Duration = Duration::from_millis(100);
 
 const FENCES_VAR: &str = "LEASEHOLD_FENCES";
 
 /// Rejects a command that could not start under these locks, before acquiring any of them.
 pub(crate) fn check(command: &[OsString], keys: &[&Key], store: &str) -> Result<(), Failure> {
-    /// A colon, the longest fencing token and a comma.
+    /// What each key adds to `LEASEHOLD_FENCES`: a colon, the longest fencing token and a comma.
     const FENCE_BYTES: usize = 22;
-    /// Excludes the store URL.
+    /// An allowance for the other variables that leasehold sets, apart from the store URL.
     const OTHER_VARIABLES_BYTES: usize = 2048;
     let in_json = |key: &Key| serde_json::Value::from(key.as_str()).to_string().len();
     let fences = keys.iter().map(|key| in_json(key) + FENCE_BYTES).sum::<usize>();
@@ -76,7 +78,8 @@ fn command_end(result: &SupervisionResult) -> CommandEnd {
 
 #[expect(clippy::large_enum_variant, reason = "a process has one")]
 pub(crate) enum CommandHold {
-    /// Also used for leadership through a gateway, where releasing resigns.
+    /// The first lock and any others. Leadership through a gateway also uses this variant, because
+    /// releasing that hold resigns.
     Locks(Hold, Vec<Hold>),
     Leadership(Leader),
     Turn(Turn),
@@ -198,7 +201,8 @@ impl Execution<'_> {
         // Partition commands run concurrently, so they cannot share the terminal.
         let terminal = Terminal::open().filter(|_| !matches!(self.hold, CommandHold::Partition(_)));
         if let Some(terminal) = terminal.as_ref().filter(|terminal| terminal.is_for_the_command()) {
-            // Hand over the terminal first, because a shell checks for it as soon as it starts.
+            // Hand over the terminal before the command starts, because if the command is a shell,
+            // it immediately checks whether it owns the terminal.
             terminal.give(group);
         }
         let mut supervisor = Supervisor {
@@ -317,7 +321,7 @@ impl Execution<'_> {
         let within_lease = self.hold.all().are_held();
         let is_job = self.hold.is_recorded();
         let done = is_job && work == CommandEnd::Finished(Ended::Exited(0));
-        // A job also records its result and waits for the job list update.
+        // Ending a job takes longer, because it also records its result and updates the job list.
         let usual = if is_job { RELEASE_TIMEOUT * 2 } else { RELEASE_TIMEOUT };
         // A job runs again if its success is not recorded, so keep trying while the lease lasts.
         let time_limit = if done { self.hold.all().first().remaining().max(usual) } else { usual };

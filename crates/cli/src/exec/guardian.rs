@@ -4,11 +4,12 @@
 //! the command's descendants ([`leasehold_system::tree`]). It takes orders over a channel whose
 //! other end only `leasehold` holds.
 //!
-//! - If `leasehold` dies in any way, the channel closes and the guardian kills all processes. A
-//!   store that can detect the death does not do so until the processes are gone.
+//! - If `leasehold` dies in any way, the channel closes and the guardian kills all processes. If
+//!   the store frees a dead process's locks, as SQLite does, the guardian delays that until the
+//!   processes are gone (see `keep_open`).
 //! - If `leasehold` is stopped or not scheduled, the guardian kills the command before the last
 //!   deadline that it received.
-//! - If the guardian dies, `leasehold` stops the command.
+//! - If the guardian dies, the supervisor (`supervise.rs`) in `leasehold` stops the command.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -31,9 +32,9 @@ pub(crate) use process::main;
 const PROCESS_NAME: &str = "leasehold-guardian";
 
 /// The guardian normally responds in microseconds, so this only matters on an overloaded machine.
-/// It already knows the deadline during this wait.
+/// Waiting this long is safe, because the guardian is sent the lease deadline before the command.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
-/// An unresponsive guardian is resumed periodically, in case it was stopped.
+/// How often an unresponsive guardian is resumed, in case a signal stopped it.
 const RESUME_INTERVAL: Duration = Duration::from_millis(250);
 
 pub(crate) fn is_this_process() -> bool {
@@ -95,8 +96,8 @@ impl Guardian {
             Ok(GuardianReport::NotStarted { errno }) => Err(io::Error::from_raw_os_error(errno)),
             Ok(other) => Err(unexpected(other)),
             Err(error) => {
-                // The command may be running, so the lock must not be released yet. Once the
-                // guardian is dead, the supervisor stops the command itself.
+                // The command may be running, so the lock must not be released yet. Kill the
+                // guardian and report a start, which makes the supervisor stop the command itself.
                 tracing::debug!(%error, "the guardian process did not report whether the command \
                                          started");
                 self.process.kill();
@@ -120,8 +121,9 @@ impl Guardian {
         self.send_order(GuardianOrder::SendAll { signal });
     }
 
-    /// Gives the guardian the lifeline, a file that keeps the store from detecting this process's
-    /// death. The lock then stays held until all of the command's processes are gone.
+    /// Gives the guardian the lifeline, an open file through which the store detects this process's
+    /// death. The guardian's copy keeps the lock held until all of the command's processes are
+    /// gone.
     pub(crate) fn keep_open(&self, lifeline: &Lifeline) -> io::Result<()> {
         self.send_order_with(GuardianOrder::Lifeline, Attach::Lifeline(lifeline))
     }
@@ -138,6 +140,8 @@ impl Guardian {
         }
     }
 
+    /// Sends an order, and only logs a failure.
+    ///
     /// Sending only fails if the guardian is dead, or was stopped until its channel filled up. That
     /// is safe, because a stopped guardian later acts on the earlier deadline that it knows.
     fn send_order(&self, order: GuardianOrder) {

@@ -1,4 +1,5 @@
-//! The holds that a command runs under. The command must stop when any of them is lost.
+//! The holds (acquired locks) that a command runs under. The command must stop when any of them is
+//! lost.
 
 use std::fmt::Debug;
 use std::time::Duration;

@@ -17,7 +17,7 @@ use crate::web;
 
 const HOOK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Shorter than the other attempts, to leave time for a retry.
+/// The first attempt at a ping has a shorter timeout, to leave time for a retry.
 const FIRST_PING_TIMEOUT: Duration = Duration::from_secs(3);
 
 const RETRY_DELAYS: [Duration; 3] =
@@ -108,7 +108,6 @@ fn run_id() -> Option<String> {
     Some(id)
 }
 
-/// Waits for a hook, unless a termination signal arrives.
 async fn unless_interrupted(hook: impl Future<Output = ()>) {
     match Signals::listen() {
         Ok(mut signals) => tokio::select! {
@@ -144,13 +143,14 @@ impl LossHook {
         environment: &[(&'static str, String)],
         output: Output,
     ) -> Self {
-        // The lock is lost, so the hook can wait for it without that being a deadlock.
+        // Omit the variable that marks a process as running under our lock. The lock is lost, so a
+        // `leasehold` call in the hook can wait for it without that being a deadlock.
         let inherited = environment.iter().filter(|(name, _)| *name != ClientBuilder::OUTER_HOLDER);
         let (script, environment) = (script.map(ToOwned::to_owned), inherited.cloned().collect());
         Self { script, environment, output, running: OnceLock::new() }
     }
 
-    /// Starts the command at most once.
+    /// Starts the `--on-lost` script, unless it was already started.
     pub(crate) fn start(&self) {
         if let Some(script) = &self.script {
             self.running.get_or_init(|| {

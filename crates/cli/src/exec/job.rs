@@ -16,11 +16,12 @@ use crate::output::{Output, printable};
 /// The default `--no-later-than`.
 const DEFAULT_CRON_LATENESS: Duration = Duration::from_mins(5);
 
-/// The scheduled times are only needed for a message.
+/// The timeout for reading a job's scheduled times. It is short because they are only needed for a
+/// message.
 const TIMES_READ_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Time since the request is not treated as lateness, because this host spent it waiting, or
-/// running the job for an earlier period.
+/// Builds the job. The time since `requested_at` does not count as a late start, because this host
+/// spent it waiting, or running the job for an earlier period.
 pub(crate) fn job(
     client: &Client,
     args: &OnceArgs,
@@ -70,7 +71,8 @@ fn request(args: &OnceArgs) -> JobRequest {
 fn schedule(args: &OnceArgs) -> leasehold::Result<Schedule> {
     let request = request(args);
     let schedule = request.schedule()?;
-    // The library treats UTC as a default, and would let the expression's time zone override it.
+    // The library cannot tell `--tz UTC` from its default, and would silently let a time zone in
+    // the cron expression override it.
     if request.zone.as_deref() == Some("UTC") && schedule.zone().is_some_and(|zone| zone != "UTC") {
         let detail = "the cron expression and --tz specify different time zones. Use only one of \
                       them";
@@ -179,7 +181,6 @@ pub(crate) fn report_skip(
     Outcome::Code(code)
 }
 
-/// Names the signal that killed a run, if any.
 pub(crate) fn signal_suffix(signal: Option<i32>) -> String {
     signal.map(|signal| format!(", killed by signal {signal}")).unwrap_or_default()
 }
@@ -193,7 +194,8 @@ pub(crate) fn own_reason(reason: Option<&str>) -> Option<&str> {
     reason.filter(|reason| !is_derived(reason))
 }
 
-/// The exit code to show. The Go client reports 1 for every error, so a reason replaces it.
+/// The exit code to show for a failed run. The Go client reports 1 for every error, so that code is
+/// hidden if the run has a more specific reason.
 pub(crate) fn shown_code(code: Option<i32>, reason: Option<&str>) -> Option<i32> {
     code.filter(|code| *code != 1 || own_reason(reason).is_none())
 }

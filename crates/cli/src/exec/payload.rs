@@ -9,10 +9,11 @@ use leasehold_system::files::Facts;
 use leasehold_system::stdio;
 use sha2::{Digest as _, Sha256};
 
-/// On some systems, these paths have a different file identity from the open stdin.
+/// Paths that always mean stdin. They are matched by name, because on some systems their file
+/// identity differs from that of the open stdin.
 const STDIN_PATHS: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
 
-/// Used when stdin is empty and the parent made it non-blocking.
+/// How often to retry a read when stdin has no data yet and the parent made it non-blocking.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(crate) struct Payload {

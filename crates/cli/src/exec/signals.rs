@@ -27,16 +27,17 @@ const FORWARDED: [Signal; 9] = [
     Signal::TSTP,
 ];
 
-/// The final store requests get this long even after a signal, because the signal that stopped the
-/// command often reaches this process slightly later.
+/// The final store requests, such as the release, get this long before a signal can cancel them.
+/// The signal that stopped the command often reaches this process slightly later.
 const MIN_CLEANUP_TIME: Duration = Duration::from_millis(500);
 
 /// Two TERMs within this window count as one. `timeout` signals its child and then its group, but
 /// leasehold and many commands treat a second signal as "abort".
 const DUPLICATE_TERM_WINDOW: Duration = Duration::from_millis(50);
 
-/// Waits for a termination signal without reaping children as [`Signals`] does, for subcommands
-/// that wait for their own. The handlers are installed immediately, not on the first poll.
+/// Waits for a termination signal. Unlike [`Signals`], this does not reap child processes, so it
+/// suits subcommands that wait for their own. The handlers are installed immediately, not on the
+/// first poll.
 pub(crate) fn terminated_without_reaping() -> io::Result<impl Future<Output = Signal>> {
     let mut listener = Listener::new(&ENDING)?;
     Ok(poll_fn(move |context| listener.poll(context)))

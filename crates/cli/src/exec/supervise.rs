@@ -1,5 +1,9 @@
-//! Supervises a running command. The supervisor forwards signals, returns the terminal to the shell
-//! when the command is suspended, and kills the command before the deadline if the lock is lost.
+//! Supervises a running command.
+//!
+//! The supervisor forwards signals, returns the terminal to the shell when the command is
+//! suspended, and kills the command before the lease deadline if the lock is lost. It acts through
+//! the guardian, a separate process that started the command. The guardian also enforces the last
+//! deadline that it was sent, in case this process is stopped.
 
 use std::io;
 use std::time::Duration;
@@ -19,7 +23,7 @@ use crate::exec::signals::{Event, Signals};
 use crate::log;
 use crate::output::{Output, printable};
 
-/// Used to find remaining processes once the guardian is dead.
+/// How often to check for the command's remaining processes once the guardian is dead.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A process that survives KILL for this long is stuck in the kernel or belongs to another user.
@@ -49,8 +53,9 @@ pub(crate) struct SupervisionResult {
     pub(crate) interrupted: bool,
     /// The command was stopped because the guardian was killed.
     pub(crate) unguarded: bool,
-    /// The keyboard signal (INT or QUIT) that killed the command while it owned the terminal.
-    /// Without that handover, `leasehold`'s parent would have received the signal too.
+    /// The keyboard signal (INT or QUIT) that killed the command while it owned the terminal. If
+    /// the command had not been given the terminal, `leasehold`'s parent would have received it
+    /// too.
     pub(crate) keyboard_signal: Option<Signal>,
 }
 
@@ -92,8 +97,9 @@ impl Supervisor<'_> {
     pub(crate) async fn watch(&mut self) -> io::Result<SupervisionResult> {
         let (ended, alone) = self.until_ended().await?;
         // While this process was stopped, the guardian may have killed the command at its last
-        // known deadline, even if an in-flight renewal has since extended the lease. Check now,
-        // because it is not a loss if the guardian only acts after the command has exited.
+        // known deadline. That counts as a loss, even if an in-flight renewal has since extended
+        // the lease. Check right away, because it is not a loss if that deadline only arrives after
+        // the command has exited.
         let by_guardian = self.state.by_guardian || self.guardian_has_acted();
         let keyboard_signal = self.keyboard_signal(ended);
         let by_keyboard = self.exited_as_interrupted(ended);
@@ -148,7 +154,7 @@ impl Supervisor<'_> {
                 return SupervisionEvent::Unkillable;
             }
             () = sleep_until(Some(self.state.next_check)), if !self.state.loss_noticed => {
-                // A new deadline must not hide that the guardian acted on the old one.
+                // Before replacing the deadline, record whether the guardian already acted on it.
                 self.state.by_guardian |= self.guardian_has_acted();
                 self.send_deadline();
             }
@@ -230,8 +236,8 @@ impl Supervisor<'_> {
             terminal.give(self.guardian.process.group());
             self.guardian.send(Signal::CONT);
         } else if can_be_resumed() {
-            // `timeout` may be in our process group. It ignores TTIN, so it can still kill a
-            // command that waits for the terminal forever.
+            // Prefer TTIN to STOP here, because `timeout` may be in our process group. It ignores
+            // TTIN, so it can still kill a command that waits for the terminal forever.
             self.suspend(terminal, if wants_terminal { Signal::TTIN } else { Signal::STOP });
         } else if signal == Signal::TSTP.number() {
             // No shell could resume the command, so ignore Ctrl-Z, as any orphaned process group
@@ -260,7 +266,6 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Stops the command before the deadline, because the lock was lost.
     fn handle_loss(&mut self) {
         if self.state.loss_noticed {
             return;
@@ -431,8 +436,9 @@ impl Supervisor<'_> {
         );
     }
 
-    /// Stops the command after the guardian died, which takes an external KILL. A running command
-    /// cannot get a new guardian, so nothing would stop it if this process were killed too.
+    /// Stops the command after the guardian died, which only happens if something sends it KILL. A
+    /// running command cannot get a new guardian, so nothing would stop it if this process were
+    /// killed too.
     async fn stop_unguarded(&mut self) -> io::Result<()> {
         self.state.unguarded = true;
         let now = clock::now();

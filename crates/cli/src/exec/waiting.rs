@@ -22,11 +22,12 @@ use crate::exit::{self, Failure};
 use crate::output::{Output, printable};
 use crate::remote::{Need, Remote, Waited, Waiter};
 
-/// The minimum and maximum. Each poll reads the queue of every key that has waiters.
+/// The minimum and maximum interval between checks of what the holder is itself waiting for. Each
+/// check reads the queue of every key that has waiters.
 const HOLDER_POLL_INTERVALS: (Duration, Duration) =
     (Duration::from_secs(5), Duration::from_mins(5));
 
-/// Applies to `--try`, and covers PostgreSQL's longest quarantine.
+/// How long `--try` waits for a quarantine to end. This covers PostgreSQL's longest quarantine.
 const MAX_QUARANTINE_WAIT: Duration = Duration::from_secs(61);
 
 #[derive(Debug)]
@@ -221,8 +222,11 @@ fn busy(key: &Key, ahead: &Ahead) -> Failure {
     Failure::busy(format!("{:?} is not free{}", key.as_str(), holder.unwrap_or_default()))
 }
 
-/// Retries after a short quarantine. A server that is started for each nightly job begins in
-/// quarantine, so the job would otherwise fail every night.
+/// Retries after a short quarantine, the time in which a restarted server grants no locks because
+/// it may have forgotten their holders.
+///
+/// A server that is started for each nightly job begins in quarantine, so the job would otherwise
+/// fail every night.
 async fn retry_after_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
     output: Output,
     attempt: impl Fn() -> F,

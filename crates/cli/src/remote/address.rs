@@ -27,14 +27,15 @@ pub(super) struct Address {
     pub(super) prefix: String,
     pub(super) tls: Option<Tls>,
     pub(super) proxy: Option<Intercept>,
-    /// Its password is the access token.
+    /// Supplies the access token, as its password.
     pub(super) login: Authenticator,
     last_tls_config: Mutex<Option<Arc<ClientConfig>>>,
 }
 
 impl Address {
     /// Reads the TLS `files` for each connection, so they can be replaced while a command runs. If
-    /// they have become unreadable, as after a command's clean-up, their last contents apply.
+    /// they have become unreadable, for example because the command deleted them, their last
+    /// contents apply.
     pub(super) fn tls_config(&self, files: &Tls) -> Result<Arc<ClientConfig>, Failure> {
         let provider = tls::provider();
         let config = tls::verifier(files.ca.as_deref(), "ca", &provider)
@@ -110,7 +111,8 @@ fn parse_one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Ad
 
 /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY` select.
 fn proxy_for(gateway: &Uri, host_and_port: &str) -> Result<Option<Intercept>> {
-    // The matcher knows no ports, and does not apply `*` to IP addresses.
+    // Check `NO_PROXY` here too, because `Matcher` does not support ports, and does not apply `*`
+    // to IP addresses.
     let exempt =
         ["NO_PROXY", "no_proxy"].into_iter().find_map(process_environment).unwrap_or_default();
     let is_exempt =

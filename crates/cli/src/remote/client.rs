@@ -1,4 +1,8 @@
-//! The client, and the loop in which it waits for locks, jobs and permits.
+//! The gateway client, and the retry loop in which it waits for locks, jobs and permits.
+//!
+//! A *claim* is a request for a lock. If its response is lost, the lock may be held in this
+//! client's name without its knowledge. The client tracks such lost claims, so that it does not
+//! mistake its own hold for another client's.
 
 use std::fmt;
 use std::sync::Arc;
@@ -107,8 +111,8 @@ impl Remote {
         &self.owner
     }
 
-    /// Waits briefly for the release of all dropped holds and places. Any others expire after their
-    /// TTL.
+    /// Waits briefly for the release of all dropped holds and places in queues. Those that are not
+    /// released in time expire after their TTL.
     pub(crate) async fn close(&self) {
         let cleanup = &self.shared.cleanup;
         self.closing.cancel();
@@ -138,8 +142,8 @@ impl Remote {
         fields
     }
 
-    /// Sends a new claim from a task that outlives a cancelled caller. `adopt` turns the response
-    /// into tickets, so a grant that nobody is waiting for any more is released.
+    /// Sends a new claim from a task that outlives a cancelled caller. `adopt` wraps the response's
+    /// tokens in tickets, which release them on drop, so an abandoned grant is released.
     pub(super) async fn claim<T: DeserializeOwned + Send, F>(
         &self,
         call: Call,
@@ -174,7 +178,7 @@ impl Remote {
         }
     }
 
-    /// Whether the caller may be behind its own claim, whose response was lost.
+    /// Whether the caller may be blocked by its own earlier claim, whose response was lost.
     pub(super) fn may_be_own(&self, holder: Option<&Party>) -> bool {
         let Some(lost) = *self.lost_claim.lock() else { return false };
         let (since, ttl) = (clock::now().since(lost), self.shared.timing.ttl());
@@ -207,7 +211,7 @@ impl Remote {
         self.error(ErrorKind::Unavailable, attempt, detail).about(key)
     }
 
-    /// Releases a grant that arrived too late to be used.
+    /// Returns the lease, or releases it and fails if it arrived too late to be used.
     pub(super) fn check_in_time(&self, lease: Lease) -> Result<Lease> {
         if lease.remaining().is_zero() {
             let detail = "the response arrived after the lease deadline. Use a longer TTL";
@@ -258,8 +262,9 @@ impl Remote {
                 }
                 Ok(Step::Busy(_)) => pause = pause.min(left),
                 Ok(Step::Blocked) => {}
-                // The place expired, or the hold was lost before its response. With `--newest`, a
-                // newer caller that arrives during this pause would be superseded.
+                // The place in the queue expired, or the hold was lost before its response arrived.
+                // Retry quickly, because with `--newest` our new claim would supersede a newer
+                // caller that arrived during the pause.
                 Err(error) if error.kind() == ErrorKind::Lost && !left.is_zero() => {
                     pause = pause.min(MIN_REQUEST_INTERVAL);
                 }
@@ -274,7 +279,8 @@ impl Remote {
         }
     }
 
-    /// `ahead` is what blocked the caller, and `missed` says what did not happen.
+    /// The error for a wait that timed out. `ahead` is what blocked the caller, and `missed` says
+    /// what did not happen.
     pub(super) fn timeout_error(
         &self,
         waiter: &Waiter<'_>,

@@ -174,7 +174,8 @@ async fn secure(
     }
 }
 
-/// With TLS 1.3, a rejected client certificate only shows when the response is read.
+/// Converts a connection error. Any of them may be a rejected client certificate, because with TLS
+/// 1.3 that only shows when the response is read.
 fn failed(detail: &str, error: BoxError) -> Failure {
     match tls::refused_certificate(&*error, "ca") {
         Some(detail) => Failure::new(ErrorKind::Denied, detail),

@@ -22,13 +22,14 @@ use super::problem::{self, Problem};
 /// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
 /// seconds.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
-/// A gateway is only probed while a response is overdue.
+/// The interval between health probes. A gateway is only probed while a response is overdue.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// The probe's path and timeout while another gateway is left to try.
 const PROBE: (&str, Duration) = ("readyz", Duration::from_secs(2));
-/// The probe for the last gateway, which is given time to report a failing store itself.
+/// The probe for the last gateway to try. It does not check the store, so that the gateway has time
+/// to report a failing store itself.
 const LAST_PROBE: (&str, Duration) = ("healthz", Duration::from_secs(6));
-/// Per gateway. Each request needs a file descriptor.
+/// The limit per gateway, because each request needs a file descriptor.
 const MAX_CONCURRENT_REQUESTS: usize = 64;
 
 /// A request, which may be sent several times.
@@ -40,7 +41,8 @@ pub(super) struct Call {
     pub(super) body: Option<Value>,
     /// How long the gateway should wait for a lock or a permit.
     pub(super) wait: Duration,
-    /// How much longer the response may take while the gateway passes its probes.
+    /// How long the response may take beyond `wait`, as long as the gateway passes its health
+    /// probes.
     pub(super) timeout: Duration,
     /// Whether it is safe to send the request again after it may have taken effect.
     pub(super) is_repeatable: bool,
@@ -189,7 +191,8 @@ impl Gateways {
             }
             let problem = Box::new(std::mem::take(&mut failure.sign));
             let fault = Fault { error: call.error(failure, &self.all[index].0.base), problem };
-            // A gateway that shuts down returns the caller's place, for use at the next one.
+            // A gateway that is shutting down returns the caller's place in the queue, which the
+            // caller must send to the next gateway.
             let is_closing = fault.problem.place.is_some();
             if fault.problem.is_final() || is_closing {
                 self.preferred.store(index + usize::from(is_closing), Relaxed);
@@ -205,8 +208,10 @@ impl Gateways {
         }
     }
 
-    /// Like [`Self::send`], but retries until `until`. Once a gateway has responded, only a gateway
-    /// can end the retries early, because work that is not reported would run again.
+    /// Like [`Self::send`], but retries transient errors until `until`.
+    ///
+    /// Once a gateway has responded, errors that do not come from a gateway (a proxy's, for
+    /// example) are retried too, because work that is not reported would run again.
     pub(super) async fn send_with_retries<T: DeserializeOwned>(
         &self,
         call: &Call,
@@ -250,8 +255,8 @@ impl Gateways {
                 Err(lost) if lost.kind.is_transient() && is_sent.load(Relaxed) => {
                     return Err(lost.outcome_unknown().into());
                 }
-                // Hide this from the login, which would conclude that the access token was
-                // rejected.
+                // The proxy may have denied the request. Hide the error from `log_in`, which would
+                // conclude that the access token was rejected.
                 Err(failure) if failure.kind == ErrorKind::Denied && address.proxy.is_some() => {
                     return Ok(Err(failure.into()));
                 }
@@ -269,7 +274,8 @@ impl Gateways {
                 // Traefik, for example, returns 404 while the gateway's container restarts.
                 failure.kind = ErrorKind::Unavailable;
             }
-            // Only a rejected token makes the login fetch a new one.
+            // An outer `Err` can make `log_in` fetch a new token, so only return one if the token
+            // may have been rejected.
             if failure.sign.is_authenticated() { Ok(Err(failure)) } else { Err(failure) }
         };
         let began = clock::now();

@@ -1,4 +1,4 @@
-//! A hold at a gateway: its deadline, its renewals and its release.
+//! A lock held through a gateway: its deadline, its renewals and its release.
 
 use std::fmt;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use super::gateways::{Call, Gateways, RESPONSE_TIMEOUT, Reply};
 
 pub(super) const RELEASE_ROUTE: &str = "locks/KEY/release";
 
-/// Long enough for a release to outlast the restart of a gateway.
+/// How long a release is retried, which is long enough to outlast the restart of a gateway.
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(4);
 /// The longest time before a renewal without a response is also sent to the next gateway.
 const MAX_HEDGE_DELAY: Duration = Duration::from_secs(2);
@@ -133,9 +133,11 @@ impl fmt::Debug for Lease {
     }
 }
 
-/// Computes when a grant's lease expires. The gateway's clock measured the wait and may run fast,
-/// so the drift margin applies to the wait too. After a long wait, that would leave too little
-/// time, so the deadline comes from sending `renew` instead.
+/// Computes when a new grant's lease expires.
+///
+/// The lease started after a wait that the gateway measured. Its clock may run fast, so the
+/// reported wait is reduced by the drift margin. After a long wait, that would leave too little of
+/// the lease, so the deadline comes from sending `renew` instead.
 async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &Call) -> Moment {
     let (ttl, waited) = (shared.timing.ttl(), Duration::from_millis(grant.waited_ms));
     let left = Duration::from_millis(grant.left_ms).min(ttl);
@@ -224,7 +226,8 @@ impl Lease {
     }
 }
 
-/// After a lost response, `held: false` may be caused by the first attempt, so it is an error.
+/// Sends a release, with retries. If a response was lost, `held: false` may only mean that the
+/// first attempt succeeded, so it is reported as an error instead of a lost lock.
 pub(super) async fn release(gateways: &Gateways, call: &Call, until: Moment) -> Result<Ended> {
     let ended: Ended = gateways.send_with_retries(call, until).await?.body;
     if !ended.held && call.is_in_doubt() {
@@ -257,7 +260,8 @@ impl Renewer {
             () = &mut renewing => return,
             () = self.until(|state| state.cap) => self.lose(MAX_HOLD_REACHED),
         }
-        // The hold must outlast its command, so that a job can still record its failure.
+        // Keep renewing while the command is stopped for `--max-hold`, so that a job can still
+        // record its failure.
         let _ = timeout(self.shared.timing.grace(), renewing).await;
     }
 
@@ -281,8 +285,10 @@ impl Renewer {
         }
     }
 
-    /// Returns if a gateway reports that the hold has ended. A slow request is never cancelled in
-    /// favor of the next one, because its response may still be the first to arrive.
+    /// Renews the lease, and only returns when a gateway reports that the hold has ended.
+    ///
+    /// A slow request is never cancelled in favor of the next one, because its response may still
+    /// be the first to arrive.
     async fn renew(&self) {
         let Shared { gateways, timing, .. } = &*self.shared;
         let lost_at = || self.state.borrow().expires - timing.grace();
@@ -295,8 +301,9 @@ impl Renewer {
                 biased;
                 Some(outcome) = requests.next() => outcome,
                 () = sleep_until(next) => {
-                    // Each lease keeps its own index. With a shared index, an even number of leases
-                    // would all come back to the same unresponsive gateway.
+                    // If a renewal is still in flight, try the next gateway too. Each lease keeps
+                    // its own index, because with a shared index, an even number of leases would
+                    // all come back to the same unresponsive gateway.
                     first = if requests.is_empty() { gateways.preferred() } else { first + 1 };
                     requests.push(gateways.send_from::<Renewal>(first, &self.call));
                     next = clock::now() + hedge;

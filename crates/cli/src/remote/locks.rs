@@ -1,4 +1,7 @@
 //! Acquires locks through gateways: one key, several keys, a member of a pool, or leadership.
+//!
+//! A waiting caller long-polls. Each response gives it a *place*, a token for its position in the
+//! queue, which it sends with the next request.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +22,8 @@ use super::lease::{Lease, RELEASE_ROUTE, Shared, Ticket};
 /// The minimum and maximum wait of one request. A gateway needs about two seconds to find a
 /// deadlock. After a longer wait at a frozen gateway, the place could expire before the failover.
 const LONG_POLL_RANGE: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(5));
-/// For this many waits for one of several keys, a caller releases all the others.
+/// For this many rounds, a caller that needs several keys releases all the others while it waits
+/// for one.
 const YIELDING_ROUNDS: u32 = 3;
 /// A gateway accepts 128 holds in `within`, and a nested command needs one of them.
 const MAX_WITHIN: usize = 127;
@@ -176,7 +180,8 @@ impl Remote {
             let mut call = self.call(keys, &request, need, &places);
             let (keys, sent) = (keys.to_vec(), clock::now());
             let (step, returned) = if places.is_empty() {
-                // The first request returns a place at once, which then survives its gateway.
+                // Make the first request return a place at once, so that the caller keeps its
+                // position if the gateway fails during the wait.
                 call.wait = waiter.wait.min(Duration::from_millis(1));
                 self.claim(call, move |shared, reply| adopt(shared, keys, need, reply)).await?
             } else {
@@ -186,8 +191,9 @@ impl Remote {
             };
             let may_retry = request.newest == Some(true) && !waiter.left().is_zero();
             let step = match step {
-                // A new claim would supersede the callers that have arrived since. Resending the
-                // place lets the gateway decide, so the late grant must not be released.
+                // With `--newest`, this grant arrived too late to use, but a new claim would
+                // supersede the callers that have arrived since. Resending the place lets the
+                // gateway decide, so the late grant must not be released.
                 Ok(Step::Done(late))
                     if may_retry && !places.is_empty() && late.remaining().is_zero() =>
                 {
@@ -202,7 +208,8 @@ impl Remote {
             if let (Ok(Step::Queued(ahead) | Step::Busy(ahead)), []) = (&step, &places[..]) {
                 self.note_holder(ahead.holder.as_ref(), sent);
             }
-            // Do not release a place that has become a new token or the grant.
+            // Dropping an old place releases it, which must not happen if it has been granted or
+            // the response replaced its token.
             let granted = if let Ok(Step::Done(lease)) = &step { Some(lease.key()) } else { None };
             for place in &mut places {
                 if granted == Some(&place.key) || returned.iter().any(|new| new.key == place.key) {

@@ -1,4 +1,5 @@
-//! Requests that do not wait: operator commands, and renewing, checking or releasing by token.
+//! Gateway requests that do not wait for a lock: operator commands, and renewing, checking or
+//! releasing a hold by its token.
 
 use std::time::Duration;
 
@@ -17,9 +18,10 @@ use super::client::Remote;
 use super::gateways::{Call, unreadable};
 use super::lease::{self, RELEASE_ROUTE, RETRY_TIMEOUT, Renewal};
 
-/// The gateway's maximum.
+/// The most keys that a gateway returns in one page.
 const PAGE_SIZE: usize = 200;
-/// Pages overlap, because keys that are released meanwhile shift the later ones forward.
+/// Less than a page, so that pages overlap. Keys that are released between two requests shift the
+/// later ones forward, which could otherwise skip them.
 const PAGE_STEP: usize = 180;
 
 /// A hold that the store still has.
@@ -134,7 +136,8 @@ impl Remote {
         if !self.inspect(&key, 1).await.is_err_and(|error| is_denied(&error)) {
             return Ok(());
         }
-        // Only this route requires the permission for some key, rather than for a specific one.
+        // Find out whether the token may read any key at all. Only this route requires the
+        // permission for some key, rather than for a specific one.
         let call = Call::new("list the keys", "incidents?last_ms=0");
         if let Some(error) = self.get::<IgnoredAny>(call).await.err().filter(is_denied) {
             return Err(error);
@@ -143,7 +146,7 @@ impl Remote {
         Ok(())
     }
 
-    /// Also returns whether the key is a completed idempotency key.
+    /// Returns a key's holders and waiters, and whether it is a completed idempotency key.
     pub(crate) async fn inspect(&self, key: &Key, max_entries: usize) -> Result<(LineHead, bool)> {
         #[derive(Deserialize)]
         struct Inspection {
@@ -207,7 +210,7 @@ impl Remote {
         Ok(!self.get::<Holders>(call).await?.holders.is_empty())
     }
 
-    /// Returns the current holders.
+    /// Freezes the key, which blocks new acquisitions, and returns its current holders.
     pub(crate) async fn freeze(
         &self,
         key: &Key,

@@ -15,7 +15,8 @@ use super::gateways::{Call, Fault};
 const ATTEMPT: &str = "get a permit for";
 /// The maximum wait of one request: normally, and with `--when-unavailable open`.
 const MAX_LONG_POLLS: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(1));
-/// Applies to each gateway, as the help text promises.
+/// How long each gateway has to respond, beyond the request's wait. The help text promises this
+/// value.
 const GATEWAY_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, Deserialize)]
@@ -25,7 +26,7 @@ pub(crate) struct Permits {
     pub(crate) remaining: u32,
     pub(crate) retry_after_ms: u64,
     pub(crate) reset_after_ms: u64,
-    /// Whether it was made without the store.
+    /// Whether this process decided locally, because the store was unavailable.
     #[serde(skip)]
     pub(crate) alone: bool,
 }

@@ -14,7 +14,8 @@ use serde_json::Value;
 
 use super::address::TOKEN_VARIABLE;
 
-/// These problems end a request. Any other may be specific to one gateway, or temporary.
+/// Problems that are not retried at another gateway. Any other may be specific to one gateway, or
+/// temporary.
 const FINAL_PROBLEMS: [(Kind, ErrorKind); 11] = [
     (Kind::Invalid, ErrorKind::Invalid),
     (Kind::Unsupported, ErrorKind::Unsupported),
@@ -29,7 +30,7 @@ const FINAL_PROBLEMS: [(Kind, ErrorKind); 11] = [
     (Kind::Lost, ErrorKind::Lost),
 ];
 
-/// A gateway's problem object. It is empty if the error did not come from a gateway.
+/// The body of a gateway's error response. It is empty if the error did not come from a gateway.
 #[derive(Default, Deserialize)]
 pub(super) struct Problem {
     #[serde(rename = "type")]
@@ -99,7 +100,8 @@ pub(super) fn read(response: &Response<Bytes>, key: Option<&Key>, token: &str) -
     failure.with(problem)
 }
 
-/// The body is not shown, because an error page may repeat the request's headers.
+/// Interprets an error response that did not come from a gateway. Its body is not shown, because an
+/// error page may repeat the request's headers.
 fn proxy_failure(response: &Response<Bytes>) -> Failure<Problem> {
     let status = response.status();
     let (kind, advice) = match status.as_u16() {
@@ -114,6 +116,9 @@ fn proxy_failure(response: &Response<Bytes>) -> Failure<Problem> {
     if status.is_server_error() { failure.outcome_unknown() } else { failure }
 }
 
+/// Returns the time left if the store is in quarantine, granting no locks after a restart or
+/// failover.
+///
 /// A 0.2.2 gateway sends no `reason`, but only a quarantine has a `Retry-After` above one second.
 fn quarantine(response: &Response<Bytes>, problem: &Problem) -> Option<Duration> {
     let seconds: u64 = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;

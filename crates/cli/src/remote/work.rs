@@ -1,4 +1,7 @@
-//! Jobs and idempotency keys: holds whose outcome the gateway records.
+//! Jobs and idempotency keys through a gateway.
+//!
+//! For both, `begin` grants a *turn*: a hold that gives the right to do the work. The caller then
+//! reports the outcome, which the gateway records. See `client.rs` for lost claims.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,9 +22,11 @@ use super::lease::{Lease, RELEASE_ROUTE, RETRY_TIMEOUT, Ticket};
 use super::locks::{Need, ahead, is_nested};
 
 const END_ROUTE: &str = "jobs/KEY/end";
-/// The gateway waits for a job that is due soon, for up to its `--longest-wait`.
+/// The timeout for `begin`. It is long because the gateway waits for a job that is due soon, for up
+/// to its `--longest-wait`.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(65);
-/// How many retries a caller may add for its own lost requests, so that it gives up eventually.
+/// Lost `begin` requests count as crashed runs, so a caller adds retries to make up for its own.
+/// This limit makes it give up eventually.
 const MAX_EXTRA_RETRIES: u32 = 10;
 /// The note of a caller that only waits for a job's key, and releases it as soon as it is granted.
 const WAITING: &str = "waiting for the job";
@@ -50,7 +55,8 @@ pub(crate) struct RemoteTurn {
     has_failed: Arc<AtomicBool>,
 }
 
-/// How a job's command ended. Without `ok`, the next host runs the job.
+/// How a job's command ended. `ok` is `None` if it was interrupted or never started, in which case
+/// the next host runs the job.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct RunEnd {
     pub(crate) ok: Option<bool>,
@@ -64,7 +70,8 @@ struct Recorded {
     ok: Option<bool>,
 }
 
-/// Both fields must be present, because a response without a turn means that the work is done.
+/// The response to `begin` for an idempotency key. Both fields must be present, even if null,
+/// because otherwise any JSON object would be read as "no turn, the work is done".
 #[derive(Deserialize)]
 struct IdResponse {
     #[serde(deserialize_with = "Option::deserialize")]
@@ -73,11 +80,10 @@ struct IdResponse {
     result: Option<String>,
 }
 
-/// The work for an idempotency key.
 #[derive(Debug)]
 pub(crate) struct RemoteWork {
     pub(crate) lease: Lease,
-    /// The fields that `finish` repeats.
+    /// The fields of the `begin` request, which `finish` sends again.
     request: Value,
 }
 
@@ -93,7 +99,8 @@ impl Remote {
         let began = clock::now();
         let (mut should_queue, mut retry_until, mut retries) = (false, None, request.retries);
         let step = async |left: Duration| {
-            // `begin` has no queue, but deadlock detection only sees queued callers.
+            // `begin` has no queue, but deadlock detection only sees queued callers. A nested
+            // caller therefore waits in the key's lock queue, and releases the lock at once.
             if std::mem::take(&mut should_queue) && !left.is_zero() {
                 let request = LockRequest { note: Some(WAITING.into()), ..LockRequest::default() };
                 match self.lock_one(std::slice::from_ref(key), &request, Need::All, waiter).await? {
@@ -102,7 +109,8 @@ impl Remote {
                 }
             }
             let step = match self.try_job(key, request, requested_at, &mut retries).await {
-                // The request may have started the run, which other hosts would then skip.
+                // A request whose response was lost may have started the run, which other hosts
+                // would then skip. Keep retrying for a short time, even though the wait is over.
                 Err(error)
                     if error.is_transient()
                         && left.is_zero()
@@ -114,13 +122,15 @@ impl Remote {
                 }
                 step => step?,
             };
-            // Callers that queued behind each other would pass the key around forever.
+            // Never queue behind another caller that is only waiting, or the two would pass the key
+            // back and forth forever.
             should_queue = is_nested()
                 && matches!(&step, Step::Busy(Ahead { holder: Some(it), .. }) if it.note.as_str() != WAITING);
             retry_until = None;
             Ok(step)
         };
-        // A version behind a freeze is an error, because no other host will run it.
+        // If an operator froze the key, a versioned job fails instead of being reported as busy,
+        // because no other host is running it.
         let is_version = request.version.is_some();
         let is_frozen =
             |ahead: &Ahead| ahead.holder.as_ref().is_some_and(leasehold::Party::is_freeze);
@@ -175,7 +185,8 @@ impl Remote {
                 .without_turn(response, sent)
                 .ok_or_else(|| unreadable().into_error("start the job").at(self).about(key))?,
         };
-        // The store cannot tell a lost `begin` from a crash, and fails a job after four crashes.
+        // The store cannot tell a lost `begin` from a crash, and fails a job after four crashes. If
+        // our own lost request may have caused that, try again with more retries.
         if let Step::Done(JobStart::NoTurn { why, .. }) = &step
             && let Begin::Failed(run) = &**why
             && (run.state == RunState::Died && run.owner == self.owner() && self.has_lost_claim())
@@ -188,13 +199,14 @@ impl Remote {
         Ok(step)
     }
 
-    /// Returns `None` if the response is malformed.
+    /// Interprets a response that grants no turn. Returns `None` if it is malformed.
     fn without_turn(&self, response: JobResponse, sent: Moment) -> Option<Step<JobStart>> {
         let JobResponse { action, reason, run, pause, holder, times, .. } = response;
         let (reason, is_error, ahead) = (reason?, action != "skip", ahead(None, holder));
         self.note_holder(ahead.holder.as_ref(), sent);
         if reason == "running" && self.may_be_own(ahead.holder.as_ref()) {
-            // Other hosts skip a job that a lost claim holds, so this one must outlast that claim.
+            // Our own lost claim may hold the job. Other hosts would then skip it, so keep trying
+            // until that claim expires.
             return Some(Step::Blocked);
         }
         let why = match reason.as_str() {
@@ -217,7 +229,8 @@ impl Remote {
         if !self.has_failed_run.swap(false, Ordering::Relaxed) {
             return false;
         }
-        // A token without the `read` permission gets an empty list, and `begin` decides.
+        // An access token without the `read` permission gets an empty list. Retry in that case, and
+        // let the gateway's response to `begin` decide.
         let jobs = self.jobs(key.as_str()).await.unwrap_or_default();
         jobs.found.iter().all(|job| job.key != *key || job.last.failures <= retries)
     }
@@ -230,7 +243,8 @@ impl Remote {
         will_retry: bool,
     ) -> Result<Delivery<RemoteWork>> {
         let mut call = Call::for_key("process", "idempotency/KEY/begin", key);
-        // The gateway only rejects a nested call if it waits.
+        // Request a minimal wait if the caller will retry, because the gateway only checks for a
+        // nested call (which would wait for itself) in requests that wait.
         call.wait = Duration::from_millis(will_retry.into());
         let (own, fields, sent) = (key.clone(), self.fields(request), clock::now());
         let claiming = self.claim(call.post(fields), async move |shared, reply| {
@@ -290,7 +304,8 @@ impl RemoteTurn {
         }
         let ok = match outcome {
             Ok(reply) => reply.body.ok,
-            // A later run may have replaced the record of the first attempt.
+            // Only trust `Lost` if no response went missing. Otherwise an earlier attempt may have
+            // succeeded, and a later run may have replaced its record.
             Err(fault) if fault.error.kind() == ErrorKind::Lost && !call.is_in_doubt() => {
                 return Ok(Released::Lost);
             }

@@ -68,7 +68,6 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     Ok(Outcome::OK)
 }
 
-/// Checks that the history recorded the break, and warns otherwise.
 async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: Output) -> bool {
     let is_ours = |hold: &leasehold::PastHold| {
         let is_holder = |it: &leasehold::Party| {

@@ -13,7 +13,8 @@ pub(crate) async fn slots(args: &SlotsArgs, common: &Common, output: Output) -> 
     let key = args.key.as_str();
     if let Some(n) = args.n {
         slots.set(n).await?;
-        // The number is set, so a failure to read the holders only makes the note less precise.
+        // The new number is already stored, so a failure to read the holders only makes the note
+        // less precise.
         let effect = match client.store().inspect(&args.key).await {
             Ok(line) => effect_of_holders(&line.holders, n),
             Err(_) => ". Current holders keep their share of the key until they finish".to_owned(),

@@ -143,7 +143,6 @@ fn save_as_requested(file: &Path, text: &str) -> Result<PathBuf, Failure> {
     })
 }
 
-/// Saves the undo file in the state directory, or else in the working or the temporary directory.
 fn save_anywhere(text: &str) -> Option<PathBuf> {
     let state = folders::state(&process_environment).map(|state| state.join("leasehold"));
     let state = state.filter(|it| files::create_private_directory(it).is_ok());

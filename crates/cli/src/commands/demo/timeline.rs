@@ -7,7 +7,7 @@ use anstyle::{AnsiColor, Style};
 
 use crate::output::{FAINT, Output, STRONG};
 
-/// The actors, in the order of their columns.
+/// The actors, in the order of their columns in the SVG diagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Actor {
     NodeA,

@@ -52,6 +52,7 @@ pub(super) enum NodeReport {
         good: bool,
     },
     Released {
+        /// Whether the node still held the lock when it released it.
         ours: bool,
     },
     /// The leader's address, or `None` if there is no leader.

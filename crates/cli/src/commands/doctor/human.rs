@@ -21,7 +21,6 @@ const fn severity_style(severity: Severity) -> (&'static str, &'static str, Styl
     }
 }
 
-/// Formats the verdict, the findings (worst first), the guarantees and the measurements.
 pub(super) fn human(
     store: &str,
     ttl: Duration,
@@ -100,7 +99,6 @@ pub(super) fn verdict(found: &Examination) -> String {
     format!("{style}{says}{colon}{}.{style:#}\n", counts.join(", "))
 }
 
-/// Formats a finding's topic and text, with the suggested fix below them.
 fn entry(finding: &Finding, several: bool, indent: usize, columns: usize) -> String {
     let server = finding.server.as_ref().filter(|_| several);
     let says = match server {

@@ -7,7 +7,6 @@ use leasehold::{ActionKind, OperatorAction};
 use super::table::{DAY_AND_TIME, local, table};
 use crate::output::printable;
 
-/// A table of actions after an empty line, or nothing if there are none.
 pub(super) fn section(actions: &[OperatorAction]) -> String {
     if actions.is_empty() {
         return String::new();

@@ -10,7 +10,7 @@ use crate::output::{FAINT, printable};
 /// The widths of a lane and of its name, in characters.
 const LANE_WIDTH: usize = 56;
 const NAME: usize = 20;
-/// With more holders than this, they are grouped by host, or else into one lane.
+/// With more holders than this, they are grouped by host. With too many hosts, all share one lane.
 const MAX_LANES: usize = 8;
 
 const LEGEND: [(char, &str); 5] = [

@@ -1,4 +1,5 @@
-//! Adapts the user's store to the contract suite's `Bench` trait, and starts its workers.
+//! Connects `leasehold torture` to the store test suite (`leasehold-contract`). Implements the
+//! suite's `Bench` trait for the user's store, and starts the worker processes.
 
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::Arc;
@@ -17,7 +18,8 @@ use parking_lot::Mutex;
 const WORKER_ARGUMENT: &str = "__torture-worker";
 /// Passes the URL to a worker, because other users could read a password on its command line.
 const STORE_VARIABLE: &str = "LEASEHOLD_TORTURE_STORE";
-/// Set for the engines and gateways of a test, which must not outlive it even if it is killed.
+/// Set for the `pipe` and `serve` processes of a test. It makes them exit with their parent, so
+/// that they do not outlive the test even if it is killed.
 pub(super) const CHILD_VARIABLE: &str = "LEASEHOLD_TORTURE_CHILD";
 
 pub(crate) fn worker_main() -> Option<ExitCode> {

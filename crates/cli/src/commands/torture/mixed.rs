@@ -1,4 +1,5 @@
-//! The mixed workload: the binaries that it starts, and the records that it leaves behind.
+//! Setup and cleanup for `torture --workload mixed`, which tests more than locks. Selects the
+//! binaries that it starts, and deletes the records that it leaves behind.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -18,8 +19,10 @@ use crate::output::Output;
 
 const DELETE_CONCURRENCY: usize = 16;
 
-/// The binaries of the mixed workload, or `None` for locks only. The file is their configuration.
-/// It is empty, so that the user's settings for a real gateway do not apply.
+/// Returns the binaries of the mixed workload and their configuration file, or `None` if only locks
+/// are tested.
+///
+/// The file is empty, so that the user's settings for a real gateway do not apply.
 pub(super) fn programs(
     args: &TortureArgs,
     url: &str,
@@ -33,8 +36,8 @@ pub(super) fn programs(
         }
         return Ok(None);
     }
-    // Each request to a gateway has its own connection. If this fails, the default limit is enough
-    // for a test of the default size.
+    // Raise the open file limit, because each request to a gateway has its own connection. If this
+    // fails, the default limit is enough for a test of the default size.
     let _ = allow_many_files();
     let program = match &args.program {
         Some(program) => checked("--program", program)?,

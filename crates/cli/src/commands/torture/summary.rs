@@ -1,4 +1,4 @@
-//! The result of a test, as text and as JSON.
+//! Formats the result of `leasehold torture` as text and as JSON.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,4 +1,5 @@
-//! Draws the worst moment of a test as an SVG timeline, with one row per process.
+//! Draws the worst moment of a `leasehold torture` run as an SVG timeline, with one row per
+//! process.
 
 use std::fmt::Write as _;
 
@@ -15,7 +16,7 @@ const ROW_HEIGHT: f64 = 56.0;
 /// The height of a bar. Each process runs two attempts at a time, drawn one above the other.
 const BAR: f64 = 14.0;
 const LANES: u64 = 2;
-/// Approximate, in pixels.
+/// The approximate width of a character, in pixels.
 const CHAR_WIDTH: f64 = 6.5;
 
 struct Scale {
@@ -163,7 +164,8 @@ fn draw_bar(svg: &mut String, bar: &Bar, scene: &Scene, scale: &Scale, (y, room)
     }
 }
 
-/// Shortens a long fencing token to its last digits. The others are the same across one picture.
+/// Shortens a long fencing token to its last digits. The leading digits are the same for all tokens
+/// in one picture.
 fn label(fence: &str) -> String {
     const SHOWN_DIGITS: usize = 6;
     match fence.len().checked_sub(SHOWN_DIGITS) {

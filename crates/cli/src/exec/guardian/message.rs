@@ -1,5 +1,5 @@
-//! The messages between `leasehold` and its guardian. Each has a fixed length and consists of a tag
-//! and two numbers.
+//! The messages between `leasehold` and its guardian, the process that starts and kills the
+//! command. Each has a fixed length and consists of a tag and two numbers.
 
 use leasehold::Moment;
 use leasehold_system::command::Ended;

@@ -1,5 +1,7 @@
-//! The guardian's main loop, which handles orders, enforces the deadline and watches the process
-//! tree. It runs without an async runtime.
+//! The main loop of the guardian, the process that keeps the command from outliving its lock.
+//!
+//! It handles orders from `leasehold`, enforces the lease deadline and watches the command's
+//! process tree. It runs without an async runtime.
 
 use std::io;
 use std::process::ExitCode;
@@ -11,8 +13,8 @@ use leasehold_system::tree::{Attached, Change, Tree};
 
 use super::message::{GuardianOrder, GuardianReport};
 
-/// A killed process that is stuck in the kernel for longer than this does not continue the
-/// command's work.
+/// How long the guardian waits for killed processes before it exits. A killed process that is stuck
+/// in the kernel for longer than this does not continue the command's work.
 const EXIT_TIMEOUT: Duration = Duration::from_mins(1);
 
 const KILL_INTERVAL: Duration = Duration::from_millis(5);
@@ -138,7 +140,8 @@ impl GuardedTree {
         self.killing && self.has_processes
     }
 
-    /// Waits up to [`EXIT_TIMEOUT`], because a process can be slow to exit during a disk write.
+    /// Kills all of the command's processes, and waits up to [`EXIT_TIMEOUT`] for them, because a
+    /// process can be slow to exit during a disk write.
     fn kill_all(&mut self) {
         let until = clock::now() + EXIT_TIMEOUT;
         while clock::now() < until {

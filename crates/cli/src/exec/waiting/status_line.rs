@@ -16,7 +16,7 @@ use crate::output::{Output, columns, printable};
 
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Only applies without a terminal.
+/// Without a terminal, shorter waits are not logged.
 const MIN_LOGGED_WAIT: Duration = Duration::from_secs(1);
 
 /// The initial and maximum interval between progress messages without a terminal. CI services
