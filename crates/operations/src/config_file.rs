@@ -54,7 +54,8 @@ pub(crate) struct SettingsFile {
     pub(crate) is_named: bool,
     text: String,
     pub(crate) contents: Contents,
-    /// Why the user probably expected a file to set the store. Shown if nothing sets it.
+    /// A hint that the user probably expected a file to set the store, such as an empty or
+    /// misplaced file. It is shown as a warning if nothing sets the store.
     pub(crate) doubt: Option<String>,
 }
 
@@ -107,7 +108,8 @@ impl SettingsFile {
             return Ok(Self { doubt, ..Self::default() });
         }
         let said = unreadable(&path, &error);
-        // Falling back to the default store would not exclude processes that can read the file.
+        // The unreadable file may set a store. Locks in the default store would then not exclude
+        // the processes that can read the file.
         if !has_store {
             let message = format!("{said}. The file may set the store, so fix it or pass --store");
             return Err(SettingError::new(exit_code::CONFIG, message));
@@ -161,8 +163,8 @@ impl SettingsFile {
                 Some((name, _)) => unknown_setting(name),
                 None => shown(error.message().replace('\n', " ")),
             };
-            // Text pasted from web pages and word processors has these instead of spaces and
-            // quotes.
+            // Look for non-breaking spaces and curly quotes, which are common in text pasted from
+            // web pages and word processors.
             let line = self.text.split('\n').nth(self.line(at) - 1).unwrap_or_default();
             let is_escape =
                 line.contains('\\') && ["escape", "unicode"].iter().any(|it| said.contains(it));
@@ -188,7 +190,8 @@ impl SettingsFile {
     }
 }
 
-/// An unknown setting is an error, because it may be meant to select a different lock or store.
+/// Describes an unknown setting. It is an error, because it may be meant to select a different lock
+/// or store.
 fn unknown_setting(name: &str) -> String {
     let advice = typos::setting_meant(name).map_or_else(
         || {

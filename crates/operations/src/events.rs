@@ -1,4 +1,6 @@
-//! Event streams for locks and elections.
+//! Polls a lock or an election, and turns its changes into serializable events.
+//!
+//! In the names here, a *line* is a lock's holders and waiters, and an *office* is an election.
 
 use std::sync::Arc;
 
@@ -39,7 +41,8 @@ pub struct Event {
     pub problem: Option<Value>,
 }
 
-/// Each front end has its own problem body, so this only refers to the gateway's `Problem` schema.
+/// The schema of the `problem` field. The gateway and the native packages each have their own error
+/// body, so there is no Rust type to derive it from. It names the gateway's `Problem` schema.
 fn problem_schema() -> OneOfBuilder {
     let problem = RefBuilder::new().ref_location_from_schema_name("Problem");
     let problem = problem.description(Some("The reason for a `trouble` event."));

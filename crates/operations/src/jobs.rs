@@ -142,7 +142,7 @@ impl JobAnswer {
     pub fn not_now(job: &leasehold::Job, begin: Begin, times: Option<leasehold::Times>) -> Self {
         let key = job.lock().key();
         let Some(no_turn) = job.no_turn(&begin) else { return Self::run(key.to_string(), None) };
-        // Released clients read only `outcome`, and skip the work unless it is `failed` or `missed`.
+        // Older clients read only `outcome`, and skip the work unless it is `failed` or `missed`.
         let outcome = match (no_turn.reason, no_turn.error) {
             (Reason::Done, _) => "ran",
             (_, Some(ErrorKind::JobMissed)) => "missed",

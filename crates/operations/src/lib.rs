@@ -1,4 +1,5 @@
-//! Request types and settings shared by the CLI, the gateway and the native packages.
+//! Request types and settings shared by the front ends: the CLI, the HTTP gateway, and the native
+//! packages, which embed the library in other languages.
 //!
 //! Each request type defines the gateway's field names, defaults and validation, so a front end
 //! only adds its transport. The field comments become the descriptions in `/openapi.json`, and the

@@ -1,4 +1,4 @@
-//! Lock and election requests, and the responses to a grant and a release.
+//! Lock and election requests, and the responses to acquiring and releasing a lock.
 
 use std::fmt::Display;
 
@@ -71,8 +71,8 @@ pub enum OnDeadlock {
     Fail,
 }
 
-/// These methods apply only the fields that belong to a [`Lock`]. The front end sets the TTL and
-/// the owner on `client`, and does the waiting.
+/// These methods apply only the fields that belong to a [`Lock`]. The caller sets the TTL and the
+/// owner on `client`, and does the waiting.
 impl LockRequest {
     /// The fields that an election does not accept.
     pub const SHARE: [&str; 4] = ["shared", "slots", "stored_slots", "units"];

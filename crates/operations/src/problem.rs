@@ -1,4 +1,5 @@
-//! Problem types, and the mapping from library errors to each front end's error codes.
+//! Maps library errors to what each front end reports: the CLI's exit codes, and the *problem
+//! types* (named errors such as `held`) of the gateway and the native packages.
 
 use std::time::Duration;
 
@@ -6,7 +7,7 @@ use leasehold::{Error, ErrorKind};
 
 use crate::exit_code;
 
-/// How long the gateway and the native engines wait for the store on a request that has no wait.
+/// How long the gateway and the native packages wait for the store on a request that has no wait.
 pub const ANSWER: Duration = Duration::from_secs(10);
 
 /// The URL of a problem's explanation. Clients match on its fragment.
@@ -91,8 +92,8 @@ impl Kind {
     }
 }
 
-/// How each front end reports an error. The gateway and the engine only differ where earlier
-/// releases did.
+/// How each front end reports an error. `gateway` and `engine` only differ where they did in
+/// earlier releases.
 #[derive(Debug, Clone, Copy)]
 pub struct ErrorCodes {
     /// The gateway's problem type.

@@ -54,7 +54,7 @@ pub async fn take_within(limiter: &Limiter, permits: u32, wait: Duration) -> Res
         _ => {}
     }
     match limiter.acquire_within(permits, wait).await {
-        // Unlike a timeout, a denial tells the caller when to retry.
+        // Try once more to get a denial, which unlike a timeout tells the caller when to retry.
         Err(error) if error.kind() == ErrorKind::TimedOut => limiter.try_acquire(permits).await,
         taken => taken,
     }

@@ -1,4 +1,5 @@
-//! Requests and responses for idempotency keys, partition groups and freezes.
+//! Requests and responses for idempotency keys, partition groups (which divide partitions among
+//! workers) and freezes (with which an operator blocks new acquisitions of a key).
 
 use std::fmt::Display;
 use std::time::Duration;

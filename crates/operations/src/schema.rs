@@ -15,8 +15,8 @@ use crate::{
     JobAnswer, JobRequest, LockRequest, RateRequest, Rebalance, RebalanceRequest, StoredResult,
 };
 
-/// The name, type and description of each field that the engine reads itself. They override request
-/// fields of the same name, whose comments describe the gateway.
+/// The name, type and description of each field that the engine (`leasehold-binding`) reads itself.
+/// They override request fields of the same name, whose comments describe the gateway.
 const COMMON: [(&str, &str, &str); 22] = [
     ("key", "string", "The key."),
     ("keys", "string[]", "One or more keys."),
@@ -81,7 +81,8 @@ impl Schema {
         self.types[&*T::name()]["properties"].as_object().cloned().unwrap_or_default()
     }
 
-    /// `common` lists field names from [`COMMON`], and `value` describes the response.
+    /// Adds an operation. `common` lists field names from [`COMMON`], and `value` describes the
+    /// response.
     fn operation(&mut self, op: &str, common: &str, mut fields: Map<String, Value>, value: &str) {
         for name in common.split_whitespace() {
             let (_, kind, description) = COMMON.iter().find(|(own, ..)| *own == name).unwrap();

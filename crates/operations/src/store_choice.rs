@@ -90,7 +90,7 @@ pub(crate) fn check_path(store: &Sourced<String>) -> Result<(), SettingError> {
     Err(SettingError::new(origin.exit_code(), message))
 }
 
-/// Rejects the default store if this user has two default files. See [`check_state_file`].
+/// Rejects the default store if this user has two default SQLite files. See [`check_state_file`].
 pub fn check_default(
     store: &Sourced<String>,
     environment: Environment<'_>,
@@ -127,7 +127,8 @@ pub fn second_store(
     }
     let default = usual_file("leasehold.db", environment)?;
     let own = Path::new(shown.strip_prefix("sqlite:").unwrap_or_default());
-    // A flag is not lost under cron, because it is part of the crontab line.
+    // Do not warn about a flag. Unlike a variable, it is part of the crontab line, so cron uses it
+    // too.
     let is_flag = matches!(origin, Origin::Flag(_));
     if is_flag || !default.exists() || own.canonicalize().ok() == default.canonicalize().ok() {
         return None;
