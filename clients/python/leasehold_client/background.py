@@ -1,8 +1,8 @@
 """The background thread that sends all gateway requests and renews holds.
 
-A signal handler can raise an exception in a caller between any two instructions, for example just
-after a grant was read from a socket. That never happens on this thread, so callers only submit a
-`BackgroundTask` and wait for it.
+On a caller's thread, a signal handler can raise an exception between any two instructions, for
+example just after a grant was read from a socket. That never happens on this thread, so callers
+only submit a `BackgroundTask` with their steps (see `steps.py`) and wait for it.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class BackgroundTask(Pending):
         return self._loop.start()
 
     def abandon(self) -> None:
-        if self._loop.process != process_id():  # the claims belong to the parent
+        if self._loop.process != process_id():  # in a forked child, the task is the parent's
             return
         self._is_abandoned = not self._shielded
         if not self.done.is_set or (self._undo is not None and self._error is None):
@@ -172,7 +172,8 @@ Errand = BackgroundTask  # tests/site.py and its copy in the last release import
 class Background:
     """An event loop for background tasks, which never block and so cannot delay a loss report.
 
-    Other threads only append to `_ready`. They take no lock, which an exception could leave locked.
+    Other threads only append to `_ready`. They take no lock, because an exception from a signal
+    handler could leave it locked.
     """
 
     def __init__(self) -> None:
@@ -214,8 +215,9 @@ class Background:
         return bool(self._threads) and not sys.is_finalizing()
 
     def start(self) -> bool:
-        """Returns whether another thread runs the loop. Python 3.12 cannot start a thread after the
-        main thread exits, and no version runs threads during finalization."""
+        """Starts the thread if needed. Returns False if the caller must run the loop itself: Python
+        3.12 cannot start a thread after the main thread exits, and no version runs threads during
+        finalization."""
         if self._loop_thread == threading.get_ident() or sys.is_finalizing():
             return False
         if not self._threads:
@@ -322,7 +324,8 @@ class Background:
         return due
 
     def _advance(self, task: BackgroundTask, is_first: bool = False) -> None:
-        """Updates `_exit_blockers` before dequeuing the task, so that `finish` cannot miss it."""
+        """Runs a task until it waits. It is added to `_exit_blockers` before it leaves `_ready`, so
+        that `finish` always finds it in one of them."""
         if task.blocks_exit:
             self._exit_blockers.add(task)
         if is_first:

@@ -1,4 +1,5 @@
-"""Tracks the lock blocks that enclose the running code."""
+"""Tracks the `with` blocks that hold a lock around the running code, for `current_hold`, reentrant
+locks, and detecting calls that would deadlock."""
 
 from __future__ import annotations
 
@@ -17,8 +18,8 @@ from .transport import MAX_ENCLOSING_HOLDS, EnclosingHold, LockRequest, Transpor
 #: was acquired before the block.
 EnclosingBlock = tuple["weakref.ref[Any]", Any, "dict[str, Any] | None"]
 
-# A new task inherits the context, and may wait for its parent. A pool thread gets a new context for
-# each work item.
+# A new asyncio task inherits these blocks, but may legitimately wait for its parent's lock, so each
+# block records who runs it. A pool thread gets a new context for each work item.
 BLOCK_STACK: contextvars.ContextVar[tuple[EnclosingBlock, ...]]
 BLOCK_STACK = contextvars.ContextVar("leasehold", default=())
 REENTRANT_ADVICE = (
@@ -104,8 +105,9 @@ def reject_nested_job(transport: Transport, key: str) -> None:
 
 
 def reject_nested_id(transport: Transport, key: str, wait: float | None) -> None:
-    """Raises Nested if the work for this id waits for this call. Other tasks and threads that
-    inherited its context only get a warning, because the work may not be waiting for them."""
+    """Raises Nested if the work for this idempotency key is itself waiting for this call. Other
+    tasks and threads that inherited its context only get a warning, because the work may not be
+    waiting for them."""
     for owner, held, _ in open_blocks() if wait is None or wait > 0 else ():
         is_shared = held._transport.name == transport.name and not transport.name.startswith(
             "memory:"

@@ -1,4 +1,5 @@
-"""The steps behind each client method: validate the options, then call the `Transport`."""
+"""Implements each `Client` method once for sync and async callers, as a generator of steps (see
+`steps.py`) that validates the options and then calls the `Transport`."""
 
 from __future__ import annotations
 
@@ -160,7 +161,7 @@ class Calls:
     def prepare(
         self, key: str, request: LockRequest, wait: float | None, cancel: Cancel | None
     ) -> tuple[Transport, LockRequest]:
-        """Validates a request, and adds to it the enclosing holds that wait for this call."""
+        """Validates a request, and adds the holds of enclosing blocks for deadlock detection."""
         check_call(key, wait)
         if cancel is not None:
             raise_if(cancel)
@@ -187,7 +188,8 @@ class Calls:
         return self.terms(ttl, owner, max_hold, bool(detached))
 
     def _in_seconds(self, name: str, value: Duration) -> Any:
-        """For durations that the transport validates. Each has its own exception class."""
+        """Converts a duration. A string raises Invalid with a store, and TypeError with gateways.
+        """
         return in_seconds(name, value, Invalid if self._is_store else TypeError)
 
     def acquire(
@@ -224,7 +226,7 @@ class Calls:
         try:
             return (yield from self.acquire(key, **{"wait": 0, **options}))
         except NotAcquired as error:
-            if type(error) is not NotAcquired:  # the caller is waiting for itself
+            if type(error) is not NotAcquired:  # Nested or Deadlock, not just a busy lock
                 raise
             return None
 
@@ -352,7 +354,8 @@ class Calls:
         return self.transport_for(key).freeze(key, {"reason": reason, "for_ms": seconds})
 
     def close(self, is_blocking: bool) -> Steps[None]:
-        """A blocking caller runs the shutdown itself, because gevent's hub cannot start threads."""
+        """Closes the client. A blocking caller runs the shutdown itself instead of on the
+        background thread, because it may be inside gevent's hub, which cannot start threads."""
         transport = self.transport()
         transport.end_waits()  # first, or a waiter would acquire a key released below
         holds = [it for it in list(this_process().holds.values()) if it._transport is transport]

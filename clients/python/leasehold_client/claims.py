@@ -46,9 +46,9 @@ class Claim:
         return held
 
     def _reject_after_close(self) -> None:
-        """Catches a `close` that came too late for the transport to abort the wait. `close`
-        increments its counter before listing the holds, and this check follows `_keep`, so one of
-        the two always finds the hold, even across threads."""
+        """Raises if the client was closed too late for the transport to abort the wait. `close`
+        increments `close_count` before listing the holds, and this check runs after `_keep` has
+        registered the hold, so at least one of them notices the other, even across threads."""
         if self.held._transport.close_count != self._pending.close_count:
             raise closed_during_wait()
 

@@ -1,7 +1,8 @@
-"""Runs steps on a thread or in an asyncio task.
+"""Runs a call's steps (see `steps.py`) on the caller's thread or in its asyncio task.
 
 If the caller is interrupted, the exception propagates immediately and the pending operation is
-abandoned. The engine or background thread then withdraws the request or completes the release.
+abandoned. The native engine or the background thread then withdraws the request or completes the
+release.
 """
 
 from __future__ import annotations
@@ -76,7 +77,7 @@ async def run_async(
 def abandon(steps: Steps[Any], pending: Pending | None) -> None:
     if pending is not None:
         pending.abandon()
-    steps.close()  # a traceback could keep them alive for a long time
+    steps.close()  # otherwise a traceback could keep the generator alive and delay its cleanup
 
 
 class EagerMethod:

@@ -1,4 +1,5 @@
-"""The native transport, which connects to the store through the Rust library `leasehold_native`."""
+"""The native transport, which connects directly to a store through the engine: the Rust library in
+`leasehold_native`, which implements the locking rules and renews the holds."""
 
 from __future__ import annotations
 
@@ -117,8 +118,8 @@ def forward_log_line(line: tuple[int, str]) -> None:
 class Relay:
     """Forwards loss notifications and log lines from the engine to a sub-interpreter.
 
-    Engine threads belong to the main interpreter, whose caches use the same numbers for different
-    types. They therefore only call `put`, which runs no Python code.
+    Engine threads belong to the main interpreter, where a sub-interpreter's types would collide
+    with others in the method cache. They therefore only call `put`, which runs no Python code.
     """
 
     def __init__(self) -> None:
@@ -132,14 +133,14 @@ class Relay:
         """Starts the thread at the first request, because uWSGI forks earlier and threads do not
         survive a fork."""
         if self._thread.ident is None:
-            with contextlib.suppress(RuntimeError):  # `check` does not depend on it
+            with contextlib.suppress(RuntimeError):  # `Held.check` works without this thread
                 self._thread.start()
 
     def _serve(self) -> None:
         while (item := self._queue.get()) is not None:
             if callable(item):
                 item()
-            else:  # a handler may block
+            else:  # a log handler may block, so it runs on another thread
                 log_writer().add((item[0], item[1], (), None))
 
     def end(self) -> None:
@@ -153,7 +154,8 @@ RELAYS: dict[Any, Relay] = {}
 
 
 class LoopWakeup:
-    """An event loop's wakeup descriptor (bell), and the calls waiting in that loop."""
+    """The engine calls that wait in one event loop, and the descriptor (`bell`) through which the
+    engine wakes that loop."""
 
     def __init__(self, module: Any) -> None:
         self.bell: _native.Bell = module.Bell()
@@ -247,7 +249,8 @@ class EngineCall(Pending):
             raise closed_during_wait() from None
 
     def abandon(self) -> None:
-        """Releases any granted hold. One that never reached `_result` is released when dropped."""
+        """Cancels the call and releases any hold that it was granted. A hold that never reached
+        `_result` is released when it is dropped."""
         self._call.abandon()
         result, self._result = self._result, None
         for hold in result if type(result) is list else [result]:
@@ -324,7 +327,8 @@ class EngineCall(Pending):
 
 
 def as_json(request: JsonObject) -> str:
-    """Leaves non-ASCII unescaped, so that the engine rejects surrogates as in non-JSON calls."""
+    """Encodes a request. Non-ASCII text stays unescaped, so that the engine rejects surrogates here
+    just as it does in calls that do not use JSON."""
     import json  # lazy, because plain locks do not need it
 
     try:
@@ -347,7 +351,8 @@ def bad_option(error: Exception) -> Invalid:
 
 
 def whole_ms(time: float | None) -> int | None:
-    """Rounds down like the Rust library, so that both compute the same job periods."""
+    """Converts seconds to milliseconds, rounding down like the Rust library so that both compute
+    the same job periods."""
     if time is None:
         return None
     try:
@@ -368,8 +373,8 @@ class EngineTransport:
         self.relay = RELAYS.get(self.module)
         self._options = options._replace(linger=0.0) if may_be_terminated() else options
         self._url, self._is_configured, self.credentials = url, is_configured, options.credentials
-        #: `close` swaps the whole dict, so a racing call cannot mix one engine with another's
-        #: supplier.
+        #: Holds the engine and its credentials supplier. `close` replaces the whole dict, so a
+        #: racing call cannot pair one engine with another engine's supplier.
         self._engines: dict[str, Any] = {}
         try:
             self.name = self.opened.url_for_others(url)
@@ -540,7 +545,8 @@ class EngineTransport:
         # Skip an unused engine, because closing it would start its thread.
         if self._engines and self.module.works_in() == os.getpid():
             yield from self.call(self.opened.close)
-            if not self.has_ended and not self.name.startswith("memory:"):  # keep its data
+            # Keep a `memory:` engine, because dropping it would lose its data.
+            if not self.has_ended and not self.name.startswith("memory:"):
                 closed, self._engines = self._engines, {}
                 if "supplier" in closed:
                     closed["supplier"].stop()

@@ -1,4 +1,5 @@
-"""The exception classes, and their mapping from gateway and engine problems."""
+"""The exception classes, and their mapping from the error responses (RFC 9457 problem details) that
+gateways and the native engine return."""
 
 from __future__ import annotations
 
@@ -57,7 +58,8 @@ class InProgress(NotAcquired):
 
 
 class _NestedInProgress(Nested, InProgress):
-    """Work waits for its own id. Code written for 0.2.1 catches InProgress, later code Nested."""
+    """Raised when idempotent work waits for its own key. It has both bases because code written for
+    0.2.1 catches InProgress, and later code catches Nested."""
 
 
 class PayloadMismatch(Error):

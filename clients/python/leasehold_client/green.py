@@ -1,4 +1,5 @@
-"""Integration with gevent and eventlet, so that native waits do not block their event loops."""
+"""Integration with gevent and eventlet, so that waiting for the native engine does not block other
+green threads."""
 
 from __future__ import annotations
 
@@ -77,8 +78,8 @@ class EventletHub:
         return lambda: self.own.remove(listener)
 
     def _spawner(self) -> Callable[[Callable[[], object]], object]:
-        """Returns a spawn function that wakes the hub with a bell, as the hub is not thread-safe.
-        """
+        """Returns a spawn function for other OS threads. The hub is not thread-safe, so the
+        function only queues the call and wakes the hub through a socket."""
         calls: collections.deque[Callable[[], object]] = collections.deque()
         bell, process = Bell(self._eventlet.patcher.original("socket")), process_id()
 

@@ -24,7 +24,8 @@ Hold = TypeVar("Hold", bound="Held")
 
 
 class FenceAttribute:
-    """Marks the hold as used when `fence` is read. Unlike a property, it allows assignment."""
+    """The `fence` attribute. Reading it marks the hold as used (see `UnusedHold`). Unlike a
+    property, it allows assignment."""
 
     def __get__(self, held: Held | None, owner: type | None = None) -> int:
         if held is None:
@@ -51,7 +52,8 @@ class Held:
     _is_released = False
     #: Whether the hold was revoked because the client closed or the program is exiting.
     _is_recalled = False
-    #: Whether the work may have noticed a loss, and therefore returned early.
+    #: Whether the work may have noticed a loss and returned early, in which case returning does not
+    #: prove that it finished.
     _may_have_seen_loss = False
     #: Whether other code cancelled the block's task. The block may have caught the cancellation.
     _was_cancelled = False
@@ -201,7 +203,7 @@ class Held:
         return self._is_recalled or (self.remaining() <= 0.0 and not self._is_released)
 
     def _keep(self) -> None:
-        """Registers the hold with the process, so that it outlives the application's references."""
+        """Registers the hold, so that it stays held even if the application drops the object."""
         if not self._is_over():
             self._keeper.keep(self)
             self._keeper.stop_if_ending()
@@ -266,8 +268,8 @@ class Held:
         return Lost(f"the lock on {self.key!r} was lost: the client or program is shutting down")
 
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
-        """Enters a block. A later `close` will find it, and an earlier one makes this raise Lost.
-        """
+        """Records that a block uses the hold, so that a later `close` can wait for the block.
+        Raises Lost if the client has already been closed."""
         record_block(self, runner, options)
         if self._is_recalled:
             interruption, self._runner = self._interruption, None
@@ -337,8 +339,9 @@ def current_hold() -> Held:
 
 
 class UnusedHold:
-    """Replaces a hold in the process registry, to warn if the application drops it unused. The lock
-    stays held, because an application may discard the result of `acquire` and keep working."""
+    """Stands in for a hold in the process registry until its first use, to warn if the application
+    drops it unused. The lock stays held, because an application may discard the result of `acquire`
+    and keep working."""
 
     def __init__(self, held: Held) -> None:
         self._transport, self._handle, self._keeper = held._transport, held._handle, held._keeper
@@ -409,7 +412,8 @@ class Interruption:
             self._users.add(task)
 
     def interrupt_unless(self, running: Any) -> None:
-        """Skips a running task, because its next `await` may come after the block has exited."""
+        """Interrupts now, unless `running` is one of the block's tasks. Its cancellation would only
+        arrive at its next `await`, which may come after the block has exited."""
         if running is not self._task and running not in (self._users or ()):
             self.interrupt()
 

@@ -1,4 +1,5 @@
-"""Everything that relies on Python internals. Each part preserves a released guarantee.
+"""Everything that relies on Python internals, such as frames, opcodes and private asyncio fields.
+Each part is needed for behavior that a released version guarantees.
 
 Only the `with` statement watcher can release a hold, so it is limited to known interpreters. At
 worst, the other parts abort a wait or fail to detect something.
@@ -45,7 +46,7 @@ class WatchedExit:
     """
 
     def __init__(self, method: Callable[..., Any]) -> None:
-        # A statement awaits its exit immediately, so the release need not be handed to the engine.
+        # `async with` awaits `__aexit__` immediately, so it does not need the eager start.
         self._method, self._lazy = method, getattr(method, "lazily", None)
         functools.update_wrapper(self, method)
 
@@ -132,7 +133,8 @@ class ThreadCancel:
 
 
 def cancel_of_call(depth: int, cancel: Cancel | None) -> Cancel | None:
-    """Adds executor cancellation to `cancel`. `depth` is the frame count to the public method."""
+    """Extends `cancel` with a `ThreadCancel` if an executor made the call. `depth` is how many
+    frames up the public method is."""
     future = future_of_work(sys._getframe(depth).f_back) if "asyncio" in sys.modules else None
     return cancel if future is None else ThreadCancel(future, cancel)
 

@@ -92,8 +92,8 @@ class Mutex:
 
     def __init__(self, calls: Calls, key: str, options: Any) -> None:
         self.key, self._calls, self._options = key, calls, options
-        # Without a local lock, a loss would admit a second thread, whose hold the first would
-        # release.
+        # Each process has a local lock. Without it, a second thread could acquire the mutex after
+        # the first one lost its hold, and the first would then release the second one's hold.
         self._locks: dict[int, threading.Lock] = {}
         self._claims: dict[int, MutexClaim] = {}
 

@@ -35,6 +35,7 @@ class Process:
         self.id = process_id()
         self.holds: dict[HoldHandle, RegisteredHold] = {}
         self.transports: weakref.WeakSet[Transport] = weakref.WeakSet()
+        #: Callbacks to run at exit, after the holds have been released.
         self.last_words: dict[object, Callable[[], object]] = {}
         #: The thread that is releasing the holds at exit.
         self.ending_thread: int | None = None

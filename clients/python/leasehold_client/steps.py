@@ -1,7 +1,8 @@
 """Lets one implementation of each call serve both sync and async callers.
 
-A call is a generator of "steps" that yields whatever it waits for. The same steps can be driven by
-a thread, an asyncio task (both in `drivers.py`) or the background thread (`background.py`).
+A call is a generator, called its "steps", that yields a `Pending` for whatever it waits for. The
+same steps can be driven by a thread, an asyncio task (both in `drivers.py`) or the background
+thread (`background.py`).
 """
 
 from __future__ import annotations
@@ -61,7 +62,7 @@ class Pending:
 
     sock: socket.socket | None = None
     writes = False
-    #: For a wait that `close` aborts, the transport's `close_count` count when the wait started.
+    #: For a wait that `close` aborts, the transport's `close_count` when the wait started.
     close_count = 0
 
     def block(self, cancel: Cancel | None) -> Any:
@@ -84,7 +85,8 @@ class Pending:
 
 
 def started(steps: Steps[Result]) -> Steps[Result]:
-    """Starts finishing a hold now. The returned steps only wait for that, and may be dropped."""
+    """Immediately starts steps that finish a hold, such as a release. The returned steps only wait
+    for the result, so the caller may drop them."""
     try:
         pending = next(steps)
         pending.abandon()

@@ -1,5 +1,5 @@
-"""The interface of the two transports, gateways (`http/`) and the engine (`engine.py`), and the
-validated requests that they receive."""
+"""The interface for the two ways to reach a store: HTTP gateways (`http/`), or the Rust library in
+this process (`engine.py`). Also defines the validated requests that both receive."""
 
 from __future__ import annotations
 
@@ -39,10 +39,11 @@ class RateRequest(NamedTuple):
 
 
 class HoldHandle(Protocol):
-    """A transport's handle for a hold, which is renewed until one of the methods finishes it.
+    """A transport's object for one held lock, which it renews until the hold is finished.
 
-    Only the first such call takes effect. Its steps wait for a single operation, which continues
-    even if abandoned. Repeating the same call returns the same result.
+    Only the first call to `release`, `end`, `finish` or `detach` takes effect. Its steps wait for a
+    single operation, which continues even if abandoned. Repeating the same call returns the same
+    result.
     """
 
     fence: int
@@ -115,7 +116,7 @@ class Transport(Protocol):
     def unfreeze(self, key: str) -> Steps[bool]: ...
     def follow(self, key: str, is_election: bool) -> Feed: ...
     def count(self, key: str, event: str) -> None:
-        """Counts an event for an id that is stored in a transaction. Never blocks or fails."""
+        """Increments a metric for a transaction's idempotency key. Never blocks or fails."""
 
     def end_waits(self) -> None:
         """Aborts pending lock and permit waits with `closed_during_wait`, without blocking. Later

@@ -1,4 +1,5 @@
-"""HTTP/1.1 on non-blocking sockets. `http.client` would need a thread for each task."""
+"""A minimal HTTP/1.1 client on non-blocking sockets, for gateway requests. `http.client` would need
+a thread for each concurrent request."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Runs functions under a lock or as jobs."""
+"""Runs functions under a lock or as jobs, and detects lazy results, such as generators, whose work
+would only run after the release."""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Decides whether to run, replay or reject a request."""
+"""The Idempotency-Key middleware, which decides whether to run, replay or reject a request.
+
+A request runs through `Client.run_idempotent`, under an id derived from its caller, method, path
+and key, and its response is the stored result. A bare `rules.STORED_FORMAT` is a result without a
+response: the id stays used, and retries get a 500 saying that the outcome is unknown.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +25,8 @@ from .recorder import Message, Receive, Recorder, Send, is_timeout
 from .redirects import Address
 from .stored import Response, decode, decode_headers, encode, netstrings, value_of
 
-#: With these extensions, a body would bypass the recorder.
+#: These ASGI extensions let the app send a file by path or descriptor. They are hidden from the
+#: app, because `Recorder` could not copy such a response body for replay.
 FILE_EXTENSIONS = ("http.response.pathsend", "http.response.zerocopysend")
 
 
@@ -46,7 +52,7 @@ class IdempotencyMiddleware:
         caller    a sync or async function that returns the authenticated user's id for a scope
         required  reject a POST, PUT, PATCH or DELETE that lacks the header
         stores    returns whether to store a response with this status. Other responses release
-                  the key, except after a timeout
+                  the key, except after a timeout, where retries get a 500 (outcome unknown)
         headers   additional response headers to replay
         max_body  the maximum request body size, in bytes
         prefix    the prefix for keys in the store
@@ -185,6 +191,7 @@ class IdempotencyMiddleware:
         """Follows stored redirects, then runs or replays the request under the final id."""
         run = partial(self._client.run_idempotent_async, wait=0, keep=self._keep, ttl=self._ttl)
         outcome: object = None
+        # Whether this request is at the previous redirect's Location, and so may run the app.
         has_arrived = True
         for hop in range(rules.MAX_REDIRECTS + 1):
             hop_key, stored = f"{key}-{hop}" if hop else key, None
@@ -193,7 +200,9 @@ class IdempotencyMiddleware:
                     outcome = stored = await run(hop_key, work, payload=payload)
                 except PayloadMismatch as mismatch:
                     outcome = mismatch
-            if stored is None:  # omit the payload to read the record of a different query
+            # This id may hold a redirect for a different query. Pass no payload, so that reading
+            # it does not raise PayloadMismatch.
+            if stored is None:
                 with suppress(NotStored, NoResult, InProgress):
                     stored = await run(hop_key, do_nothing)
             if not (location := address.onward_location(stored)):

@@ -1,4 +1,4 @@
-"""Intercepts the messages between the server and an app that runs under an idempotency key."""
+"""Copies an ASGI app's response as it is sent, so that the middleware can store it for replay."""
 
 from __future__ import annotations
 
@@ -47,7 +47,8 @@ class Recorder:
         if not self.is_client_gone:
             await self._receive()
             self.lose_client()
-        # Delay the disconnect: Django and Starlette would cancel the work but not stop its thread.
+        # Report a disconnect only after the response or a grace period, because Django and
+        # Starlette would cancel the work but not stop its thread.
         await self._delivered.wait()
         self.is_timeout |= not self.is_complete
         return {"type": "http.disconnect"}

@@ -53,8 +53,8 @@ class Address:
         return " ".join(hashlib.sha256(it).hexdigest() for it in (self._body, netstrings(*parts)))
 
     def mark(self, status: int, headers: Headers) -> Headers:
-        """Returns a marker header to store if the response redirects to this path at another URL.
-        """
+        """Returns a header to store with a redirect that changes only the scheme, host or query. It
+        identifies this request, because the request that follows the redirect has the same id."""
         if status not in rules.REDIRECT_STATUSES:
             return []
         scheme, host, path, query = groups(rules.LOCATION_PATTERN, value_of(headers, "location"))

@@ -33,7 +33,8 @@ def only_location(headers: Headers) -> Headers:
 
 
 def encode(status: int, headers: Headers, body: bytes) -> str:
-    """Omits a body larger than MAX_STORED_BODY, because the recorder has truncated it."""
+    """Encodes a response for the store. A body that does not fit is omitted, as is one larger than
+    MAX_STORED_BODY, which the recorder has truncated."""
 
     def text(kept: Headers, content: bytes | None, form: str = rules.STORED_FORMAT) -> str:
         lines = "".join(f"{name}:{value}\n" for name, value in kept).encode("latin-1")

@@ -36,7 +36,8 @@ def disconnected(method: Callable[..., Any], *arguments: Any, **options: Any) ->
 
 
 def create_without_migrations(sender: AppConfig, using: str, **_: object) -> None:
-    """Creates the tables if migrations are disabled, because the models lack some columns."""
+    """Creates the tables if migrations are disabled. Django would otherwise create them from the
+    placeholder models, which lack some columns."""
     modules, label = settings.MIGRATION_MODULES, sender.label
     if label in modules and modules[label] is None and router.allow_migrate(using, label):
         create_transaction_tables(connections[using])

@@ -1,4 +1,5 @@
-"""Placeholder models, because `flush` and `TransactionTestCase` only empty tables that have one.
+"""Placeholder models for the fenced transaction tables, because Django's `flush` and
+`TransactionTestCase` only empty tables that have a model.
 
 The real columns differ between databases, so the models return no rows and `dumpdata` skips them.
 """

@@ -1,4 +1,5 @@
-"""Deadlock detection for gateway requests that wait while holding other locks."""
+"""Deadlock detection through gateways. A waiting request lists the locks that its caller already
+holds (the enclosing holds), and the gateway reports any cycle of waits."""
 
 from __future__ import annotations
 

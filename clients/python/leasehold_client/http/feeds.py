@@ -1,4 +1,4 @@
-"""Event streams from gateways."""
+"""Reads a lock's or election's server-sent events from gateways, for `events` and `observe`."""
 
 from __future__ import annotations
 

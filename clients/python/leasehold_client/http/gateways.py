@@ -30,12 +30,12 @@ RESPONSE_TIMEOUT = 1.0  # seconds: the response timeout once a gateway has respo
 MAX_RESPONSE_TIMEOUTS = 5  # response timeouts allowed for one request while the store serves others
 WITHDRAW_TIMEOUT = 2.0  # seconds that program exit waits for the response to a withdrawn request
 LATE_CLEANUP_TIMEOUT = 30.0  # seconds that background cleanup continues after a withdrawn request
-MAX_DRAINING = 128  # connections that may wait for LATE_CLEANUP_TIMEOUT
+MAX_DRAINING = 128  # connections that may stay open for LATE_CLEANUP_TIMEOUT to catch a late grant
 IDLE_TIMEOUT = 60.0  # seconds, because a gateway closes idle connections after 75
 MAX_SHORT_REQUESTS = 32  # concurrent requests without a wait. Each needs a file descriptor
 FINAL_STATUSES = (409, 410, 422, 429, 501)  # store decisions and caller errors
 PROXY_OUTAGE_STATUSES = (302, 307, 404, 408, 421, 429)  # from a proxy, these can mean an outage
-NO_EFFECT_PROBLEMS = ("#closing", "#overloaded")  # no effect, except on a queue position
+NO_EFFECT_PROBLEMS = ("#closing", "#overloaded")  # these change at most a queue position
 ACQUIRE_SUFFIXES = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
 USER_AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
 
@@ -127,8 +127,9 @@ class Gateway:
             connection.until = min(last, max(until, now()) + self.response_timeout)
             status, content = yield from connection.read_response()
         except (Abandoned, NoAnswer) as error:
-            # A queue token (`place`) gets the same grant at every gateway, so the caller handles
-            # it.
+            # The gateway may still grant this request, so read on and release any late grant. With
+            # a queue token (`place`), every gateway returns the same grant, so the caller can use
+            # or release it instead.
             if path.endswith(ACQUIRE_SUFFIXES) and body and not body.get("place"):
                 connection.half_close()
                 releasing = background().add(
@@ -156,7 +157,8 @@ class Gateway:
         probe_at = sent + every
         while True:
             timeout, quiet = self.response_timeout, max(until, sent, self.served)
-            # Time the remainder from the probe, because this process may have been paused.
+            # Probe the store after a third of the timeout. Measure the other two thirds from the
+            # probe, because this process may have been paused before it.
             check_at = quiet + timeout / 3 if suspected <= quiet else suspected + timeout * 2 / 3
             if suspected > quiet:
                 check_at = min(check_at, now() + timeout / 3)
@@ -190,8 +192,8 @@ class Gateway:
         try:
             return (yield from self.exchange(path, None, limit))[0] not in OUTAGE_STATUSES
         except Unreachable as error:
-            # The pending request may still succeed if descriptors ran out or the gateway is
-            # shutting down.
+            # A failed connection only counts if it timed out. If file descriptors ran out or the
+            # gateway is shutting down, the pending request may still succeed.
             return "timed out" not in str(error)
         except NoAnswer:
             return False
@@ -199,7 +201,8 @@ class Gateway:
     def _release_late_grant(
         self, connection: Connection, path: str, limit: float = WITHDRAW_TIMEOUT
     ) -> Steps[None]:
-        """Releases a late grant for an abandoned request, whose token no other code knows."""
+        """Reads an abandoned request's response and releases any grant, as only it has the token.
+        """
         connection.until = now() + limit
         self._draining += 1
         try:
@@ -258,7 +261,8 @@ class Gateways:
         self.best = 0  # the gateway that last served a request
         self.response_timeout = timeout or RESPONSE_TIMEOUT
         self._in_outage = False
-        #: First path segments that are known to reach a gateway.
+        #: First path segments, such as `locks`, that are known to reach a gateway. A proxy's 404 on
+        #: one of them means an outage, not a wrong address.
         self._routes: set[str] = set()
         self._short_requests = Queues(MAX_SHORT_REQUESTS)
         #: For each queue and gateway, when a request last timed out, and its error.
@@ -293,7 +297,8 @@ class Gateways:
     def _exchange(
         self, index: int, queued: tuple[str, float] | None, *request: Any
     ) -> Steps[tuple[int, JsonObject]]:
-        """Fails queued requests after one of them times out, so that each need not time out too."""
+        """Sends a request to one gateway. If another request from the same queue timed out there
+        while this one was queued, it fails at once instead of timing out too."""
         gateway, sent = self.all[index], now()
         queue, since = queued or ("", math.inf)
         found, why = self._timeouts.get((queue, index), (-math.inf, ""))

@@ -1,4 +1,5 @@
-"""Recognizes the effects of a call's own requests whose responses were lost."""
+"""Handles gateway requests whose responses were lost. Such a request may have acquired the lock, so
+its retry can find the key held and mistake its own hold for another client's."""
 
 from __future__ import annotations
 
@@ -25,9 +26,11 @@ class LostResponseTracker:
         self, key: str | list[str], body: JsonObject, terms: Terms, renewals: Renewals
     ) -> None:
         self._key, self._body, self._renewals = key, body, renewals
-        self._has_own_name = not terms.owner  # a whole fleet may share a custom name
+        # Only the default owner name identifies this process. Many may share a custom name.
+        self._has_own_name = not terms.owner
         self._retries = body.get("retries") or 0
-        #: Whether a response was lost, and whether its request would have made a new claim.
+        #: Whether a response was lost, and whether that request had no queue token (`place`) and so
+        #: would have joined the queue as a new waiter.
         self.is_lost = self._has_lost_claim = False
         #: The latest time at which a lost or proxy-repeated request may have acquired the key.
         self._taken_at = -math.inf
@@ -68,7 +71,7 @@ class LostResponseTracker:
         return expires if expires > until and self._may_hold(response) else until
 
     def unavailable_if_lost(self, rejection: Error) -> Error:
-        """Replaces a rejection that may wrongly claim that another client is doing the work."""
+        """Returns Unavailable instead of a "busy" error if a lost request may be the holder."""
         # The response for a pool only names the holder of its first member.
         if not (self.is_lost and (isinstance(self._key, list) or self._may_hold(rejection.answer))):
             return rejection

@@ -1,4 +1,5 @@
-"""Rate limiting through gateways."""
+"""Rate limiting through gateways. With `away="open"`, the limiter fails open: during an outage it
+enforces the rate locally, for this process only."""
 
 from __future__ import annotations
 
@@ -121,7 +122,6 @@ class RateLimiter:
         return self._take_locally(key, request)
 
     def _take_locally(self, key: str, request: RateRequest) -> JsonObject:
-        """Enforces the rate locally, for this process only."""
         count, period = parse_rate(request.rate)
         burst, each, moment = request.burst or count, period / count, now()
         if not 1 <= request.permits <= burst:

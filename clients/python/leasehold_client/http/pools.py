@@ -1,4 +1,5 @@
-"""Pool requests, which are like lock requests but have `keys` and a list as their `place`."""
+"""Requests for any one lock of a pool (`acquire_any`). They are like lock requests, but have
+`keys`, and a list of queue tokens as their `place`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Local queues, so that only the first few callers for the same thing contact a gateway."""
+"""In-process queues that limit how many callers contact a gateway at once, for example per key."""
 
 from __future__ import annotations
 

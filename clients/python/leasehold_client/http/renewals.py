@@ -1,4 +1,5 @@
-"""Tracks, renews and releases the leases held through gateways."""
+"""Tracks, renews and releases the leases held through gateways. A lease's `deadline` is when it
+expires unless renewed, and its `cap` is when it reaches `max_hold`."""
 
 from __future__ import annotations
 
@@ -25,7 +26,7 @@ MAX_BATCH_BYTES = 200_000  # bytes per renewal request. A gateway accepts 256 Ki
 
 
 class Lease:
-    """A hold at a gateway. `release_path` is its release path, with `{}` for the key."""
+    """The `HoldHandle` for a gateway hold. `release_path` has `{}` in place of the key."""
 
     def __init__(
         self, renewals: Renewals, grant: JsonObject, sent: float, terms: Terms, release_path: str
@@ -49,11 +50,13 @@ class Lease:
         self._on_loss: Callable[[], object] = int
         #: For an idempotency key, the fields that `finish` must send again.
         self.repeated: JsonObject = {}
-        #: The first request to finish this hold, with `ok` for a job run.
+        #: The first request that finishes this hold, and the outcome (`ok`) that it reports. Later
+        #: calls wait for it instead of sending another.
         self._ends: dict[str, tuple[bool | None, BackgroundTask | None]] = {}
 
     def confirm(self) -> Steps[None]:
-        """Renews a grant before its first use, if the margin for a long wait has shortened it."""
+        """Renews a grant before its first use if the wait was longer than the TTL, because the
+        clock drift margin for that wait may have used up much of the lease."""
         path, body = f"locks/{quoted(self.key)}/renew", {"token": self.token}
         while self._confirm_by > now():
             try:
@@ -146,7 +149,7 @@ class Lease:
             try:
                 yield from self._finish_with_retries(body, timeout, until)
             except Invalid:
-                # Older gateways reject these fields: 0.2.0 the first, and 0.2.2 the second.
+                # A 0.2.0 gateway rejects `reached_max_hold`, and a 0.2.2 one `failure_reason`.
                 if not (body.pop("reached_max_hold", False) or body.pop("failure_reason", None)):
                     raise
                 yield from self._finish_with_retries(body, timeout, until)
@@ -226,8 +229,9 @@ class Lease:
 
 
 class Renewals:
-    """Renews all of a client's holds in the background. Holds are batched by TTL, because the
-    gateway waits up to a third of the TTL for the slowest hold in a request."""
+    """Renews all of a client's holds in the background. Each batch has a single TTL, because the
+    gateway responds only when every hold is renewed or has waited a third of its TTL for the store.
+    """
 
     def __init__(self, gateways: Gateways) -> None:
         self.gateways = gateways
@@ -254,8 +258,8 @@ class Renewals:
             self._changed.set()
 
     def note_unreleased(self, lease: Lease, error: Error, path: str | None) -> None:
-        """Records a failed release, and retries it if `path` is set. Outcomes are not retried,
-        because the caller has already received `Lost`."""
+        """Records a failed release, and retries it if `path` is set. A request that reports an
+        outcome is not retried, because the caller has already received `Lost`."""
         self._last_error = str(error)
         if path is None:
             if len(self._unreleased) % 1024 == 1023:

@@ -41,7 +41,8 @@ def has_places(response: JsonObject) -> bool:
 
 
 def is_delivery(response: JsonObject) -> bool:
-    """A response without a turn means that the work is done, so every field must be present."""
+    """Validates the response to an idempotency `begin`. A null `turn` means that the work is
+    already done, so a missing field must not be read as null."""
     if response.get("turn", ...) is not None:
         return is_grant(response.get("turn"))
     return response.get("result", ...) is None or has_fields(response, result=str)

@@ -1,4 +1,8 @@
-"""Implements the client's calls as gateway requests."""
+"""The gateway transport, which implements the client's calls as HTTP requests.
+
+A wait is a series of long polls. Each response has either a grant, or a queue token (`place`) that
+keeps the caller's position in the next poll.
+"""
 
 from __future__ import annotations
 
@@ -48,15 +52,15 @@ if TYPE_CHECKING:
     import ssl
 
 POLL = 50.0  # seconds: the longest long poll
-ID_POLL = 2.0  # the same for an id, since a gateway only reports an outage after the poll
+ID_POLL = 2.0  # for idempotency keys, where a gateway only reports an outage after the poll
 MAX_LONG_POLLS = 128  # concurrent long polls. Additional callers retry without waiting
 MAX_RELEASE_ROUNDS = 3  # how often a multi-key caller releases all its keys to wait for a busy one
 MAX_NESTED_WAITERS = 64  # nested waiters per key that contact a gateway instead of queuing locally
 LOCK_PATHS = ("locks/{}/acquire", "locks/{}/release")
 ELECTION_PATHS = ("elections/{}/campaign", "elections/{}/resign")
 POOL_PATHS = (ACQUIRE_ANY, LOCK_PATHS[1])
-#: Waiters with only these fields may queue locally. The store must see all others immediately,
-#: because a newer waiter has to supersede an older one.
+#: Waiters with only these fields may queue inside this process. Others must reach the store
+#: immediately, because with `newest` or `sequence` they have to supersede older waiters.
 QUEUEABLE_FIELDS = {"note", "shared", "slots", "stored_slots", "units"}
 
 
@@ -200,9 +204,9 @@ class GatewayTransport:
     def _claim_all(
         self, keys: list[str], request: LockRequest, terms: Terms, wait: float | None
     ) -> Steps[list[HoldHandle]]:
-        """Waits for one busy key at a time, and tries the others without waiting. After
-        MAX_RELEASE_ROUNDS, the caller keeps the keys that sort earlier while it waits. As in the
-        engine, this avoids both starvation and deadlock."""
+        """Acquires the keys in sorted order. If one is busy, it releases the others and waits for
+        that key. After MAX_RELEASE_ROUNDS such waits, it keeps the keys that sort before the busy
+        one. As in the native engine, this avoids both starvation and deadlock."""
         until, uncapped = deadline_of(wait, now()), terms._replace(max_hold=None)
         held: dict[str, Any] = {}
         waits = 0
@@ -246,9 +250,11 @@ class GatewayTransport:
         terms: Terms,
         wait: float | None,
     ) -> Steps[HoldHandle]:
-        """Queues locally. A caller that times out there tries once, to learn who holds the key."""
+        """Waits behind this client's other callers for the key, then polls a gateway. A caller that
+        times out in the local queue still tries once, to learn who holds the key."""
         until = deadline_of(wait, now())
-        # Only a request in the store's queue can report its enclosing holds.
+        # Deadlock detection only sees requests that are in the store's queue, so more callers are
+        # let through at once if they hold other locks.
         queues = self._nested_queues if request.within else self._queues
         claim = self._claim(paths, key, request, terms, wait, until)
         return (

@@ -1,1 +1,1 @@
-"""Job runs."""
+"""Runs of jobs, which are work that succeeds at most once per period or version."""

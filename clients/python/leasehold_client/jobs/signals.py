@@ -1,4 +1,5 @@
-"""Detects whether a signal may have caused an exit.
+"""Detects whether a signal may have caused a job's `sys.exit`, whose exit code then says nothing
+about whether the work finished.
 
 A SIGTERM handler often calls `sys.exit(0)`, or sets a flag that leads to it. The wakeup descriptor
 is the only way to detect that an arbitrary handler has run.

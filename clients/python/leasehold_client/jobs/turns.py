@@ -1,4 +1,5 @@
-"""A job run. The client reports the outcome, and the engine or gateway interprets it."""
+"""`Turn`, the right to run a job once. The way its `with` block exits decides whether the run is
+recorded as successful or failed, or is released so that the job stays due."""
 
 from __future__ import annotations
 
@@ -19,7 +20,7 @@ from ..transport import HoldHandle, Transport
 from ..wishes import Skip
 from .signals import SignalWatch
 
-#: How many characters of a failure's reason are sent. The engine stores fewer.
+#: How many characters of a failure's reason are sent. It is truncated further before it is stored.
 MAX_REASON_LENGTH = 4000
 
 
@@ -41,7 +42,8 @@ class Turn(Held):
         is_migration: bool,
     ) -> None:
         self._cancel, self._is_migration = cancel, is_migration
-        # `close` waits for a run to finish, even one without a block.
+        # Set the runner now, so that `close` waits for this run even if it is not in a `with`
+        # block.
         self._runner = weakref.ref(caller())
         super().__init__(transport, key, handle)
 
@@ -90,7 +92,9 @@ class Turn(Held):
         if process_id() != self._process or self._recorded:
             return
         is_cancelled = self._cancel is not None and self._cancel.is_set()
-        # Before Python 3.13, a TaskGroup whose child has failed leaves its task as cancelled.
+        # Work that caught a cancellation of its task may have stopped early. Before Python 3.13, a
+        # TaskGroup whose child has failed also leaves its task marked as cancelled, so there the
+        # mark only counts for migrations.
         is_cancelled |= self._was_cancelled and (self._is_migration or sys.version_info >= (3, 13))
         if self._reported and error is None:
             yield from self._end(True, None)
@@ -102,6 +106,8 @@ class Turn(Held):
         elif error is None:
             yield from self._returned(is_cancelled)
         else:
+            # Only an ordinary exception, or an exit that no signal caused, is the work's own
+            # outcome. Anything else, such as KeyboardInterrupt, leaves the job due.
             code = exit_code_of(error) if is_unsignalled else None
             is_own = code is not None or isinstance(error, Exception)
             if is_cancelled or self._is_lost() or not is_own:
@@ -176,7 +182,7 @@ def exit_code_of(error: BaseException) -> int | None:
 
 
 def without_turn(key: str, response: JsonObject, on_skip: Callable[[Skip], object] | None) -> None:
-    """Handles a `begin` response without a turn, by raising its error or calling `on_skip`."""
+    """Handles a `begin` that did not start a run, by raising its error or calling `on_skip`."""
     # A 0.2.0 gateway sends only the outcome.
     outcome = response["outcome"]
     message = str(response.get("message") or f"the job {key!r} did not run: {outcome}")

@@ -1,4 +1,4 @@
-"""The error for an unknown option.
+"""Builds a TypeError with suggestions for an unknown option.
 
 It is raised only where Python would raise its own TypeError. An earlier check would reject the
 options that a subclass adds, and blocks or decorated functions that are never used.
@@ -18,7 +18,8 @@ Class = TypeVar("Class", bound=type)
 METHODS: dict[str, FunctionType] = {}
 #: The code that passes `**options` on, and the name of the method that it belongs to.
 FORWARDERS: dict[CodeType, str] = {}
-#: Names from other libraries, an option that the call must support, and the advice.
+#: Each hint has the option names that other libraries use, a method or supported option that makes
+#: the hint apply, and the advice.
 OPTION_HINTS = [
     ("timeout blocking_timeout acquire_timeout", "wait", "Use `wait` to limit the wait."),
     ("timeout blocking", "mutex", "Pass it to the mutex's `acquire`."),

@@ -1,4 +1,5 @@
-"""Calls the application's credentials callback. The engine handles caching, timeout and retries."""
+"""Calls the application's `credentials` callback whenever the native engine needs a password. The
+engine handles caching, timeouts and retries."""
 
 from __future__ import annotations
 
@@ -107,7 +108,8 @@ class CredentialsSupplier:
         self._process.last_words.pop(self, None)
 
     def _next_ticket(self) -> Any:
-        """Waits outside the engine, so that callers of locks can drive its runtime."""
+        """Returns the id of the engine's next request for credentials, or None once stopped. It
+        waits outside the engine, so that threads that take locks can drive the engine's runtime."""
         bells = [(self._wanted.fileno(), False), (self._stopped.ends[0].fileno(), False)]
         call = (engine := self._engine) and engine.ask('{"op":"credentials_wanted"}')
         while self._engine is not None:

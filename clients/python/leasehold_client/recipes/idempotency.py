@@ -1,4 +1,4 @@
-"""Runs work once per idempotency key."""
+"""Runs work once per idempotency key (called the id here), and stores its result for replay."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""A worker that starts and stops partitions according to the engine's or gateway's plan."""
+"""The worker behind `run_partitions`, which spreads partitions (one lock each) over a group of
+workers. It repeatedly reports what it owns, and receives a plan of what to acquire and release."""
 
 from __future__ import annotations
 
@@ -148,7 +149,8 @@ class PartitionWorker:
                 self._running.append(partition := Partition(held, name))
                 partition._keep()
                 partition._handle.watch(partition._lose)
-                # An interrupt abandons the last wait, which must not be running work's acquire.
+                # An interrupt abandons whatever was yielded last. Yield a no-op, or that would be
+                # the acquire above, and abandoning it would release the lock under running work.
                 yield Pending()
                 self._raise_if_closed()
                 start(partition)

@@ -32,7 +32,8 @@ class ResultCodec:
         self._key, self._serializer, self._on_replay = key, serializer, on_replay
 
     def encode(self, value: object, stores_nul: bool = False) -> str | NoResult:
-        """Returns errors instead of raising them, because the work must be recorded first."""
+        """Encodes a result. An error is returned rather than raised, because the work must still be
+        recorded as done."""
         try:
             text = self._text_of(value)
             if not isinstance(text, str) or ("\0" in text and not stores_nul):

@@ -1,4 +1,5 @@
-"""Splits a value into plain JSON and a type description, and reassembles it.
+"""Splits an idempotent call's result into plain JSON and a type description, so that a replay can
+return the same types.
 
 The description is 0 for a plain value, and otherwise a list that starts with a type name. Because
 it comes from the store, it can only name classes that are already loaded, and decoding runs neither
@@ -91,7 +92,8 @@ def declared_fields(kind: Any) -> dict[str, Any]:
 
 
 def fields_checksum(kind: type) -> int:
-    """Detects a changed class. Generic types are omitted, as their names vary between Pythons."""
+    """Hashes a class's field names and types, to detect that it changed after a result was stored.
+    Generic types are omitted, because their names vary between Python versions."""
     import binascii
 
     fields = []
@@ -149,7 +151,7 @@ def split_key(key: object) -> tuple[str, Any]:
 
 
 def split_items(items: Iterable[tuple[Any, Any]]) -> tuple[list[Any], list[Any]]:
-    """Items with the same types share one description."""
+    """Separates values from their types. If all types are equal, only one is kept."""
     pairs = list(items)
     types = [it for _, it in pairs]
     return [it for it, _ in pairs], types[:1] if all(it == types[0] for it in types) else types

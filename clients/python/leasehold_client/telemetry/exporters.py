@@ -1,4 +1,4 @@
-"""Converts the engine's metrics when Prometheus or OpenTelemetry collects them."""
+"""Exports the native engine's metrics to Prometheus and OpenTelemetry."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Snapshots of the engine's metrics. The first snapshot enables counting."""
+"""Snapshots of the native engine's metrics. The first snapshot enables counting."""
 
 from __future__ import annotations
 

@@ -40,7 +40,8 @@ def enable_tracing(tracer_provider: Any = None) -> None:
 
 
 def traced(keys: str | list[str], claim: Steps[Result]) -> Steps[Result]:
-    """Wraps `claim` in a span. It returns handles, or a response that says why there is no work."""
+    """Wraps an acquisition in a span. `claim` returns one or more handles, or a response that says
+    why there is no work."""
     return in_span([keys] if isinstance(keys, str) else keys, claim) if TRACER else claim
 
 

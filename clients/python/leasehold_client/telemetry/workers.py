@@ -1,9 +1,9 @@
 """Aggregates the metrics of a server's workers through files in PROMETHEUS_MULTIPROC_DIR.
 
 We use our own files, because prometheus_client has no public way to write a whole histogram. Each
-worker locks the first free file number and adds to its previous owner's counters. Recycled workers
-therefore create no new files, and the lock shows whose gauges are live. A scrape reads only files,
-so counters never decrease when the next scrape reaches a different worker.
+worker locks the first free numbered file, and continues the counters of the worker that used it
+before. Recycled workers therefore create no new files, and the lock shows whose gauges are live. A
+scrape reads only files, so counters never decrease when the next scrape reaches a different worker.
 """
 
 from __future__ import annotations

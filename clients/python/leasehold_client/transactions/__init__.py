@@ -1,1 +1,1 @@
-"""Fenced transactions on the application's database connection."""
+"""Fenced transactions, in which the application's database rejects outdated fencing tokens."""

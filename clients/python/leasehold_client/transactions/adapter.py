@@ -1,4 +1,4 @@
-"""The part of a transaction that differs between drivers and frameworks.
+"""The part of a fenced transaction that differs between database drivers and frameworks.
 
 Each step is written once, as a coroutine. With a blocking driver it never suspends, and
 `run_blocking` runs it without an event loop.

@@ -1,4 +1,5 @@
-"""A block that locks, begins, checks the fencing tokens, commits and releases."""
+"""The `with` block of a fenced transaction. It acquires the locks, begins a database transaction,
+has the database check the fencing tokens, commits and releases."""
 
 from __future__ import annotations
 
@@ -157,7 +158,8 @@ TransactionBlock.__name__ = "TransactionBlock (use `with` or `async with`)"
 
 
 class IdempotentTransaction(TransactionBlock):
-    """A transaction with an id. If `is_due`, the block does the work and calls `record`."""
+    """A transaction that also records an idempotency key (the id). If `is_due`, the block does the
+    work and calls `record`."""
 
     _value: Any = None
     _text: str | NoResult = ""
@@ -210,7 +212,8 @@ class IdempotentTransaction(TransactionBlock):
     def _encode_result(self) -> None:
         stores_nul = self._attempt.adapter.dialect.stores_nul
         text = self._text = self._codec.encode(self._value, stores_nul)
-        # The call fails either way. With a rollback, the id is not marked as done.
+        # The result cannot be stored, so the call fails either way. If it contains unfinished work,
+        # fail before the commit, so that the id is not marked as done.
         if isinstance(text, NoResult) and (parts := unfinished_parts(self._value)):
             detail = f"an object of type {type(parts[0]).__name__}"
             raise TypeError(message_of("unfinished", self._ids, detail))

@@ -1,4 +1,5 @@
-"""Transactions on a connection of Django, and the warning about plain holds in its transactions."""
+"""The fenced transaction adapter for Django. It also keeps the work's reads away from replicas, and
+warns if an ordinary lock is released inside an open Django transaction."""
 
 from __future__ import annotations
 
@@ -61,8 +62,9 @@ def has_same_name(other: Any, own: Any) -> bool:
 
 
 def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> bool:
-    """Unless the settings declare a replica, it takes two of three signs. A wrong guess reads
-    either stale rows or the wrong table, so every guess logs a warning."""
+    """Whether `other` is a replica of `own`. Unless the settings declare it, two of three signs
+    decide: `own` acts as a primary, the model is migrated there, and `has_same_name` holds. A wrong
+    guess reads either stale rows or the wrong table, so every guess logs a warning."""
     from django.apps import apps
     from django.db import router
 
@@ -86,7 +88,8 @@ def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> boo
 
 
 def in_atomic_block(connection: Any) -> bool:
-    """The blocks of `TestCase` do not count. Only `durable` tells them from the others."""
+    """Whether an `atomic` block is open, ignoring those that `TestCase` opens. Trying
+    `durable=True` is the only way to tell them apart."""
     if not connection.in_atomic_block:
         return False
     from django.db import transaction
@@ -99,7 +102,7 @@ def in_atomic_block(connection: Any) -> bool:
 
 
 def warn_of_open_transaction(key: str) -> None:
-    with contextlib.suppress(Exception):  # as before Django 4.1. It must not fail the release
+    with contextlib.suppress(Exception):  # fails before Django 4.1, and must not fail the release
         db = sys.modules["django.conf"].settings.configured and sys.modules["django.db"]
         if db and any(map(in_atomic_block, db.connections.all(initialized_only=True))):
             warn_once(
@@ -124,7 +127,7 @@ class DjangoAdapter(Adapter):
     def __init__(self, given: Any) -> None:
         from django.db import connections
 
-        self.connection = connections[given.alias]  # the ORM uses that of this thread
+        self.connection = connections[given.alias]  # the ORM uses this thread's connection
         self.dialect = dialect_named(self.connection.vendor)
         self._guards = contextlib.ExitStack()
         #: The other databases whose queries need no further warning.
@@ -160,7 +163,8 @@ class DjangoAdapter(Adapter):
             router.routers = [ReadRouter, *router.routers]
         self._guards.callback(DJANGO_WORK.set, DJANGO_WORK.get())
         DJANGO_WORK.set(self)
-        # Django removes the last wrapper, so the guard stays if the work adds a lasting wrapper.
+        # On exit, Django removes whichever wrapper was added last. If the work adds a permanent
+        # wrapper, our guard stays installed, so this flag turns it off.
         is_working = [True]
         self._guards.callback(is_working.clear)
 
@@ -176,7 +180,7 @@ class DjangoAdapter(Adapter):
                 self._guards.enter_context(other.execute_wrapper(guard))
 
     def route_read(self, model: type, hints: dict[str, Any]) -> str | None:
-        """None leaves the choice to the application's routers."""
+        """Returns the alias to read from, or None to let the application's routers choose."""
         from django.db import connections, router
 
         own: str = self.connection.alias

@@ -21,7 +21,8 @@ from .protocol import message_of
 
 class Transaction(HeldAll):
     """The locks of a fenced transaction. Run all statements on `connection`. `fences` maps each key
-    to its fencing token. `key` and `fence` refer to the id, or otherwise to the first key."""
+    to its fencing token. `key` and `fence` refer to the idempotency key if there is one, and
+    otherwise to the first key."""
 
     _is_plain = False
     #: During the work, the pool that provided the connection.
@@ -41,7 +42,7 @@ def lock_for_transaction(
     fail_on_deadlock: bool = False,
     **options: Any,
 ) -> Steps[Transaction]:
-    """Locks the id, if there is one, and then the keys, all within one `wait`."""
+    """Locks the idempotency key in `ids`, if any, and then `keys`, all within one `wait`."""
     keys = [it for it in keys if it not in ids]
     for name in ("shared", "slots", "stored_slots", "units", "detached"):
         if not options.get(name):
@@ -61,7 +62,8 @@ def lock_for_transaction(
     def claim(request: LockRequest, wait: float | None) -> Steps[list[HoldHandle]]:
         for key in ids:
             reject_nested_id(transport, key, wait)
-            first = terms._replace(max_hold=None) if keys else terms  # the work starts later
+            # The wait for the other keys must not count against `max_hold`.
+            first = terms._replace(max_hold=None) if keys else terms
             handles.append((yield from transport.acquire(key, request, first, wait)))
             request = request._replace(
                 within=(*request.within, (key, handles[0]))[-MAX_ENCLOSING_HOLDS:]

@@ -1,4 +1,5 @@
-"""The database steps of the protocol in crates/operations/TRANSACTIONS.md."""
+"""Runs a fenced transaction's SQL, and turns the results into errors. An "id" is an idempotency
+key. The protocol is described in crates/operations/TRANSACTIONS.md."""
 
 from __future__ import annotations
 

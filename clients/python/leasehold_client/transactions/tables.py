@@ -1,4 +1,4 @@
-"""Creates the fenced transaction tables, and deletes expired ids."""
+"""Creates the fenced transaction tables, and deletes expired idempotency keys."""
 
 from __future__ import annotations
 

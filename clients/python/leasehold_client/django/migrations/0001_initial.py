@@ -1,4 +1,5 @@
-"""Creates the fenced transaction tables. Reversing keeps them, or completed work would rerun."""
+"""Creates the fenced transaction tables. Reversing the migration keeps them, because completed work
+would otherwise run again."""
 
 from __future__ import annotations
 
