@@ -1,4 +1,5 @@
-// Loads the native engine (`crates/node`), and manages this thread's calls to it.
+// Loads the native engine, the Rust addon (`crates/node`) that connects directly to a store, and
+// manages this thread's calls to it.
 "use strict";
 
 const { version } = require("../package.json");
@@ -61,7 +62,7 @@ function valueOf({ value, problem, reason }) {
  * @typedef {object} Listener
  * @property {(answer: JsonObject) => void} onResponse
  * @property {boolean} [isAwaited] Whether it keeps the process alive.
- * @property {boolean} [isBrief]
+ * @property {boolean} [isBrief] Whether it counts towards `#waiting`.
  * @property {() => void} [unlisten]
  * @property {object} [owner] `abortAll` finds the call by it.
  */
@@ -71,7 +72,7 @@ class Calls {
   #listeners = {};
   #handle;
   #last = 0;
-  /** The number of callers waiting for a response. */
+  /** The number of callers waiting for a response, except for event streams and file writes. */
   #waiting = 0;
   /** Time spent in calls since the last yield to the event loop. */
   #spent = 0;
@@ -180,7 +181,10 @@ class Calls {
     valueOf(json === null ? await this.#later(id, undefined, false) : read(json));
   }
 
-  /** Yields first, because a loop of immediate responses would starve timers and signals. */
+  /**
+   * Returns `answer` after yielding to the event loop, because a loop of immediate responses would
+   * starve timers and signals.
+   */
   #afterTurn(/** @type {JsonObject} */ answer) {
     this.#waiting += 1;
     return new Promise((resolve) => setImmediate(() => {

@@ -1,4 +1,5 @@
-// Tracks the lock blocks that enclose the running code, and handles process exit.
+// Tracks the blocks (callbacks that run under a lock, as in `withLock`) that enclose the running
+// code, and handles process exit.
 "use strict";
 
 const { builtin, readStack } = require("./host.cjs");
@@ -22,7 +23,8 @@ const blockStorage = new AsyncLocalStorage();
 let running = 0;
 
 /**
- * Returns the open enclosing blocks, outermost first. Code may outlive the block that started it.
+ * Returns the enclosing blocks, outermost first. Blocks that have ended are skipped, because code
+ * may outlive the block that started it.
  */
 const blocks = () => blockStorage.getStore()?.filter((block) => !block.hasEnded) ?? [];
 
@@ -48,7 +50,8 @@ async function inside(block, work) {
   }
 }
 
-// A minifier could give other functions the same name.
+// `isBlock` finds this function in stack traces by name, and a minifier could give other functions
+// the same name.
 Object.defineProperty(inside, "name", { value: "leaseholdBlock" });
 
 /**
@@ -79,7 +82,11 @@ function enclosingHolds(store) {
   };
 }
 
-/** Runs code outside the block whose timer happens to be running. @param {() => void} code */
+/**
+ * Runs code outside any block, because a shared timer or callback may have inherited the context of
+ * an unrelated one.
+ * @param {() => void} code
+ */
 const outside = (code) => (blockStorage.getStore() ? blockStorage.run([], code) : code());
 
 /** Whether an enclosing block holds the key. @param {string} store @param {string} key */
@@ -116,7 +123,10 @@ const exitHooks = new Set();
 /** @type {Set<string> | undefined} Process events that have ever had a listener. */
 let handled;
 
-/** Records new listeners, because one that causes the exit may have been removed by then. */
+/**
+ * Records which process events ever get a listener, because a signal handler that causes the exit
+ * may have been removed by then.
+ */
 function watchHandlers() {
   if (handled) return;
   const all = (handled = new Set(process.eventNames().map(String)));

@@ -1,4 +1,5 @@
-// The public client, for both transports. `leasehold-client.d.mts` documents its methods.
+// The public client, which works with either a store URL or gateways. `leasehold-client.d.mts`
+// documents its methods.
 "use strict";
 
 const { UnorderedList } = require("./unordered-list.cjs");
@@ -30,7 +31,10 @@ const { NotRun, decorator, requireFinished, hasQuery } = require("./work.cjs");
 /** @typedef {(held: any) => unknown} Work */
 /** @typedef {import("./work.cjs").KeyOf} KeyOf */
 
-/** A block may request its own key without awaiting it, so it gets this long to exit. */
+/**
+ * How long a call for a key that its enclosing block holds waits before it throws `Nested`. The
+ * block may not be awaiting the call, and may be about to exit.
+ */
 const NESTING_GRACE = 1_000;
 /** How long `close` waits for blocks to exit. */
 const BLOCK_EXIT_TIMEOUT = 3_000;
@@ -158,7 +162,7 @@ class Client {
     try {
       return await this.acquire(key, { ...options, wait: options.wait ?? 0 });
     } catch (error) {
-      // Its subclasses mean that the caller is waiting for itself.
+      // Subclasses such as `Nested` and `Deadlock` mean more than a busy lock, so rethrow them.
       const isBusy = error instanceof NotAcquired && error.constructor === NotAcquired;
       if (isBusy && error !== options.signal?.reason) return null;
       throw error;
@@ -572,7 +576,7 @@ class Client {
     return within ? { ...options, within } : options;
   }
 
-  /** Skips the nesting check if the caller passed an explicit `wait`. */
+  /** Whether enclosing blocks would keep this call waiting. An explicit `wait` skips the check. */
   #isNested(/** @type {string} */ key, /** @type {LockOptions} */ options) {
     return options.wait === undefined && isBlocked(this.#transport.name, key, options);
   }
@@ -589,7 +593,9 @@ class Client {
   }
 
   /**
-   * Returns whether this id's work awaits this call. It may stop waiting, as in a `Promise.race`.
+   * Handles a call made inside the work for the same idempotency key. Throws `Nested`, or else
+   * returns whether that work awaits this call. With a finite `wait`, it only warns by default,
+   * because the work may stop waiting, as in a `Promise.race`.
    * @param {string} key @param {LockOptions} options
    */
   async #checkNestedId(key, options, rejects = options.wait === Infinity) {

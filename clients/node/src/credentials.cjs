@@ -1,4 +1,4 @@
-// Calls the application's credentials callback whenever the engine requests credentials.
+// Calls the application's `credentials` callback whenever the native engine needs a password.
 "use strict";
 
 const { outside } = require("./blocks.cjs");
@@ -9,7 +9,8 @@ const { types } = builtin("util");
 /** @typedef {import("../leasehold-client.mjs").CredentialsCallback} Callback */
 
 /**
- * Converts the callback's result to request fields. Errors are logged, so they never quote it.
+ * Converts the callback's result to request fields. Errors never quote the result, because they are
+ * logged.
  * @param {any} result
  */
 function fieldsOf(result) {
@@ -30,7 +31,8 @@ function fieldsOf(result) {
 }
 
 /**
- * Describes only errors, because another thrown value may be a response containing secrets.
+ * Describes what the callback threw. A value that is not an error is left out, because it may be a
+ * response containing secrets.
  * @param {any} thrown
  */
 function describe(thrown) {

@@ -1,4 +1,5 @@
-// The error classes and messages that both transports share.
+// The error classes, and their mapping from the error responses (RFC 9457 problem details) that
+// gateways and the native engine return.
 "use strict";
 
 /** @typedef {Record<string, any>} JsonObject A JSON response from a gateway or the engine. */
@@ -24,7 +25,11 @@ class LeaseholdError extends Error {
 }
 
 class NotAcquired extends LeaseholdError {}
-/** @type {WeakSet<object>} The InProgress errors of calls that waited for their own id. 0.2.2 threw Nested there. */
+/**
+ * The `InProgress` errors of calls that waited for their own idempotency key. They also match
+ * `instanceof Nested`, because 0.2.2 threw `Nested` in that case.
+ * @type {WeakSet<object>}
+ */
 const selfWaits = new WeakSet();
 class Nested extends NotAcquired {
   /** @param {any} error */

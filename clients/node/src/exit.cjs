@@ -69,7 +69,7 @@ function releaseClaims(code, ended) {
     const left = requests.length - done[1];
     if (left > 0) throw new Error(`${left} of the releases were not confirmed by a gateway`);
   } catch (error) {
-    // `process.emitWarning` would no longer be written.
+    // Write directly, because `process.emitWarning` prints nothing once the event loop has stopped.
     process.stderr.write(`leasehold: failed to release locks at exit, so they will expire after their TTL: ${/** @type {Error} */ (error).message}\n`);
   }
 }

@@ -19,8 +19,9 @@ const releaseAll = async (leases) =>
   (await Promise.all(leases.map(async (lease) => lease.release()))).every(Boolean);
 
 /**
- * Aborts, and also notifies listeners that the running code adds afterwards. Reading `held.signal`
- * can detect a loss, so it may abort between a check of `aborted` and `addEventListener`.
+ * Aborts a signal, and also notifies listeners that the running code adds afterwards. Reading
+ * `held.signal` can itself detect a loss, so the signal may abort between the application's check
+ * of `aborted` and its `addEventListener`.
  * @param {AbortController | undefined} controller @param {unknown} reason
  */
 function abort(controller, reason) {
@@ -50,7 +51,10 @@ class BaseHold {
   #hasReportedLoss = false; // whether `check` has reported the loss
   /** Whether the hold was revoked because its client closed. */
   _isRecalled = false;
-  /** Whether the work may have noticed a loss, and therefore returned early. */
+  /**
+   * Whether the work may have noticed a loss and returned early, in which case returning does not
+   * prove that it finished.
+   */
   _mayHaveSeenLoss = false;
   /** Whether a block is still using the hold. */
   _isInBlock = false;
@@ -253,12 +257,13 @@ class Processing extends Held {
   }
 }
 
-/** How many characters of a failure's reason are sent. The engine stores fewer. */
+/** How many characters of a failure's reason are sent. It is truncated further when stored. */
 const MAX_REASON_LENGTH = 4_000;
 
 /**
- * An error's type and message, or any other thrown value, as valid Unicode. Without a type, the first
- * line is empty, so that nothing is stored if history is off. A string is a reason that the user chose.
+ * Formats a failure's reason as valid Unicode: `TYPE: MESSAGE` for an error, and unchanged for a
+ * string, which is a reason that the user chose. Anything else starts with an empty line, because
+ * with history off only the first line's type is stored, and messages must stay out of the store.
  * @param {any} thrown @returns {string | undefined}
  */
 function describe(thrown) {
@@ -278,7 +283,9 @@ function describe(thrown) {
   return text.slice(0, MAX_REASON_LENGTH).replace(/\p{Surrogate}/gu, "\ufffd") || undefined;
 }
 
-/** A job run. The client reports the outcome, and the engine or gateway interprets it. */
+/**
+ * The right to run a job once. It ends in success, failure, or a release that leaves the job due.
+ */
 class Turn extends Held {
   #hasSucceeded = false;
 

@@ -1,4 +1,4 @@
-// The gateway transport, which reaches a store over HTTP.
+// The gateway transport, which reaches a store through the HTTP API of `leasehold serve`.
 "use strict";
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
@@ -78,7 +78,10 @@ class GatewayTransport {
   }
 
   /**
-   * Acquires the keys in byte order, as all clients do, which prevents deadlocks.
+   * Acquires the keys one by one in byte order, keeping the earlier keys while it waits. The Python
+   * client and the native engine instead start by releasing their keys to wait for a busy one.
+   * These calls cannot deadlock each other, because none keeps a key indefinitely while it waits
+   * for one that sorts earlier.
    * @param {string[]} keys @param {LockRequest} options
    */
   async #acquireAll(keys, { wait = Infinity, maxHold, ...options }) {

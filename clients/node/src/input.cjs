@@ -74,7 +74,7 @@ function checkOptions(options, names) {
 }
 
 /**
- * Errors never quote an invalid value, because it may be a secret.
+ * Validates store options. Errors never quote an invalid value, because it may be a secret.
  * @param {import("./transport.js").StoreOptions} options
  */
 function checkStoreOptions({ credentials, credentialsCommand, metricKeys }) {
@@ -86,7 +86,10 @@ function checkStoreOptions({ credentials, credentialsCommand, metricKeys }) {
   }
 }
 
-/** Otherwise all callers with a missing key would share "undefined". @param {any} key */
+/**
+ * Requires a string, or all callers with a missing key would share the lock "undefined".
+ * @param {any} key
+ */
 function checkKey(key) {
   if (typeof key !== "string") throw new TypeError(`the key must be a string, got ${typeof key}`);
 }
@@ -117,7 +120,8 @@ function setField(fields, name, value) {
 }
 
 /**
- * Returns the fields that are sent to a gateway unchanged. Older gateways reject unknown fields.
+ * Converts the options that map directly to request fields. Unset options are omitted, because
+ * older gateways reject unknown fields.
  * @param {keyof typeof PLAIN} op @param {JsonObject} options
  */
 function plainFields(op, options) {

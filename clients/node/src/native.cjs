@@ -1,4 +1,5 @@
-// The native transport. The engine implements the locking rules and renews the holds.
+// The native transport, which connects directly to a store through the engine: the Rust addon that
+// implements the locking rules and renews the holds.
 "use strict";
 
 const { Calls, load, valueOf } = require("./addon.cjs");
@@ -21,7 +22,10 @@ const ACQUIRING_OPS = new Set(["acquire", "acquire_all", "acquire_any", "campaig
 
 /** Watching for a loss costs an engine task, so it is deferred by up to this many ms. */
 const MAX_WATCH_DELAY = 10;
-/** Watch immediately if the deadline is this close, so that only news of a break can be delayed. */
+/**
+ * A hold this close to its deadline is watched immediately, so deferring never delays the news of
+ * an expiry, only of a forced release.
+ */
 const NEAR_DEADLINE = 1_000;
 
 /** @type {InstanceType<typeof Calls>} */
@@ -191,8 +195,8 @@ class NativeTransport {
   }
 
   /**
-   * Acquires holds. A nested call first tries without waiting, so only a wait reads the stack
-   * trace.
+   * Acquires holds. Inside another lock's block, it first tries without waiting, because finding
+   * the enclosing holds means reading the stack trace, and only a wait needs them.
    * @param {string} op @param {JsonObject} fields @param {import("./transport.js").LockRequest} options
    */
   #claim(op, fields, options) {
@@ -307,7 +311,7 @@ class NativeTransport {
   }
 
   /**
-   * Always reports the event, because another thread may have enabled metrics.
+   * Counts a metric event. It is always sent, because another thread may have enabled metrics.
    * @param {string} key @param {string} event
    */
   count(key, event) {

@@ -1,4 +1,5 @@
-// A worker that starts and stops partitions according to the engine's or gateway's plan.
+// The worker behind `withPartitions`, which spreads partitions (one lock each) over a group of
+// workers. It repeatedly reports what it owns, and receives a plan of what to acquire and release.
 "use strict";
 
 const { Lost, NotAcquired, Unavailable, requestError } = require("./errors.cjs");

@@ -52,7 +52,11 @@ function warnIfHidden(value) {
     "in a payload or replayed in a result. Use plain data, or add a `toJSON` method.");
 }
 
-/** An application's class may have its own tag and still be plain data. @param {unknown} value */
+/**
+ * Whether JSON would lose the value's contents. A custom `Symbol.toStringTag` is not enough,
+ * because an application's class may have one and still be plain data.
+ * @param {unknown} value
+ */
 function isUnstorable(value) {
   if (isOpaque(value) && (tagOf(value) in globalThis || isThenable(value) || has(value, "next"))) return true;
   warnIfHidden(value);
@@ -150,7 +154,10 @@ function notDone(key, cause) {
     "Catch NoResult inside the work.", 422), { cause });
 }
 
-/** The value is not enumerable, because callers log errors. @param {Error} error @param {unknown} value */
+/**
+ * Attaches the work's result to an error. It is not enumerable, because callers log errors.
+ * @param {Error} error @param {unknown} value
+ */
 const withValue = (error, value) => Object.defineProperty(error, "value", { value });
 
 /**

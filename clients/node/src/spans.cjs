@@ -30,7 +30,7 @@ function outcomeOf(error, signal) {
 }
 
 /**
- * The span is not made active, because the renewal timers would inherit it.
+ * Runs `acquire` in a span. The span is not made active, or the renewal timers would inherit it.
  * @param {string[]} keys @param {AbortSignal | undefined} signal @param {() => any} acquire
  */
 async function inSpan(keys, signal, acquire) {
@@ -65,7 +65,8 @@ async function inSpan(keys, signal, acquire) {
 }
 
 /**
- * Wraps `acquire` in a span. It returns a lease, several leases, or a response that may have a `lease`.
+ * Wraps `acquire` in a span if tracing is on. `acquire` returns a lease, several leases, or a
+ * response that may have a `lease`.
  * @template T @param {string | string[]} keys @param {{ signal?: AbortSignal }} options
  * @param {() => T} acquire @returns {T | Promise<Awaited<T>>}
  */

@@ -1,5 +1,5 @@
-// Converts the engine's metrics when they are collected. The application passes in its prom-client
-// or OpenTelemetry objects, so the client and its bundles depend on neither.
+// Exports the native engine's metrics. The application passes in its prom-client or OpenTelemetry
+// objects, so the client and its bundles depend on neither.
 "use strict";
 
 const { load } = require("./addon.cjs");

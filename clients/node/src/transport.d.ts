@@ -1,4 +1,5 @@
-// The interface of the two transports: gateways (`http.cjs`) and the engine (`native.cjs`).
+// The interface for the two ways to reach a store: HTTP gateways (`http.cjs`), or the Rust addon in
+// this process (`native.cjs`).
 
 import type {
   CredentialsCallback, FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions,

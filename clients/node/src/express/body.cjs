@@ -24,7 +24,8 @@ const peek = (req, limit) => new Promise((resolve) => {
     resolve(req.destroyed ? rules.BODY_INCOMPLETE : body);
     return true;
   };
-  // Reading past an empty body would emit `end`. This read keeps the listener from starting one.
+  // Start reading now, because the `readable` listener would otherwise start a read later, and
+  // reading past an empty body emits `end`.
   if (!req.complete || Number(req.headers["content-length"]) > 0) req.read(0);
   if (!read()) req.on("readable", read).on("close", read);
 });

@@ -1,4 +1,8 @@
 // Idempotency-Key middleware, which decides whether to run, replay or reject a request.
+//
+// A request runs through `withIdempotencyKey`, under an id derived from its caller, method, path
+// and key, and its response is the stored result. A bare `rules.STORED_FORMAT` is a result without
+// a response: the id stays used, and retries get a 500 saying that the outcome is unknown.
 "use strict";
 
 const { InProgress, LeaseholdError, NoResult, PayloadMismatch } = require("../errors.cjs");
@@ -96,7 +100,8 @@ async function serve(settings, req, res, next) {
     const { status, headers, body: sent } = /** @type {InstanceType<typeof Recorder>} */ (recorder);
     // The handler keeps running after a timeout. connect-timeout sets `timedout`, but no status.
     const isTimeout = status === rules.TIMEOUT_STATUS || Reflect.get(req, "timedout");
-    // A parser gets no body after a disconnect, so its rejection must not be replayed to a retry.
+    // After a disconnect, a body parser gets no body and responds with a 4xx, which must not be
+    // replayed to a retry.
     const isUnread = status >= 400 && status < 500 && body.length > 0 && !req.socket.readable && !req.readableEnded;
     if (isUnread || (status && !stores(status))) {
       if (isTimeout) return rules.STORED_FORMAT;
@@ -133,7 +138,8 @@ async function follow({ client, keep, ttl }, key, payload, address, work) {
         throw error;
       });
     }
-    // Omit the payload to read the record of a different query.
+    // This id may hold a redirect for a different query. Pass no payload, so that reading it does
+    // not throw `PayloadMismatch`.
     const stored = hasArrived && !(outcome instanceof PayloadMismatch) ? outcome :
       await client.withIdempotencyKey(id, () => Promise.reject(new NotStored()), options).catch((error) => {
         if (![NotStored, NoResult, InProgress].some((it) => error instanceof it)) throw error;

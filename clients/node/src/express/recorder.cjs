@@ -1,4 +1,5 @@
-// Forwards and copies a response, delaying its final calls until the result is recorded.
+// Copies a response as it is sent, so that the idempotency middleware can store it for replay. The
+// end of the response is delayed until the result is recorded.
 "use strict";
 
 const { clearTimeout, setTimeout } = require("../time.cjs");
@@ -38,7 +39,8 @@ class Recorder {
       return destroy.call(res, error);
     };
     res.writeHead = (/** @type {any[]} */ ...values) => {
-      // Copy the headers first: outer compression changes them here, but we copy the plain body.
+      // Copy the headers first, because an outer compression middleware changes them in
+      // `writeHead`, whereas we copy the uncompressed body.
       const headers = headersOf(res, values.find((it) => typeof it === "object"));
       Reflect.apply(writeHead, res, values);
       [this.status, this.headers] = [Number(res.statusCode), headers];

@@ -45,7 +45,8 @@ class Address {
   }
 
   /**
-   * Returns a marker header to store if the response redirects to this path at another URL.
+   * Returns a header to store with a redirect that changes only the scheme, host or query. It
+   * identifies this request, because the request that follows the redirect has the same id.
    * @param {number} status @param {string[][]} headers
    */
   mark(status, headers) {

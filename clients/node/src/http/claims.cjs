@@ -1,4 +1,6 @@
-// Polls the gateways until a lock, leadership, job run or idempotency key is granted.
+// Polls the gateways until a lock, leadership, job run or idempotency key is granted. A claim is
+// one such request, whether waiting or granted. For a lock, each response has either a grant, or a
+// queue token (`place`) that keeps the caller's position in the next poll.
 "use strict";
 
 const errors = require("../errors.cjs");
@@ -25,15 +27,21 @@ const {
 
 /** The longest long poll. */
 const MAX_POLL = 50_000;
-/** The same for an id, since a gateway may only report a store outage after the poll. */
+/**
+ * The longest poll for an idempotency key, where a gateway may only report a store outage after the
+ * poll.
+ */
 const MAX_IDEMPOTENCY_POLL = 2_000;
 const DEFAULT_TTL = 30_000;
 /** How long to retry releasing an abandoned claim. */
 const CLEANUP_RETRY_PERIOD = 30_000;
 
-/** How many nested waiters contact a gateway directly. Additional ones queue locally. */
+/** How many callers that hold other locks may bypass the local queue. */
 const MAX_NESTED_WAITERS = 64;
-/** Waiters with only these fields queue locally. The store must see any with `newest`. */
+/**
+ * Waiters with only these fields queue inside this process. Others must reach the store
+ * immediately, because with `newest` they have to supersede older waiters.
+ */
 const QUEUEABLE_FIELDS = ["note", "shared", "slots", "stored_slots", "units"];
 
 /** Whether to retry after this error. @param {import("../transport.js").LeaseholdError} error */
@@ -81,7 +89,7 @@ class Claims {
     const until = now() + wait;
     const send = () => this.#send(kind, key, fields, until, options);
     if (wait <= 0 || Object.keys(fields).some((name) => !QUEUEABLE_FIELDS.includes(name))) return send();
-    // Only a request in the store's queue can report its enclosing holds.
+    // Bypass the local queue, because deadlock detection only sees requests in the store's queue.
     if (options.within && this.#nestedWaiters < MAX_NESTED_WAITERS) {
       this.#nestedWaiters += 1;
       try {
@@ -238,7 +246,8 @@ class Claims {
 
   /**
    * Acquires any member of a pool. After a failed request, it leaves all queues and starts over.
-   * Only this client removes the queue tokens that it has sent, including those left after a grant.
+   * The gateway does not remove queue entries whose tokens this client has sent, even after a
+   * grant, so the client releases them itself.
    * @param {string[]} keys @param {LockRequest} options
    */
   async claimAny(keys, options) {

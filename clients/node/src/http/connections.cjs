@@ -96,8 +96,8 @@ class Pool {
   }
 
   /**
-   * Falls back to cached addresses. Lookups share four threads with `fs`, so slow file I/O could
-   * otherwise delay a renewal.
+   * Resolves a host name, and uses the cached address if that is slow. Lookups share four threads
+   * with `fs`, so slow file I/O could otherwise delay a renewal.
    * @type {import("node:net").LookupFunction}
    */
   #lookup = (host, options, done) => {

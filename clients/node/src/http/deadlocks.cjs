@@ -1,4 +1,5 @@
-// Deadlock detection for gateway requests that wait while holding other locks.
+// Deadlock detection through gateways. A waiting request lists the locks that its caller already
+// holds (the enclosing holds), and the gateway reports any cycle of waits.
 "use strict";
 
 const { warn } = require("../warnings.cjs");
@@ -32,7 +33,10 @@ class DeadlockDetection {
     return this.#within ? FIRST_POLL_TIMEOUT : Infinity;
   }
 
-  /** Call this after a response without a grant, from the function that awaited it. */
+  /**
+   * Adds the enclosing holds to the next request. They are found in the async stack trace, so call
+   * this after a response without a grant, from the function that awaited it.
+   */
   addHolds(/** @type {JsonObject} */ body) {
     const leases = this.#within?.().slice(-MAX_ENCLOSING_HOLDS) ?? [];
     this.#within = undefined;

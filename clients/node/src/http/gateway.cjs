@@ -156,8 +156,8 @@ class Gateway {
   }
 
   /**
-   * Probes the gateway to distinguish a long poll from a freeze. This is only useful if there is
-   * another gateway to fail over to. Returns a function that stops the probes.
+   * Probes the gateway to tell a long poll from a gateway that hangs. This is only useful if there
+   * is another gateway to fail over to. Returns a function that stops the probes.
    * @param {(why: string) => void} giveUp
    */
   #watch(giveUp) {
@@ -189,7 +189,8 @@ class Gateway {
         stop = () => clearTimeout(timer);
         return;
       }
-      // Time the remainder from this probe, because the event loop may have been blocked.
+      // Probe the store after a third of the timeout. Measure the other two thirds from the probe,
+      // because the event loop may have been blocked before it.
       void this.#probe("readyz", timeout, 0);
       stop = setLoopAwareTimeout((timeout * 2) / 3, () => {
         if (this.#served > quiet) check();
@@ -201,7 +202,7 @@ class Gateway {
   }
 
   /**
-   * Checks health. An unknown path at a proxy or a failed connection is not treated as unhealthy.
+   * Checks health. Only a 503 or a timeout is unhealthy, not a proxy's 404 or a failed connection.
    * @param {string} path @param {number} limit @param {number} cacheFor How long a success is cached.
    */
   #probe(path, limit, cacheFor) {

@@ -18,7 +18,7 @@ const MAX_RESPONSE_TIMEOUTS = 5;
 const FINAL_STATUSES = [409, 410, 422, 429, 501];
 /** Statuses from a proxy that can mean an outage. */
 const PROXY_OUTAGE_STATUSES = [302, 307, 404, 408, 421, 429];
-/** Problems with no effect, except on a queue position. */
+/** Errors that mean the request changed nothing, except perhaps a queue position. */
 const NO_EFFECT_PROBLEMS = ["closing", "overloaded"];
 
 /** @param {string} kind @param {string} key @param {string} [verb] */
@@ -120,7 +120,8 @@ class Gateways {
       const sent = now();
       const waited = Math.min(wait, sent - begun);
       if (wait > 0) terms.wait_ms = Math.round(wait - waited); // minus the time already waited
-      // A queue token (`place`) gets the same grant at every gateway, so the caller may use it.
+      // With a queue token (`place`), every gateway returns the same grant. A late grant must then
+      // not be released, because the caller may already be using it.
       const late = body?.place ? undefined : sendOptions.late;
       const attemptOptions = { ...sendOptions, late, isFresh, hasOthers: this.#all.length > 1 };
       let reply;

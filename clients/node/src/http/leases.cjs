@@ -72,7 +72,8 @@ class GatewayLease {
   }
 
   /**
-   * Renews a grant before its first use, if the margin for a long wait has shortened it.
+   * Renews a grant before its first use if the wait was longer than the TTL, because the clock
+   * drift margin for that wait may have used up much of the lease.
    * @param {AbortSignal} [signal]
    */
   async confirm(signal) {
@@ -162,7 +163,8 @@ class GatewayLease {
     this.#isEnding = true;
     this.#outcome = reachedMaxHold ? { ok: false, reached_max_hold: true } : outcome;
     const backoff = new Backoff(500);
-    // Limit retries without an outcome: the process wants to exit, and the lease may be long.
+    // A plain release, which has no outcome to record, is only retried briefly, because the process
+    // may want to exit and the lease may be long.
     const left = Math.min(this.remaining(), "ok" in outcome ? Infinity : RELEASE_RETRY_PERIOD);
     const until = reachedMaxHold ? Math.min(this.#state.deadline, now() + RELEASE_RETRY_PERIOD) : now() + left;
     try {

@@ -1,4 +1,5 @@
-// Recognizes the effects of a call's own requests whose responses were lost.
+// Handles gateway requests whose responses were lost. Such a request may have acquired the lock, so
+// its retry can find the key held and mistake its own hold for another client's.
 "use strict";
 
 const { Unavailable } = require("../errors.cjs");
@@ -22,7 +23,7 @@ let newest;
 class LostResponseTracker {
   /** Whether a response was lost. */
   isLost = false;
-  /** Whether a lost request would have made a new claim. */
+  /** Whether a lost request had no queue token, and so would have joined as a new waiter. */
   #hasLostClaim = false;
   /** The latest time at which a lost or proxy-repeated request may have acquired the key. */
   #takenAt = -Infinity;
@@ -33,7 +34,8 @@ class LostResponseTracker {
 
   /** @param {string} key @param {JsonObject} body The fields of the call's requests. @param {{ owner?: string }} options */
   constructor(key, body, { owner }) {
-    // A whole fleet may share a custom name, and worker threads share the default one.
+    // The owner name may not identify this client: many processes may share a custom name, and
+    // worker threads share the default one.
     this.#hasOwnName = owner === undefined && isMainThread;
     this.#key = key;
     this.#body = body;
@@ -74,7 +76,7 @@ class LostResponseTracker {
   }
 
   /**
-   * Replaces a rejection that may wrongly claim that another client is doing the work.
+   * Returns `Unavailable` instead of a "busy" error if a lost request may be the holder.
    * @param {Error} rejection @param {JsonObject} answer
    */
   unavailableIfLost(rejection, answer) {

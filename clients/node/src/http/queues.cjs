@@ -1,4 +1,5 @@
-// Local queues, so that only the first of a client's callers for the same thing contacts a gateway.
+// In-process queues, so that only the first caller waiting for a lock or rate limit polls a
+// gateway.
 "use strict";
 
 const { now, sleep } = require("../time.cjs");

@@ -1,4 +1,5 @@
-// Rate limiting through gateways.
+// Rate limiting through gateways. With `away: "open"`, the limiter fails open: during an outage it
+// enforces the rate locally.
 "use strict";
 
 const { OUTAGE_STATUSES, Invalid, isCount, requestError, problemOf } = require("../errors.cjs");

@@ -16,7 +16,7 @@ class RenewalState {
   inFlight = 0;
   isLost = false;
   onLoss = () => {};
-  /** When `maxHold` expires. */
+  /** The time at which `maxHold` expires. */
   longest = Infinity;
   /** Called when the loss is signalled because of `maxHold`. */
   onMaxHold = () => {};
@@ -51,7 +51,8 @@ class RenewalState {
 }
 
 /**
- * Batches holds by TTL, because a gateway waits up to a third of the TTL for each hold.
+ * Splits holds into batches with a single TTL, because a gateway responds only when every hold is
+ * renewed or has waited a third of its TTL for the store.
  * @param {RenewalState[]} states
  */
 function* batches(states) {
@@ -71,7 +72,11 @@ function* batches(states) {
 }
 
 class Renewals {
-  /** @type {Set<RenewalState>} Also keeps them from being garbage collected. */
+  /**
+   * The holds to renew. The references are strong, so a lock stays held even if the application
+   * drops its hold object.
+   * @type {Set<RenewalState>}
+   */
   #states = new Set();
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
@@ -174,7 +179,7 @@ class Renewals {
 
   /** @param {RenewalState} state */
   #scheduleRetry(state) {
-    // Another request may have renewed it in the meantime.
+    // With over 70% of its TTL left, the hold is not due: another request may have renewed it.
     if (state.remaining() > state.ttl * 0.7) return;
     state.due = now() + state.backoff.next();
     this.#schedule(state.due);

@@ -1,4 +1,5 @@
-// Adapters for other libraries: an ORM that owns the transaction, or one reserved connection.
+// Runs fenced transactions through an adapter that the application supplies: either an ORM that
+// begins and commits the transaction, or one reserved connection.
 "use strict";
 
 const { warnOnce } = require("../warnings.cjs");
@@ -94,7 +95,8 @@ function ormAdapter(given) {
 }
 
 /**
- * Uses TypeORM's own methods, because `save` commits unless its query runner knows the transaction.
+ * Begins and ends the transaction through TypeORM's own methods, because `save` commits on its own
+ * unless its query runner knows about the transaction.
  * @param {any} runner @param {Session["run"]} run
  */
 const throughTypeOrm = (runner, run) => ({

@@ -1,4 +1,5 @@
-// Shared by drivers and adapters: the session types, and BEGIN and COMMIT when there is no ORM.
+// The database interface that `drivers.cjs` and `adapters.cjs` implement for fenced transactions,
+// and BEGIN and COMMIT for when no ORM sends them.
 "use strict";
 
 const { SQL_DIALECTS } = require("./sql.cjs");
@@ -48,8 +49,9 @@ function numbered(sql) {
 }
 
 /**
- * After a rejected `Promise.all`, other parts of the work continue. Their statements would follow the
- * rollback and commit without the lock, so the work gets a connection that stops working when it ends.
+ * Wraps a connection so that it stops working when the work ends. After a rejected `Promise.all`,
+ * other parts of the work continue, and their statements would otherwise follow the rollback and
+ * commit without the lock.
  * @param {any} connection @param {(name: string) => boolean} isGuarded
  * @param {(name: string, values: any[]) => void} [check] Throws to reject a call.
  */

@@ -1,4 +1,5 @@
-// Runs one transaction's generated statements, and interprets their results and errors.
+// Runs one fenced transaction's SQL (from `sql.cjs`), and interprets the results and errors. An
+// "id" is an idempotency key.
 "use strict";
 
 const { CommitUnknown, Conflict, Invalid, NoResult, PayloadMismatch, Stale, TransactionError } = require("../errors.cjs");
@@ -8,7 +9,10 @@ const { SQL_PROBLEMS } = require("./sql.cjs");
 
 /** @typedef {{ run(sql: string, parameters: string[]): unknown }} Session */
 
-/** Any pooled connection may have received the BEGIN. Most pools have at most ten. */
+/**
+ * How many ROLLBACKs to send if the connection turns out to be a pool, because any of its
+ * connections may have received the BEGIN. Most pools have at most ten.
+ */
 const POOL_ROLLBACKS = 16;
 const PROBLEMS = Object.fromEntries(SQL_PROBLEMS.map((problem) => [problem.name, problem]));
 
@@ -90,8 +94,8 @@ class Statements {
   /** Translates a driver error. @param {string} phase @param {any} cause @param {string} [key] */
   explain(phase, cause, key) {
     const { name, errors, refusedCommits } = this.#dialect;
-    // Sequelize and TypeORM run hooks after the commit, so a hook's failed statement proves
-    // nothing.
+    // Sequelize and TypeORM run hooks after the commit, so a hook's failed statement does not prove
+    // that the commit failed.
     const sql = cause?.sql ?? cause?.query;
     const isOfHook = phase === "commit" && typeof sql === "string" && !/^commit/i.test(sql);
     const description = isOfHook || cause instanceof TransactionError ? "" : describe(cause, name);
@@ -106,7 +110,11 @@ class Statements {
     return describe(error, "mysql").startsWith("[1213]");
   }
 
-  /** An ORM may join an outer transaction, turn the call into a savepoint, or begin nothing. @param {Session} session */
+  /**
+   * Checks that the ORM began a new transaction, where the database can tell. An ORM may instead
+   * join an outer transaction, create a savepoint, or begin nothing.
+   * @param {Session} session
+   */
   async requireNewTransaction(session) {
     try {
       // PostgreSQL rejects this in a savepoint or after the first query. MySQL has no such check.

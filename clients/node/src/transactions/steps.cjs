@@ -1,4 +1,6 @@
-// The steps of a fenced transaction. See `crates/operations/TRANSACTIONS.md`.
+// Runs a fenced transaction: acquire the locks, begin, have the database check the fencing tokens,
+// run the work, commit and release. An "id" is an idempotency key that commits with the work. See
+// `crates/operations/TRANSACTIONS.md`.
 "use strict";
 
 const { awaitedBy, blocks } = require("../blocks.cjs");
@@ -29,7 +31,7 @@ const { types } = builtin("util");
  * @typedef {object} Locks The parts of a client that a transaction uses.
  * @property {(key: string) => Promise<void>} rejectNested
  * @property {(keys: string[], options: LockOptions) => Promise<Lease[]>} acquire
- * @property {(event: string) => unknown} count Counts the id, if the call has one.
+ * @property {(event: string) => unknown} count Increments a metric if the call has an id.
  * @property {(leases: Lease[], block: (held: Transaction) => Promise<Outcome>) => Promise<any>} hold
  * Releases the leases after the block.
  */
@@ -263,7 +265,8 @@ class TransactionCall {
     const unfinished = unfinishedPart(result, this.#id !== undefined || this.#database.isOrm === true);
     if (unfinished) throw this.#mistake("unfinished", unfinished);
     const stored = this.#id === undefined ? undefined : encode(result, this.#resultOptions, this.#storesNul);
-    // The call fails either way, and a rollback leaves the id free.
+    // The result cannot be stored, so the call fails either way. If it contains an unfulfilled
+    // promise, fail before the commit, so that the id is not marked as done.
     if (this.#id !== undefined && stored === undefined && await hasUnfulfilled(result)) throw this.#mistake("unfinished", "a promise");
     if (held.remaining() <= 0) throw await this.#explainLoss(scope);
     await statements.runPhase(scope, "after", { has_result: stored === undefined ? "no" : "yes", result: stored ?? "" });
@@ -285,7 +288,8 @@ class TransactionCall {
   }
 
   /**
-   * Reports a rollback only if the transaction is still open.
+   * Builds the error for a lost lock. It only says that the work was rolled back if the transaction
+   * is verified to be still open.
    * @param {Scope} scope @param {unknown} [cause]
    */
   async #explainLoss(scope, cause) {
