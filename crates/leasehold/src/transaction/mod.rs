@@ -304,7 +304,8 @@ impl IdempotentTransaction {
     /// - [`ErrorKind::PayloadMismatch`] if the ID was used with a different payload.
     /// - The errors of [`Transaction::run`], except that keys are optional.
     ///
-    /// It is safe to retry after any error.
+    /// It is safe to retry after any error, unless `work` itself committed or rolled back the
+    /// transaction. In that case, check the data first.
     pub async fn run<C: Connection, E: From<Error>>(
         &self,
         connect: impl Future<Output = Result<C, E>>,

@@ -378,7 +378,8 @@ impl Store for Postgres {
         self.wire.records(prefix).await.map_err(self.failed("list the records"))
     }
 
-    /// Fencing tokens continue from the clock and never run ahead of it.
+    /// Raises the fencing tokens to the server's clock. Reserved tokens can run about 100 ms ahead
+    /// of that clock.
     async fn raise_fences(&self, _prefix: &str, _above: Fence) -> Result<()> {
         self.wire.raise_fences().await.map_err(self.failed("raise the fencing tokens"))
     }
