@@ -86,7 +86,7 @@ fn with_examples(verb: clap::Command, name: &str) -> clap::Command {
 
 const COMMON: &str = "Options of every subcommand";
 
-/// Options of every verb.
+/// Options that every subcommand accepts.
 #[derive(Debug, Group)]
 pub(crate) struct Common {
     /// The store URL: sqlite:PATH, redis://HOST … [env: LEASEHOLD_STORE] [default: a per-user
@@ -142,7 +142,7 @@ pub(crate) struct Common {
     pub(crate) verbose: u8,
 }
 
-/// The verbs. Each needs a place in `help::GROUPS`.
+/// The subcommands. Each must also be listed in `help::GROUPS`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     Run(RunArgs),

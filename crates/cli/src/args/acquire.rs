@@ -46,7 +46,7 @@ pub(crate) struct AcquireArgs {
     pub(crate) shell: bool,
 }
 
-/// The grant that a script means.
+/// Identifies the hold that a script wants to renew, check or release.
 #[derive(Debug, Group)]
 pub(crate) struct GrantArgs {
     /// The locked key

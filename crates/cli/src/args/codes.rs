@@ -4,7 +4,7 @@ use clap::Args as Group;
 
 use crate::exit;
 
-/// The flags that choose the exit codes for a lock that was not granted.
+/// Flags that set the exit codes for a lock that was not granted.
 #[derive(Debug, Clone, Copy, Group)]
 #[expect(clippy::struct_field_names, reason = "the fields have the names of the flags")]
 pub(crate) struct ExitCodeArgs {

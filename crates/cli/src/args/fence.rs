@@ -8,7 +8,7 @@ use leasehold::Fence;
 
 use crate::exit;
 
-/// The verbs of `fence`.
+/// The subcommands of `fence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FenceVerb {
     Check(FenceCheck),

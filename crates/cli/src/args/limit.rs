@@ -68,7 +68,7 @@ pub(crate) struct LimitArgs {
     pub(crate) command: Vec<OsString>,
 }
 
-/// The behaviour of `limit` when the store is away.
+/// What `limit` does while the store is unreachable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum WhenUnavailable {
     Open,

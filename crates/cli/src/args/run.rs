@@ -11,7 +11,7 @@ use super::{ExitCodeArgs, KeyWithSharing, Sharing, sharing};
 use crate::duration::{self, WaitTime};
 use crate::exit;
 
-/// The flags of the verbs that wait for their lock.
+/// Flags for subcommands that wait for a lock.
 #[derive(Debug, Group)]
 pub(crate) struct WaitArgs {
     /// How long to wait for the lock, including while the store is unavailable [env:
@@ -31,7 +31,7 @@ impl WaitArgs {
     }
 }
 
-/// The flags by which `run` and `acquire` choose their key, and give way to newer requests.
+/// Flags that select the key for `run` and `acquire`, and let newer requests supersede this one.
 #[derive(Debug, Group)]
 pub(crate) struct ChoiceArgs {
     /// Instead of KEY, take the first of these keys that is free, or wait in order for any of them.
@@ -49,7 +49,7 @@ pub(crate) struct ChoiceArgs {
     pub(crate) sequence: Option<u64>,
 }
 
-/// The flags of the verbs that take a lock.
+/// Flags for subcommands that take a lock.
 #[derive(Debug, Group)]
 pub(crate) struct LockArgs {
     /// How long the lock lasts after its last renewal. A crashed holder blocks others for this
@@ -71,7 +71,7 @@ pub(crate) struct LockArgs {
     pub(crate) codes: ExitCodeArgs,
 }
 
-/// The flags of the verbs that run a command under a lock, and the command.
+/// The command to run under a lock, and its flags.
 #[derive(Debug, Group)]
 pub(crate) struct CommandArgs {
     /// If the lock is lost, send the command TERM this long before the lease expires [env:

@@ -5,7 +5,7 @@ use leasehold::Key;
 
 use crate::exit;
 
-/// How much of a key is asked for.
+/// Flags that request a key exclusively, as a shared lock, or as semaphore slots.
 #[derive(Debug, Clone, PartialEq, Eq, Group)]
 pub(crate) struct Sharing {
     /// Share the lock with other callers that pass --shared. Without it, the lock is exclusive

@@ -111,7 +111,8 @@ pub(crate) enum Workload {
     Locks,
 }
 
-/// A kind of fault. The aliases are the names of its forms, which other tests of this kind use.
+/// A kind of fault. The aliases are the names that other fault injection tools use for its
+/// variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FaultKind {
     /// Kill processes, sometimes in a crash loop

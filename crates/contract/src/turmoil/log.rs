@@ -34,7 +34,8 @@ pub(crate) enum StepKind {
     /// The release returned before `at`. `found` says whether the lock was still held, and is
     /// `None` if there was no response.
     Left { found: Option<Released> },
-    /// The id of the turn's claim. Library workers report it if their release finds the lock lost.
+    /// The claim's id, for diagnosis. A worker that uses the Rust library reports it if its release
+    /// finds that the lock was already lost.
     Claim(ClaimId),
     /// The turn gave up without a grant.
     GaveUp,

@@ -175,7 +175,7 @@ pub(crate) async fn limiters_together_stay_within_the_bound(bench: &dyn Bench) {
         calls.extend(soon("a task", task).await.expect("ends well"));
     }
     assert!(calls.len() > 40, "more than the burst: {}", calls.len());
-    // Each task can delay one call of three permits.
+    // A task may record a call's time late, so the bound allows three extra permits per task.
     assert_within(bench, quota, calls, CLIENTS * TASKS * 3);
 }
 
@@ -423,7 +423,8 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     let passed = passed_at_most(&**new.store(), begun);
     assert!(passed >= Duration::from_millis(90), "what was taken counts");
 
-    // A lower rate applies immediately, but permits taken earlier do not block any caller.
+    // A lower rate applies immediately. Permits taken earlier are repaid at the old rate, so they
+    // only block callers briefly.
     let mut lowered = (0..20).map(|round| format!("{on}/lowered{round}"));
     let slow = loop {
         let lowered = lowered.next().expect("the permits are back each time");
@@ -438,7 +439,8 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
         let passed = passed_at_most(&**new.store(), begun);
         assert!(passed >= Duration::from_millis(900), "what was taken counts");
     };
-    // The permit arrives at the old rate. If a late response loses it, the next takes an hour.
+    // The debt is repaid at 100/s, so a permit is due within about a second. If that permit is
+    // discarded because its response is late, the next one is an hour away, so start over.
     match slow.acquire_within(1, HANG_TIMEOUT / 4).await {
         Err(error) if error.kind() == ErrorKind::TimedOut => return too_late("the permit is lost"),
         decision => assert!(decision?.allowed),

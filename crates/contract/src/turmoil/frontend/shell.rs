@@ -1,5 +1,5 @@
-//! A shell that runs under `leasehold run`, `once` or `idempotent`, and executes what the checker
-//! sends it.
+//! A shell that runs as the command of `leasehold run`, `once` or `idempotent`. The randomized
+//! checker sends it lines to execute, and so controls when and how the command exits.
 
 use std::process::{Command, ExitStatus, Stdio};
 

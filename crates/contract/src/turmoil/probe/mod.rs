@@ -1,8 +1,9 @@
 //! Sends the store the requests that a correct client only sends after a badly timed stall, such as
 //! a renewal of an expired claim, a write by a former holder or a stale compare-and-set.
 //!
-//! The fleet would need hours to send each of them by chance. A probe runs in the parent process
-//! without network faults, so it knows which requests the store has executed, and in which order.
+//! The checker's worker processes would need hours to send each of them by chance. A probe runs in
+//! the parent process without network faults, so it knows which requests the store has executed,
+//! and in which order. It repeats short random request sequences, called episodes.
 
 mod episode;
 mod model;
