@@ -1,4 +1,5 @@
-//! Combines requests of the same kind into one statement, so that they share a commit.
+//! Combines concurrent reads, inserts, updates or deletes into one SQL statement per kind, so that
+//! the writes share a commit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +18,11 @@ const MAX_BATCH_SIZE: usize = 64;
 const MAX_VALUE_BYTES: usize = 8192;
 /// How long the next batch waits for the previous one, whose connection may hang.
 const MAX_BATCH_WAIT: Duration = Duration::from_millis(100);
-/// A server without `SKIP LOCKED` would reject every batch.
+/// How long batching stops after the server rejects a batch. A server without `SKIP LOCKED` would
+/// reject every batch.
 const PAUSE_AFTER_REJECTION: Duration = Duration::from_mins(1);
-/// Shorter, because the batch may not have caused the failure.
+/// How long batching stops after a failure that is not a rejection. This pause is short, because
+/// the batch may not have caused the failure.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,8 +68,8 @@ impl Batcher {
             let _ = tokio::time::timeout(MAX_BATCH_WAIT, sent.clone()).await;
             Ok((0..count).map(|at| Some((sent.clone(), at))).collect())
         };
-        // The claim id is unused. A release need not wait for its claim's batch, because its own
-        // write turns the late one into a conflict.
+        // Pass a dummy claim id. A release need not wait for a batch that contains its claim,
+        // because the release's own write makes the batched one conflict if it arrives later.
         match self.batches.ask(ClaimId::from_random([0; 16]), part, take_turn).await? {
             Some((sent, at)) => sent.await[at].clone(),
             None => Ok(None),
@@ -78,7 +81,8 @@ impl Batcher {
             Ok(outcomes) => return outcomes.into(),
             Err(failure) => failure,
         };
-        // Retrying individually shows which request caused the rejection.
+        // After a rejection, `Ok(None)` makes each caller retry individually, which shows which
+        // request caused it.
         let (pause, outcome) = match failure.sign {
             Rejection::None => (PAUSE_AFTER_FAILURE, Err(failure)),
             Rejection::Other => (PAUSE_AFTER_REJECTION, Ok(None)),

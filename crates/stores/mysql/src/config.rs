@@ -80,7 +80,7 @@ const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
     ]
 };
 
-/// As named by the `mysql` CLI and the Go driver.
+/// The options that allow a cleartext password, as named by the `mysql` CLI and the Go driver.
 const CLEARTEXT_OPTIONS: [&str; 2] = ["enable-cleartext-plugin", "allowCleartextPasswords"];
 
 const SOCKET_OPTIONS: [&str; 3] = ["socket", "unix_socket", "socketPath"];
@@ -90,7 +90,8 @@ const KEY_STORE_OPTIONS: &str = "clientCertificateKeyStorePassword clientCertifi
     keyStore keyStorePassword sslidentity sslpassword trustCertificateKeyStorePassword \
     trustCertificateKeyStoreUrl trustStore trustStorePassword";
 
-/// Other clients' options. The store configures its own sessions.
+/// Other clients' options, which a URL may contain. They have no effect, because the store
+/// configures its own sessions.
 const IGNORED_OPTIONS: &str = "advisory_locks allowMultiQueries allowNativePasswords \
     allowOldPasswords allowPublicKeyRetrieval auth_plugin autocommit autoReconnect binary_prefix \
     cachePrepStmts cacheResultSetMetadata cacheServerConfiguration characterEncoding \
@@ -272,7 +273,8 @@ fn address(url: &mut StoreUrl<'_>, options: &mut Options) -> Result<Address> {
     })
 }
 
-/// The strongest of several options wins, and a TLS file is never ignored.
+/// Chooses the TLS mode. The strongest of several options wins, and a configured CA or client
+/// certificate is never ignored.
 fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMode> {
     let mut chosen = None;
     for (name, values) in TLS_CHOICES {

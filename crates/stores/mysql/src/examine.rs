@@ -29,7 +29,8 @@ impl Table {
         server.version = settings.0.get("version").cloned();
         server.role = is_replica.map(|is| if is { "replica" } else { "primary" }.to_owned());
         let member = self.wire.config.galera_member.as_deref();
-        // The measurement's reads would fail on a read-only server or the wrong member.
+        // Skip the common checks on a read-only server or the wrong cluster member, where their
+        // reads would fail.
         let is_rejected = settings.is_read_only() || settings.ensure_one_writer(member).is_err();
         let (server, mut findings) = if is_rejected {
             (server, Vec::new())
@@ -50,7 +51,8 @@ impl Table {
         Ok(found)
     }
 
-    /// An administrator may have created the table. Returns `None` if the user cannot see it.
+    /// Checks the table's definition, since an administrator may have created it. Returns `None` if
+    /// the user cannot see the table.
     async fn check_table(&self) -> Result<Option<Finding>, SqlFailure> {
         let database = literal(self.wire.config.database());
         let table = &self.wire.config.table;

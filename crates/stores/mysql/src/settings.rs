@@ -8,7 +8,7 @@ use leasehold_store::{ErrorKind, url};
 
 use crate::wire::{SqlFailure, Wire};
 
-/// Unlike `SELECT`, this skips variables that the server does not have.
+/// Unlike `SELECT`, `SHOW` skips variables that the server does not have.
 const SHOW_VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', \
     'read_only', 'innodb_read_only', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', \
     'wsrep_on', 'wsrep_provider', 'wsrep_node_name', 'binlog_format', \

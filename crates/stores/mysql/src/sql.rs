@@ -37,7 +37,7 @@ pub(crate) fn insert_all(table: &str, writable: &str, rows: &[RowPart]) -> Strin
     rows.sort_by(|one, other| one.key.cmp(&other.key));
     let values = rows.iter().enumerate().map(|(at, row)| {
         let RowPart { key, version, value, needed_until, .. } = row;
-        // A single NULL name fails the whole statement.
+        // If the server is not writable, the first name is NULL, which fails the whole statement.
         let name =
             if at == 0 { format!("IF({writable}, {}, NULL)", literal(key)) } else { literal(key) };
         format!("({name}, X'{version}', {value}, LAST_INSERT_ID({NOW}), {needed_until})")

@@ -1,4 +1,5 @@
-//! The `Register` implementation for MySQL, with one row per key.
+//! Stores each key's lock state in one MySQL row. This implements `Register`, the read and
+//! compare-and-set interface on which `leasehold_register` builds locks.
 
 use std::fmt;
 use std::sync::Arc;
@@ -127,7 +128,8 @@ impl Table {
         batcher: &Arc<Batcher>,
         part: RowPart,
     ) -> Result<Option<Row>, Failure> {
-        // A replica would not skip the same locked rows.
+        // A batch skips locked rows, and a replica that re-executes the statement would not skip
+        // the same ones.
         if self.replicates_statements.load(Ordering::Relaxed) {
             return Ok(None);
         }
@@ -209,7 +211,8 @@ impl Register for Table {
         let RowPart { condition, version, value, needed_until, .. } =
             change(key, expected, &value)?;
         let (table, name) = (&self.name, literal(key.as_str()));
-        // A write's response can carry one number, the argument of `LAST_INSERT_ID`.
+        // A write's response can carry one number, the argument of `LAST_INSERT_ID`, so use that to
+        // return the server's time.
         let set = format!(
             "version = X'{version}', value = {value}, written = LAST_INSERT_ID({NOW}), \
              needed_until = {needed_until}"
@@ -230,7 +233,7 @@ impl Register for Table {
         let Some(response) = Self::changed(outcome)? else { return Ok(Swapped::Conflict) };
         let time = match response.last_insert_id {
             Some(micros) => ServerTime(micros),
-            // A proxy may drop the number.
+            // A proxy may drop `LAST_INSERT_ID` from the response.
             None => {
                 self.time().await.map_err(|failure| plain_failure(failure).outcome_unknown())?
             }
@@ -239,7 +242,8 @@ impl Register for Table {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<String>>, Failure> {
-        // UTF-8 never contains the byte FF. Most rows have no claims, or only expired ones.
+        // UTF-8 never contains the byte FF, so this range covers exactly the prefix. Filter on the
+        // server, because most rows have no claims, or only expired ones.
         let condition = format!(
             "name >= X'{start}' AND name < X'{start}FF' AND needed_until >= {NOW} - {skew} \
              AND LOCATE({no_claims}, value) = 0",

@@ -151,8 +151,8 @@ async fn set_up(connection: &mut Connection, timeout: Duration) -> Result<(), Er
     }
 }
 
-/// This is a single statement, because ProxySQL pins a client to one server if a `SET` is followed
-/// by a second statement.
+/// The session's settings. They form a single statement, because ProxySQL pins a client to one
+/// server if a `SET` is followed by a second statement.
 fn session_sql(isolation: &str, timeout: Duration) -> String {
     // A statement that waits for a row keeps its connection after the client has gone, so the
     // server must time out first. It counts whole seconds, and may be one second late.

@@ -54,7 +54,8 @@ pub(super) async fn from_statement(
             rejected(ErrorKind::Unavailable, "the table is missing").with(Rejection::NoTable)
         }
         1044 | 1142 | 1143 => {
-            // The caller reuses the connection, so report if this breaks it.
+            // If this query breaks the connection, report that instead, or the caller would reuse
+            // the connection.
             let account = match connection.query("SELECT CURRENT_USER()").await {
                 Ok(rows) => String::from_utf8_lossy(&rows.concat().concat()).into_owned(),
                 Err(error) => return from_driver(error, "the connection was lost"),

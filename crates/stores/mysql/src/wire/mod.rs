@@ -1,4 +1,5 @@
-//! A small connection pool that runs statements. No other module uses the driver.
+//! A small connection pool that runs statements. Only this module and its submodules use the MySQL
+//! driver.
 
 mod connect;
 mod connection;
@@ -48,7 +49,8 @@ pub(crate) struct Wire {
     /// Idle connections with their last use, most recent last.
     idle: Mutex<Vec<(Connection, Moment)>>,
     permits: Semaphore,
-    /// What worked for the last connection. A failure clears it, since the server may have changed.
+    /// The TLS choice that worked for the last connection. A failure clears it, since the server
+    /// may have changed.
     encryption: Mutex<Option<Encryption>>,
 }
 
@@ -104,7 +106,8 @@ impl Wire {
         if let Some((conn, _)) = pooled.filter(|(_, at)| clock::now().since(*at) < IDLE_TIMEOUT) {
             *sent = true;
             match self.execute(conn, sql, access).await {
-                // The server may have closed the idle connection long ago.
+                // Retry a read on a new connection, since the server may have closed the idle one
+                // long ago.
                 Err(failure) if access != Access::Write && failure.sign == Rejection::None => {}
                 // After a switchover, a new connection reaches the new primary.
                 Err(failure) if failure.sign == Rejection::ReadOnly => *sent = false,

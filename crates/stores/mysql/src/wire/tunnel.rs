@@ -148,9 +148,10 @@ impl Tunnel {
     }
 }
 
-/// Greets local connections until one has the secret as a prefix of its user name, and returns it
-/// with its login minus the secret. Other processes must not get the server connection, which may
-/// carry the client certificate.
+/// Waits for the driver's local connection, whose user name starts with the secret, and returns it
+/// with its login packet minus the secret.
+///
+/// Other processes must not get the server connection, which may carry the client certificate.
 async fn accept_driver(
     entrance: &Entrance,
     (number, greeting): (u8, &[u8]),
