@@ -25,7 +25,8 @@ const OPTIONS: &[&str] = &[
     "skew",
 ];
 
-/// Driver options. The store chooses its own read and write concerns, server and limits.
+/// Driver options that a URL may contain but that have no effect, because the store chooses its own
+/// read and write concerns, server and limits.
 const IGNORED_OPTIONS: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal \
     localThresholdMS maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize \
     readConcernLevel readPreference readPreferenceTags retryReads retryWrites \
@@ -121,7 +122,8 @@ impl Config {
         })
     }
 
-    /// The database for the locks. `admin` is ignored, because providers only use it for the login.
+    /// The database for the locks. `admin` in the URL is ignored, because hosting providers only
+    /// put it there for the login.
     pub(crate) fn database(&self) -> &str {
         self.url_database.as_deref().filter(|name| *name != "admin").unwrap_or("leasehold")
     }

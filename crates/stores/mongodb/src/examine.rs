@@ -1,4 +1,5 @@
-//! The `leasehold doctor` checks. They are based on `hello`, which needs no permissions.
+//! The `leasehold doctor` checks. They are based on MongoDB's `hello` command, which needs no
+//! permissions.
 
 use std::time::Duration;
 
@@ -24,7 +25,7 @@ impl Collection {
         let mut server = Examined::new(self.wire.config.hosts());
         server.version = build.get_str("version").ok().map(str::to_owned);
         server.role = Some(role.to_owned());
-        // A secondary would reject the measurement's reads.
+        // Skip the common checks on a secondary, which would reject their reads.
         let (server, mut findings) = if role == "secondary" {
             (server, Vec::new())
         } else {
@@ -40,9 +41,10 @@ impl Collection {
     }
 }
 
-/// Checks whether the TTL outlasts an election. The other members wait for an unresponsive primary
-/// before electing a new one, and again before replicating from it. By default, that takes up to 23
-/// s.
+/// Checks whether the TTL outlasts an election.
+///
+/// The other members wait for an unresponsive primary before electing a new one, and wait again
+/// before replicating from the new one. By default, that takes up to 23 s.
 fn election(ttl: Duration) -> Finding {
     const TOPIC: &str = "election";
     const COST: &str =

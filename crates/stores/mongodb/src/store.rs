@@ -1,4 +1,5 @@
-//! The `Register` implementation for MongoDB, with one document per key.
+//! Stores each key's lock state in one MongoDB document. This implements `Register`, the read and
+//! compare-and-set interface on which `leasehold_register` builds locks.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -85,7 +86,7 @@ impl Register for Collection {
     fn profile(&self) -> Profile {
         let mut profile = Profile::new(PROPERTIES, Duration::from_millis(1));
         profile.skew = self.wire.config.skew;
-        // In a replica set, each read writes a no-op entry to the oplog.
+        // Poll sparingly, because in a replica set each read writes a no-op entry to the oplog.
         profile.poll = Duration::from_millis(250);
         profile
     }
@@ -114,7 +115,8 @@ impl Register for Collection {
         let version = random::token().map_err(|error| {
             Failure::new(ErrorKind::Unavailable, "could not generate a version").because(error)
         })?;
-        // With `None`, an existing document does not match, and the upsert then fails on its `_id`.
+        // If `expected` is `None`, an existing document does not match, and the upsert then fails
+        // with a duplicate `_id`.
         let old = expected.map_or_else(|| doc! { "$exists": false }.into(), Bson::from);
         let query = doc! { "_id": key.as_str(), "version": old };
         let needed_until = date(value.needed_until.0);

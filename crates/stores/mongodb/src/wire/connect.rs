@@ -47,7 +47,8 @@ pub(super) struct Connection {
     pub(super) is_standalone: Arc<AtomicBool>,
     /// The server reported that it is a member or router, and has been reachable since.
     is_clustered: Arc<AtomicBool>,
-    /// A server selection error only includes this error as part of a long message.
+    /// The last heartbeat error. It is kept because a server selection error only includes it as
+    /// part of a long message.
     heartbeat_failure: Arc<Mutex<Option<Error>>>,
 }
 

@@ -11,8 +11,8 @@ use crate::config::{Config, Mechanism};
 
 pub(crate) const COLLECTION: &str = "leasehold_locks";
 
-/// A bad value, type, option or name; an unknown command, operator, field or variable; a validator;
-/// a view; or a missing feature. 303 is DocumentDB's.
+/// The codes for a bad value, type, option or name; an unknown command, operator, field or
+/// variable; a validator; a view; or a missing feature. 303 is DocumentDB's.
 const PERMANENT_ERROR_CODES: [i32; 16] =
     [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 

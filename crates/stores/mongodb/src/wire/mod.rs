@@ -1,4 +1,5 @@
-//! Sends commands with the right read and write concerns. No other module uses the driver.
+//! Sends commands with the right read and write concerns. Only this module and its submodules use
+//! the MongoDB driver.
 
 mod connect;
 mod failure;
@@ -21,7 +22,8 @@ use crate::config::Config;
 
 const DUPLICATE_KEY: i32 = 11000;
 
-/// A standalone server's error code for a linearizable read. All of its reads are up to date.
+/// The error code with which a standalone server rejects a linearizable read. Ordinary reads on
+/// such a server are already up to date.
 const NO_REPLICA_SET: i32 = 123;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -102,7 +104,8 @@ impl Wire {
             let detail = "the server has joined a replica set, and no majority confirmed the write";
             return Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown());
         }
-        // The server reports such a write as successful, although it may be rolled back.
+        // The server reports a write that missed its write concern as successful, although it may
+        // be rolled back.
         match response.as_ref().and_then(|response| response.get_document("writeConcernError").ok())
         {
             None => Ok(response),
