@@ -46,7 +46,8 @@ async fn examine(leases: &Leases) -> Result<Examination, Failure> {
     Ok(found)
 }
 
-/// If a Role restricts the user to specific Leases, those are in use, so they are only read.
+/// Runs the checks on Leases. If a Role restricts the user to specific Leases, the checks only read
+/// them, because they are in use.
 async fn examine_leases(
     leases: &Leases,
     namespace: &str,
@@ -99,7 +100,7 @@ async fn check_permissions(
 ) -> Result<Finding, Failure> {
     let mut missing = Vec::new();
     for verb in Verb::ON_LEASES {
-        // These two requests name no Lease.
+        // Create and list requests do not name a Lease.
         let name = lease.filter(|_| !matches!(verb, Verb::Create | Verb::List)).map(Key::as_str);
         let spec = json!({ "resourceAttributes": {
             "group": GROUP, "resource": "leases", "namespace": namespace, "name": name,

@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::names;
 
 const STATE_ANNOTATION: &str = "leasehold/state";
-/// The key cannot be recovered from a hashed name.
+/// Stores the key, which cannot be recovered from a hashed Lease name.
 const KEY_ANNOTATION: &str = "leasehold/key";
 /// The Unix time at which the last claim and the record have expired. Only Leases that leasehold
 /// created have this label, so cleanup never finds others.
@@ -32,14 +32,16 @@ impl Lease {
     /// Returns `None` if the object lacks the fields that a conditional update needs.
     pub(crate) fn new(mut object: Json) -> Option<Self> {
         let metadata = object.get_mut("metadata")?.as_object_mut()?;
-        // The server keeps this long list if an update omits it.
+        // There is no need to send this long list back, because the server keeps it if an update
+        // omits it.
         metadata.remove("managedFields");
         let has = |field: &str| metadata.get(field).is_some_and(Json::is_string);
         let is_whole = ["name", "uid", "resourceVersion"].into_iter().all(has);
         is_whole.then(|| Self(Arc::new(object)))
     }
 
-    /// The increasing number of its last write, which is only used to wake waiters.
+    /// The Lease's `resourceVersion` as a number, which increases with each write. It is only used
+    /// to wake waiters.
     pub(crate) fn revision(&self) -> Option<u64> {
         self.0["metadata"]["resourceVersion"].as_str()?.parse().ok()
     }
@@ -95,7 +97,8 @@ fn read_holder(spec: &Json) -> Option<Foreign> {
     })
 }
 
-/// Follows client-go's conventions.
+/// Writes the holder to the Lease's `spec`, following the conventions of client-go (the Kubernetes
+/// Go client).
 fn write_holder(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
     match leading {
         Leading::Untouched => {}

@@ -1,4 +1,5 @@
-//! The `Register` implementation for Kubernetes, with one Lease per key.
+//! Stores each key's lock state in one Kubernetes Lease. This implements `Register`, the read and
+//! compare-and-set interface on which `leasehold_register` builds locks.
 
 use std::fmt;
 use std::sync::Arc;
@@ -116,7 +117,7 @@ impl Register for Leases {
             let (leases, response) =
                 self.page(&format!("?limit={PAGE_SIZE}&continue={next}")).await?;
             let time = response.time()?;
-            // Later pages show the Leases as of the first page.
+            // Later pages show the Leases as of the first page, so the store must reread those.
             let is_fresh = next.is_empty();
             listed.extend(leases.into_iter().filter_map(|lease| {
                 let key = lease.key().filter(|key| key.as_str().starts_with(prefix))?;

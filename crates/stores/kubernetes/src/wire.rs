@@ -1,4 +1,5 @@
-//! Sends requests to the API server. No other module uses the driver.
+//! Sends requests to the API server. Only this module and its submodules use the driver, which is
+//! the `kube` crate.
 
 mod cluster;
 mod credentials;

@@ -1,4 +1,4 @@
-//! Finds the cluster from the pod's environment or a kubeconfig. A handle never switches clusters,
+//! Finds the cluster from the pod's environment or a kubeconfig. A store never switches clusters,
 //! because the same Lease in another cluster is a different lock.
 
 use std::env;
@@ -42,8 +42,8 @@ impl Cluster {
         Ok(Self { context, namespace, settings, is_outdated: false })
     }
 
-    /// Reloads the context's user if it still refers to the same cluster. The context's name does
-    /// not prove that, since k3s names every context `default`.
+    /// Reloads the user from the kubeconfig if the context still refers to the same cluster. The
+    /// context's name does not prove that, since k3s names every context `default`.
     pub(super) fn reload(self, url: &Config) -> Self {
         let found =
             self.context.as_deref().map_or_else(from_pod, |it| from_kubeconfig(url, Some(it)));

@@ -1,5 +1,7 @@
-//! Loads a user's token and certificate, because the driver runs a plugin several times with the
-//! process's stdin, and rejects tokens and certificates that kubectl accepts.
+//! Loads a user's token and client certificate, running a credential plugin if there is one.
+//!
+//! The driver (`kube`) could do this, but it runs a plugin several times with the process's stdin,
+//! and rejects tokens and certificates that kubectl accepts.
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};

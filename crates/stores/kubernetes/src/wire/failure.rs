@@ -15,7 +15,8 @@ use super::login::Connection;
 use super::verb::Verb;
 
 pub(crate) fn role_commands(namespace: &str, user: Option<&str>) -> [String; 2] {
-    // The command will be pasted into a shell.
+    // The suggested command will be pasted into a shell, so omit a user name with special
+    // characters.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "@:._-/".contains(c);
     let user = user.filter(|user| user.chars().all(is_plain)).unwrap_or("USER");
     let subject = match user.strip_prefix("system:serviceaccount:") {
@@ -34,7 +35,7 @@ pub(super) fn from_driver(error: kube::Error, connection: &Connection) -> Failur
     let (server, outdated) = (&connection.server, outdated(connection));
     let kube::Error::Service(error) = error else { return connection_lost(error) };
     if let Some(error) = error.downcast_ref::<AuthError>() {
-        // Transient, because the provider has worked before.
+        // Treat this as transient, because the `auth-provider` has worked before.
         return Failure { kind: ErrorKind::Unavailable, ..credentials::provider_failure(error) };
     }
     if let Some(why) = tls::refused_certificate(&*error, "ca") {

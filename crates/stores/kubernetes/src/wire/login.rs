@@ -1,4 +1,4 @@
-//! A handle's connection to its cluster, which is replaced when the credentials change.
+//! Logs in to the cluster and caches the connection, which is replaced when the credentials change.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,7 +26,7 @@ use crate::config::Config;
 
 /// A plugin may have to fetch a token from a cloud provider.
 const LOGIN_TIMEOUT: Duration = Duration::from_mins(1);
-/// Only applies to background logins.
+/// The minimum time between the background logins that refresh credentials.
 const MIN_LOGIN_INTERVAL: Duration = Duration::from_secs(10);
 
 type Https = HttpsConnector<HttpConnector>;
@@ -101,7 +101,7 @@ impl Login {
         let current = self.0.current.lock().clone();
         let Some(connection) = current else { return self.log_in().await };
         if connection.start_refresh_if_due() {
-            // The old credentials are used until the server rejects them.
+            // If this login fails, the old credentials are used until the server rejects them.
             let login = self.clone();
             tokio::spawn(async move { drop(login.log_in().await) });
         }
@@ -125,7 +125,8 @@ impl Login {
             }
         };
         let connection = state.attempts.join(&(), attempt).await.map_err(|mut failure| {
-            // A plugin may fail during a network outage, which a waiter must outlast.
+            // A credential plugin may fail during a network outage. After the first login, treat
+            // failures as transient, so that waiters keep waiting.
             if !is_first {
                 failure.kind = ErrorKind::Unavailable;
             }

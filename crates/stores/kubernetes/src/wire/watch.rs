@@ -1,5 +1,7 @@
-//! Watches the Leases that claims are waiting for. A watch outlives the wait that started it,
-//! because another wait usually follows and each new watch needs a new connection.
+//! Watches Leases, to wake the waiters for a lock when it changes.
+//!
+//! A watch outlives the wait that started it, because another wait usually follows and each new
+//! watch needs a new connection.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,12 +18,12 @@ use tokio::time::{sleep, timeout};
 use super::{Verb, Wire, failure};
 use crate::lease::Lease;
 
-/// Per handle. Each watch has its own connection.
+/// The limit for one store instance. Each watch has its own connection.
 const MAX_WATCHES: usize = 256;
 /// How long a watch stays open without a waiter.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 const WATCH_TIMEOUT_SECS: u32 = 600;
-/// A watch that closes sooner delays waking its waiters, which would otherwise spin.
+/// If a watch closes sooner, its waiters are only woken after this long, so that they do not spin.
 const MIN_WATCH_DURATION: Duration = Duration::from_secs(1);
 
 /// The latest revision that a watch has reported, or `u64::MAX` once it has closed.
@@ -95,8 +97,10 @@ async fn unused(latest: &Latest) {
     }
 }
 
-/// Reports each revision of the Lease, starting from the current state (version 0). The server may
-/// have discarded the version that the caller saw, and would then reject it every time.
+/// Reports each revision of the Lease, starting from the current state (version 0).
+///
+/// It does not start from the version that the caller saw, because the server may have discarded
+/// that version, and would then reject it every time.
 async fn stream_revisions(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure> {
     let query = format!(
         "?watch=true&resourceVersion=0&timeoutSeconds={WATCH_TIMEOUT_SECS}\
