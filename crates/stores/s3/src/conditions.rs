@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use crate::config::Cloud;
 use crate::wire::{Version, Wire};
 
-/// No key maps to this name.
+/// The object that probes write to. No key maps to this name.
 pub(crate) const PROBE_OBJECT: &str = "leasehold.probe";
 pub(crate) const UPGRADE_ADVICE: &str = "Upgrade it (MinIO to RELEASE.2025-09-07T16-13-09Z or \
                                   later), or use a different store (for Google Cloud Storage, use \
@@ -30,9 +30,11 @@ enum ProbeWrite {
 
 #[derive(Default)]
 struct Probe {
-    /// Rejected writes are not resent, so a probe finishes even at one write per second per object.
+    /// The writes that the service has correctly rejected. They are not resent, so a probe finishes
+    /// even at one write per second per object.
     rejected: Mutex<HashSet<ProbeWrite>>,
-    /// Cached, because probing again could leave another object behind.
+    /// Describes the condition that the service ignored. It is cached, because probing again could
+    /// leave another object behind.
     fault: OnceLock<String>,
 }
 
@@ -75,7 +77,8 @@ impl Probe {
             } else if creates && has_created {
                 "replaced an object that was required not to exist (If-None-Match)".to_owned()
             } else {
-                // The first create in a bucket is valid. Only then is there a version to test.
+                // If the probe object did not exist yet, creating it was valid. Repeat the version
+                // test, because only now does the object have a version.
                 if creates {
                     has_created = true;
                     self.rejected.lock().remove(&WrongVersion);
@@ -93,7 +96,8 @@ enum EtagForm {
     /// No update has succeeded yet. These versions were rejected in quoted form.
     Unknown(HashSet<Version>),
     Quoted,
-    /// Ceph and Spaces (<https://github.com/slatedb/slatedb/issues/1818>).
+    /// The service only accepts unquoted `ETag`s, as Ceph and Spaces do
+    /// (<https://github.com/slatedb/slatedb/issues/1818>).
     Bare,
 }
 
@@ -143,7 +147,8 @@ impl Conditions {
             (EtagForm::Unknown(_), Swapped::Written { .. }) => {
                 *form = if is_bare { EtagForm::Bare } else { EtagForm::Quoted };
             }
-            // A 409 indicates a race, and says nothing about the condition.
+            // Only a 412 counts, because a 409 indicates a race and says nothing about the
+            // condition.
             (EtagForm::Unknown(rejected), Swapped::Conflict) if !is_bare && status == 412 => {
                 if rejected.len() >= MAX_REJECTED_VERSIONS {
                     rejected.clear();
@@ -155,7 +160,8 @@ impl Conditions {
         Ok(swapped)
     }
 
-    /// A service may ignore a malformed condition, so unquoted `ETag`s need their own probe.
+    /// Whether the service enforces conditions with unquoted `ETag`s. They need their own probe,
+    /// because a service may ignore a condition that it considers malformed.
     async fn checks_bare_etags(&self, wire: &Wire) -> Result<bool, Failure> {
         self.bare.rejected.lock().insert(ProbeWrite::SecondCreation);
         match self.bare.run(wire, &bare(&wire.impossible_version())).await {

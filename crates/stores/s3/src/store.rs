@@ -1,4 +1,5 @@
-//! The `Register` implementation for buckets, with one object per key.
+//! Stores each key's lock state in one object. This implements `Register`, the read and
+//! compare-and-set interface on which `leasehold_register` builds locks.
 
 use std::time::Duration;
 
@@ -18,7 +19,8 @@ use crate::{Bucket, PROPERTIES};
 
 /// Google Cloud Storage and R2 return 429 for more frequent writes to one object.
 pub(crate) const WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// Only a freeze lasts longer than this.
+/// Listings skip objects that were last written longer ago than this. Only a freeze, with which an
+/// operator blocks a key, lasts longer.
 pub(crate) const MAX_LISTED_AGE: Duration = Duration::from_hours(25);
 
 impl Bucket {

@@ -1,4 +1,5 @@
-//! Sends requests to a bucket. Only this module and its submodules use `object_store`.
+//! Sends requests to a bucket. Only this module and its submodules use the driver, which is the
+//! `object_store` crate.
 
 mod answer;
 mod aws;

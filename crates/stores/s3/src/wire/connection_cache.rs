@@ -1,4 +1,5 @@
-//! Caches a handle's connection, and replaces it when its credentials are rejected.
+//! Caches the connection to a bucket or another cloud service, and replaces it when its credentials
+//! are rejected.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -46,9 +47,11 @@ impl<D: ?Sized> ConnectionCache<D> {
         Ok(Arc::clone(cached.insert(connect()?)))
     }
 
-    /// Reloads the configuration files. The handle never changes its endpoint, because a bucket or
-    /// table with the same name elsewhere has different locks. If the endpoint has changed, the new
-    /// credentials are not used either, since they are meant for another service.
+    /// Reloads the configuration files.
+    ///
+    /// A store never changes its endpoint, because a bucket or table with the same name elsewhere
+    /// has different locks. If the endpoint has changed, the new credentials are not used either,
+    /// since they are meant for another service.
     pub(super) fn reconnect(
         &self,
         rejected: &Arc<Connection<D>>,

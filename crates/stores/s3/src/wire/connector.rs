@@ -1,5 +1,5 @@
-//! The driver's HTTP client. It records each response's status and `Date` header, which the driver
-//! does not expose.
+//! The HTTP client for the driver (`object_store`). It records each response's status and `Date`
+//! header, which the driver does not expose.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -40,7 +40,8 @@ pub(super) enum Progress {
     Answered(Answer),
 }
 
-/// Attached to each bucket request, but not to requests for credentials.
+/// Records how far a request got. It is attached to each bucket request, but not to requests for
+/// credentials.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Exchange(Arc<Mutex<Progress>>);
 
@@ -170,7 +171,7 @@ fn host_of(request: &HttpRequest) -> String {
     request.uri().authority().map(ToString::to_string).unwrap_or_default()
 }
 
-/// These errors do not contain the URL.
+/// Classifies a transport error. Its text is safe to show, because it does not contain the URL.
 fn transport_failure(error: HttpError) -> Failure {
     if let Some(detail) = tls::refused_certificate(&error, "ca") {
         Failure::new(ErrorKind::Denied, detail)

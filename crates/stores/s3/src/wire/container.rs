@@ -1,5 +1,5 @@
-//! Container credentials whose token is in an environment variable, as on Lambda with SnapStart,
-//! or that need no token. The driver only supports a token file.
+//! Fetches AWS container credentials if the endpoint needs no token, or the token is in an
+//! environment variable, as on Lambda with SnapStart. `object_store` only supports a token file.
 
 use std::sync::Arc;
 use std::time::Duration;

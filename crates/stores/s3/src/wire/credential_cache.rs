@@ -1,6 +1,8 @@
-//! Caches temporary credentials. Shortly before they expire, the driver refreshes them on every
-//! request and fails if the issuing service is down. Lease renewals must not depend on that
-//! service.
+//! Caches temporary credentials, so that lease renewals do not depend on the service that issues
+//! them.
+//!
+//! Shortly before credentials expire, the driver (`object_store`) refreshes them on every request,
+//! and fails if that service is down.
 
 use std::fmt;
 use std::sync::Arc;
