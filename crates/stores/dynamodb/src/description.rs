@@ -58,7 +58,8 @@ impl Description {
             && self.attribute_definitions.iter().any(is_string)
     }
 
-    /// `DescribeTable` may not reveal a legacy global table, but such a table needs this stream.
+    /// Whether the table has the stream that a legacy global table needs. `DescribeTable` may not
+    /// reveal such a table in any other way.
     pub(crate) fn may_be_legacy_replica(&self) -> bool {
         let view = self.stream_specification.as_ref().and_then(|it| it.stream_view_type.as_deref());
         self.global_table_version.is_none() && view == Some("NEW_AND_OLD_IMAGES")

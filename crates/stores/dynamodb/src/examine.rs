@@ -1,4 +1,5 @@
-//! The `doctor` checks: replication, permissions, and the checks that all registers share.
+//! The `leasehold doctor` checks for a table's replication and permissions, in addition to the
+//! common checks in `leasehold_register`.
 
 use std::time::Duration;
 

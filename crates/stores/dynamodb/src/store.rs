@@ -1,4 +1,5 @@
-//! The `Register` implementation for DynamoDB, with one item per key.
+//! Stores each key's lock state in one DynamoDB item. This implements `Register`, the read and
+//! compare-and-set interface on which `leasehold_register` builds locks.
 
 use std::fmt;
 use std::time::Duration;
@@ -36,7 +37,8 @@ const SAMPLE_FACTOR: usize = 4;
 pub struct Table {
     pub(crate) wire: Wire,
     skew: Duration,
-    /// Reads are checked too, because an unsafe table could show a held lock as free.
+    /// Set once the table has passed `check`. Reads also require that check, because an eventually
+    /// consistent global table could show a held lock as free.
     checked: OnceCell<()>,
 }
 
@@ -88,7 +90,8 @@ impl Table {
         only_with_claims: bool,
     ) -> Result<Vec<(Item, ServerTime)>, Failure> {
         self.prepare().await?;
-        // This read also fails on a table with the wrong key, which a scan would report as empty.
+        // Besides returning the server's time, this read fails if the table has the wrong key
+        // schema. A scan would report such a table as empty.
         let (_, now) = self.wire.get(PROBE_KEY).await?;
         let needed_at = Duration::from(now).saturating_sub(self.skew).into();
         self.wire.list(Filter { prefix, needed_at, only_with_claims }).await
@@ -141,9 +144,11 @@ impl Register for Table {
         Ok(self.scan(prefix, false).await?.iter().filter_map(|(item, _)| key_of(item)).collect())
     }
 
-    /// Scanning the whole table for every few new keys would cost far more than the locks, so this
-    /// takes a sample. It starts at a random position, because short-lived processes cannot keep a
-    /// cursor, and would otherwise all examine the same items.
+    /// Finds idle keys in a sample, because scanning the whole table for every few new keys would
+    /// cost far more than the locks.
+    ///
+    /// The sample starts at a random position, because short-lived processes cannot keep a cursor,
+    /// and would otherwise all examine the same items.
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
         let count = most.saturating_mul(SAMPLE_FACTOR).max(1);
         let items = self.wire.sample_idle(&token()?, count, ServerTime(before)).await?;

@@ -175,8 +175,9 @@ impl Wire {
         }
     }
 
-    /// The store retries a throttled listing from its start. On a large table that would never
-    /// finish, because the earlier pages use up the capacity again.
+    /// Reads a scan page after the first, with retries. Otherwise the store would restart a
+    /// throttled listing, which on a large table would never finish, because the earlier pages use
+    /// up the capacity again.
     async fn later_page(&self, input: &Value) -> Result<(Page, ServerTime), Failure> {
         let (retries, delays) = PAGE_RETRIES;
         let mut backoff = random::backoff(delays);
@@ -328,7 +329,8 @@ fn list_input(Filter { prefix, needed_at, only_with_claims }: Filter<'_>) -> Val
     input
 }
 
-/// In microseconds, so a table TTL that is set on the attribute by mistake never deletes an item.
+/// Encodes a time in microseconds rather than seconds, so that a table TTL that is set on the
+/// attribute by mistake never deletes an item.
 fn number(ServerTime(micros): ServerTime) -> Value {
     json!({ "N": micros.to_string() })
 }
