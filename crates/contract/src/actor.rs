@@ -1,5 +1,5 @@
-//! Shared test helpers, including [`Actor`]: a store session that a case drives one request at a
-//! time.
+//! Shared helpers for the conformance test cases, including [`Actor`]: a store session that a case
+//! drives one request at a time.
 
 use std::collections::HashMap;
 use std::io::Write;
@@ -50,8 +50,8 @@ pub(crate) fn rounds(max: usize) -> impl Iterator<Item = usize> {
     (0..max).take_while(move |round| *round < max / 4 || clock::now() < until)
 }
 
-/// Sleeps between polls. A register may confirm each read with a write, so a tight loop would
-/// starve the key's other clients.
+/// Sleeps between polls. A store built on compare-and-set may confirm each read with a write, so a
+/// tight loop would starve the key's other clients.
 pub(crate) async fn poll_pause() {
     // sleep: the polling interval.
     tokio::time::sleep(Duration::from_millis(5)).await;
@@ -127,7 +127,7 @@ pub(crate) fn is_test_runner_output(line: &str) -> bool {
     matches!(line, "" | "running 1 test")
 }
 
-/// A store that does not know the remaining lease must not guess.
+/// Checks the remaining lease that a store reports. A store that does not know it must not guess.
 pub(crate) fn assert_time_left(
     store: &dyn Store,
     left: Option<Duration>,
@@ -268,8 +268,8 @@ impl Actor {
         Self { store, session, ttl: LASTING_TTL, opened: clock::now(), waiting: Mutex::default() }
     }
 
-    /// The request must be idempotent. Some stores time out after a fraction of the TTL, which can
-    /// be too short for a busy server.
+    /// Retries an idempotent request if it times out. Some stores time out after a fraction of the
+    /// TTL, which can be too short for a busy server.
     async fn retry_on_timeout<T, F>(&self, what: &str, request: impl Fn() -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,

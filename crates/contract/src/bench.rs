@@ -1,4 +1,5 @@
-//! The traits that connect a store to the suite and let cases inject faults into its service.
+//! The traits that a store implements to run the conformance suite. They let the test cases connect
+//! to its service and inject faults into it.
 
 use std::fmt;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! A worker's network path to the service, with a proxy in front of each server.
+//! A test worker's network path to the lock service, with a proxy that injects faults in front of
+//! each server.
 
 use std::fmt;
 use std::process::Command;

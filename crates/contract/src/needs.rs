@@ -1,5 +1,5 @@
-//! The prerequisites of cases. A store must reject an unsupported feature with an error that names
-//! the store and the key, and without side effects.
+//! The features that a conformance test case may require. If a store lacks one, it must reject it
+//! with an error that names the store and the key, and without side effects.
 
 use std::cell::Cell;
 use std::future::{Ready, ready};

@@ -1,4 +1,4 @@
-//! Runs cases against a store, and generates a test for each case.
+//! Runs the conformance test cases against a store, and generates a test for each case.
 
 use std::fs::File;
 use std::io::Write as _;

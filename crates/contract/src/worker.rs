@@ -225,7 +225,8 @@ async fn churn(client: &Client, rate: u32, keys: u64) -> Result<()> {
             let number = turn * CONCURRENT_LOCKS + lane;
             let guard = mutex(client, &format!("churn/{}", number % keys))?.lock().await?;
             report("held");
-            // Multiples of 100 would occur only in some lanes, which would fall behind.
+            // Use 101, because multiples of 100 would occur only in some lanes, which would then
+            // fall behind.
             if number.is_multiple_of(101) {
                 // sleep: forces renewals.
                 tokio::time::sleep(ttl * 4 / 3).await;

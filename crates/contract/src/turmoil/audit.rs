@@ -1,6 +1,7 @@
-//! Collects the evidence for the liveness rules: with the workload paused and every process alive,
-//! all locks must become free, each rate limit must grant a permit, and a waiting host must take
-//! over an interrupted job.
+//! The randomized checker's liveness audit, which runs after each round of faults.
+//!
+//! With the workload paused and every process alive, all locks must become free, each rate limit
+//! must grant a permit, and a waiting host must take over an interrupted job.
 //!
 //! An audit never concludes anything from silence or slowness alone. It records the store's
 //! response to a request sent after the timeout, so a busy machine only delays the audit.
@@ -197,8 +198,8 @@ pub(super) async fn watch_leases(
             for (fence, left) in line.holders.iter().filter_map(|it| it.fence.zip(it.left)) {
                 recorder.observe(&name, sent, Event::Leased { fence, left });
             }
-            // Ignore old waiters, because a dead waiter's full lease eventually gets this short
-            // too.
+            // Count waiters that have shortened their lease. Ignore old ones, because a dead
+            // waiter's full lease eventually gets this short too.
             let mut recent =
                 line.waiters.iter().filter(|it| it.age.is_none_or(|age| age < LONG_TTL / 2));
             if recent.any(|waiter| waiter.left.is_some_and(|left| left <= LEASE)) {

@@ -1,5 +1,5 @@
-//! Sends requests to an engine or a gateway as a correct client would, and records each step on the
-//! parent's clock.
+//! The randomized checker's client for an engine (`leasehold pipe`) or a gateway. It behaves as a
+//! correct client would, and records each step on the parent process's clock.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

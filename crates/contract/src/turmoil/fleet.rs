@@ -1,4 +1,5 @@
-//! Starts, pauses and kills the processes of a run.
+//! Starts, pauses and kills the randomized checker's child processes, which together are called the
+//! fleet.
 
 use std::collections::HashMap;
 use std::process::{Command, Stdio};
@@ -255,7 +256,8 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Also records the faults that lasted throughout the calm period.
+    /// Records a calm period, in which no fault began or ended, and the faults that lasted
+    /// throughout it.
     pub(super) fn record_calm(&self, calm: Span) {
         let mut history = self.recorder.history();
         history.calm_periods.push(calm);
@@ -274,7 +276,8 @@ impl<'a> Fleet<'a> {
         tokio::time::timeout(timeout, all).await.is_ok()
     }
 
-    /// Shuts down the fleet. Workers finish their current turns, so waiters must be granted first.
+    /// Shuts down the fleet. Workers finish their current lock requests, so a waiting worker only
+    /// exits after its grant.
     pub(super) async fn end(mut self) -> RunHistory {
         for at in self.faulty() {
             self.heal(at);
@@ -284,7 +287,8 @@ impl<'a> Fleet<'a> {
         let mut children = Vec::new();
         for node in self.nodes {
             if node.driver.is_some() {
-                // Its workload is paused, and a gateway cannot be asked to exit.
+                // Kill a process that the parent drives. Its workload is paused, and a gateway
+                // cannot be asked to exit.
                 node.kill(&self.recorder).await;
                 continue;
             }

@@ -1,4 +1,5 @@
-//! Checks a run's history for violations of the safety and liveness rules for locks.
+//! Checks the history of a randomized checker run against the safety and liveness rules for locks.
+//! It groups the history into *turns*, each a lock request and the resulting hold, if any.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -37,7 +38,7 @@ pub(crate) struct RunHistory {
     pub(crate) failures: Vec<String>,
     /// A human-readable fault log.
     pub(crate) faults: Vec<(Moment, String)>,
-    /// The evidence for the rules beyond locks.
+    /// The evidence for the rules in `rules.rs`, such as those for jobs and rate limits.
     pub(crate) observations: Vec<Observation>,
     /// When the service had a crash or another fault that may lose records.
     pub(crate) disturbed: Vec<Span>,

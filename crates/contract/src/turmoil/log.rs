@@ -1,4 +1,5 @@
-//! The line format in which a worker reports each step of its lock operations.
+//! The line format in which the randomized checker's workers report each step of their lock
+//! operations.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,5 @@
-//! The features that the engines and gateways use in each round, and their parameters.
+//! The features, such as jobs and rate limits, that the randomized checker uses in each round of
+//! faults, and their parameters. They run on engines (`leasehold pipe`) and gateways.
 
 use std::time::Duration;
 
@@ -64,15 +65,16 @@ impl Feature {
             (Self::IdempotencyKeys, has_records),
             (Self::Jobs, has_records),
             (Self::RateLimits, has_records),
-            // A lingering lock may be reused after a freeze.
+            // Skip freezes if locks linger, because a lingering lock may be reused after a freeze.
             (Self::Freezes, guarantees.freezes && !lingers),
             (Self::Partitions, guarantees.has(Property::Counting)),
         ];
         all.into_iter().filter_map(|(feature, is_on)| is_on.then_some(feature)).collect()
     }
 
-    /// The first round uses every feature. After that, all but the first three skip every third
-    /// round, because features that are always on can mask each other's bugs.
+    /// The first round uses every feature. After that, each feature except locks, batches and long
+    /// TTLs skips every third round, because features that are always on can mask each other's
+    /// bugs.
     pub(super) fn is_used(self, seed: u64, round: u32) -> bool {
         let phase = Random::new(!seed.wrapping_mul(16).wrapping_add(self as u64)).bits() % 3;
         matches!(self, Self::Locks | Self::Batches | Self::LongTtls)

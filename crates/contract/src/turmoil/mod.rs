@@ -1,5 +1,8 @@
 //! The randomized checker. It runs a fleet of processes that take locks while being killed, paused
 //! and disconnected, and then checks their history for rule violations.
+//!
+//! A process is a *worker*, which uses the Rust library and drives itself, or an *engine*
+//! (`leasehold pipe`) or a *gateway* (`leasehold serve`), which the parent process drives.
 
 mod audit;
 mod caller;
@@ -51,7 +54,7 @@ const SLACK: Duration = Duration::from_secs(5);
 /// The suite needs more slack, because other tests load the machine.
 const SUITE_SLACK: Duration = Duration::from_secs(12);
 
-/// A run adds rounds until it has covered a batch and a shortened lease.
+/// A run adds up to this many rounds if it has not yet exercised a batch and a shortened lease.
 const MAX_EXTRA_ROUNDS: u32 = 3;
 
 const PROBE_BATCH_SIZE: usize = 8;

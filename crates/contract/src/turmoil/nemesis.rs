@@ -1,4 +1,5 @@
-//! The fault injector, called a nemesis as in Jepsen. The same seed requests the same faults.
+//! The randomized checker's fault injector, called a nemesis as in Jepsen. The same seed requests
+//! the same faults.
 
 use std::time::Duration;
 
@@ -201,8 +202,9 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    /// Prefers holders, because waiters are hit often enough by chance. Nodes with a slow network
-    /// are eligible too, because their view of the lease is stale.
+    /// Chooses the node for the next fault. It prefers holders, because waiters are hit often
+    /// enough by chance. Nodes with a slow network are eligible too, because their view of the
+    /// lease is stale.
     fn victim(&mut self) -> usize {
         let connected = self.fleet.connected();
         let holders: Vec<usize> =
@@ -312,7 +314,7 @@ impl<'a> Nemesis<'a> {
         for (at, due) in late {
             sleep_until(due).await;
             self.end_stall(at, "late_requests");
-            // The requests need time to take effect.
+            // The late requests need time to take effect.
             sleep_until(clock::now() + self.fleet.ttl() / 4).await;
             // Up to 0.2.2, a process keeps renewing a lock that a late request has acquired.
             if self.fleet.caller(at).is_some_and(|caller| caller.is_previous) {
@@ -416,8 +418,8 @@ impl<'a> Nemesis<'a> {
         self.fleet.node(at).partitioned = matches!(weather, Weather::Held | Weather::Swallowed);
     }
 
-    /// Disturbs the service once if that has happened fewer than `count` times. Returns whether it
-    /// is still too few.
+    /// Disturbs the service once, unless that has already happened `count` times. Returns whether
+    /// more disturbances are needed.
     pub(super) async fn disturb_at_least(&mut self, count: u32) -> bool {
         let before = self.faults.disturbances;
         if before < count && self.kinds.contains(&Fault::Service) {

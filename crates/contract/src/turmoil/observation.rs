@@ -1,4 +1,5 @@
-//! The events that the parent records in addition to the steps of each lock.
+//! The events that the randomized checker records in addition to the steps of each lock, such as
+//! completed jobs and granted permits. `rules.rs` checks them.
 
 use std::time::Duration;
 

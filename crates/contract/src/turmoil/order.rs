@@ -1,8 +1,8 @@
-//! Checks FIFO order. Clients join a key's queue one by one while the fleet competes for the same
-//! key.
+//! Checks FIFO order. Clients join a key's queue one by one while the randomized checker's
+//! processes compete for the same key.
 //!
-//! The fleet's history cannot show this order, because a worker that stalls for a TTL loses its
-//! queue position at an unknown time.
+//! The history of those processes cannot show this order, because a worker that stalls for a TTL
+//! loses its queue position at an unknown time.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Launches a run's engines and gateways, and reports what they covered.
+//! Launches the randomized checker's engines (`leasehold pipe`) and gateways (`leasehold serve`),
+//! and reports which features and situations they exercised.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

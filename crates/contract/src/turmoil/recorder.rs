@@ -1,4 +1,4 @@
-//! Collects the history of a run in progress.
+//! Collects the history of a randomized checker run while it is in progress.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -30,7 +30,7 @@ impl Recorder {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// For a grant, pass its `key`.
+    /// Records a step. `key` is only needed if the step is a grant.
     pub(super) fn step(&self, process: usize, key: Option<&str>, step: Step) {
         match step.what {
             StepKind::Held { .. } => self.live.send_modify(|live| {

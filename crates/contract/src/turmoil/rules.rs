@@ -1,7 +1,8 @@
-//! Checks the liveness rules, and the rules for features built on locks. `judge` checks the locks.
+//! Checks a randomized checker run against the liveness rules, and the rules for features built on
+//! locks. `judge` checks the locks themselves.
 //!
-//! Each rule compares fencing tokens, or uses the end of a request's span that favors the product.
-//! A slow machine widens the spans, which can hide a violation but cannot invent one.
+//! Each rule compares fencing tokens, or uses whichever end of a request's time span favors
+//! leasehold. A slow machine widens the spans, which can hide a violation but cannot invent one.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Extracts the data for a timeline diagram of a run's violation or nearest miss.
+//! Extracts the data for a timeline diagram of a randomized checker run. It shows the rule
+//! violation, or otherwise the moment that came closest to one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use leasehold::{Fence, Moment};
 use super::judge::{Incident, RuleViolation, RunHistory};
 use super::log::{Span, Step, StepKind};
 
-/// Holders take priority if there are more processes.
+/// The most processes that a timeline shows. Holders take priority if there are more.
 const MAX_ROWS: usize = 12;
 
 /// A timeline of one key's waiters, holders and faults around an incident.

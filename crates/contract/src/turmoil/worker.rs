@@ -1,4 +1,5 @@
-//! The fleet's library worker, which takes random locks and reports each step until told to stop.
+//! A child process of the randomized checker. It takes random locks through the Rust library, and
+//! reports each step until told to stop.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! The workload of the engines and gateways. Each process runs one loop per feature, and all loops
-//! can be paused for an audit.
+//! The randomized checker's workload for engines (`leasehold pipe`) and gateways. Each process gets
+//! one loop per feature, and all loops can be paused for a liveness audit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -185,8 +185,8 @@ impl Workload {
         for limit in [small, large, small] {
             let _ = caller.take(limit, 1 + caller.random_below(3), Duration::ZERO).await;
         }
-        // A dead waiter from 0.2.2 or earlier keeps its whole reservation, whichever release reads
-        // it.
+        // The previous release only waits for one permit, because a dead waiter from 0.2.2 or
+        // earlier keeps its whole reservation, whichever release reads it.
         let (limit, permits) = match caller.random_below(4) {
             _ if caller.is_previous => (small, 1),
             0 => (large, Quota::LARGE.burst),

@@ -1,6 +1,8 @@
-//! Drives the CLI through a gateway. Jobs, idempotency keys and half of the locks run a command,
-//! and the remaining locks use `acquire`, `renew` and `release`. Faults are injected into the
-//! gateway, which receives the rest of the workload directly.
+//! The randomized checker's frontend for the CLI, which connects through a gateway.
+//!
+//! Jobs, idempotency keys and half of the locks run a command, and the remaining locks use
+//! `acquire`, `renew` and `release`. Faults are injected into the gateway, which receives the rest
+//! of the workload directly.
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -44,8 +46,8 @@ struct Cli {
 struct Running {
     shell: tokio::sync::Mutex<Shell>,
     purpose: Purpose,
-    /// The CLI stops its command one grace period before the lease expires, so a live shell holds
-    /// the lock for that long. This is half the grace period, to allow for signal delay.
+    /// How long the lock remains valid after the shell was seen alive. The CLI stops its command
+    /// one grace period before the lease expires. This is half of that, to allow for signal delay.
     valid_for: Duration,
 }
 
@@ -119,8 +121,9 @@ impl Cli {
     fn command_for(&self, subcommand: &str, claim: &Claim, number: u64) -> Command {
         let mut command = self.command(subcommand, &claim.keys[0]);
         command.args(options(claim));
-        // Jobs wait differently when nested, so test both ways. A nested waiter also posts a
-        // notice, which would outlast the run if a waiter with a long TTL were killed.
+        // `LEASEHOLD_HOLDER` makes the CLI act as if nested in another `leasehold` command. Jobs
+        // wait differently when nested, so test both ways. A nested waiter also posts a notice,
+        // which would outlast the run if a waiter with a long TTL were killed.
         if claim.ttl == LONG_TTL || (claim.purpose == Purpose::Job && number.is_multiple_of(2)) {
             command.env_remove("LEASEHOLD_HOLDER");
         }

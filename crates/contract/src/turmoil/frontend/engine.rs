@@ -1,4 +1,5 @@
-//! Drives the language clients' engine through `leasehold pipe` (`docs/pipe.md`).
+//! The randomized checker's frontend for the engine, which implements locking for the language
+//! clients. It runs as `leasehold pipe` (`docs/pipe.md`).
 
 use std::collections::HashMap;
 use std::process::Stdio;

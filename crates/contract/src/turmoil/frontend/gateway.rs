@@ -1,4 +1,5 @@
-//! Drives a gateway, `leasehold serve`, over HTTP on the loopback interface (`docs/http.md`).
+//! The randomized checker's frontend for a gateway, `leasehold serve`, over HTTP on the loopback
+//! interface (`docs/http.md`).
 
 use std::net::Ipv4Addr;
 use std::process::Stdio;
@@ -51,7 +52,7 @@ pub(super) fn serve(
             log(line);
         }
     });
-    // The drift margin covers clocks that differ by up to a tenth.
+    // Simulate a gateway clock that is up to a tenth slow or fast, which the drift margin covers.
     let rate = 90 + 10 * (seed % 3);
     let route = Route { gateway: port, rate, latency: Duration::ZERO };
     (child, reader, Arc::new(Gateway { owner, relay: Relay::start(route.clone()), route }))

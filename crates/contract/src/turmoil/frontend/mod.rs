@@ -1,5 +1,5 @@
-//! The processes that the parent drives through a stable protocol, so that any release can take
-//! part in a run.
+//! The randomized checker's frontends: `leasehold pipe` (the engine), the HTTP gateway and the CLI.
+//! The parent drives them through stable protocols, so any release can take part in a run.
 //!
 //! To add a kind of process, implement [`Frontend`], write a [`Start`] function, and list it in
 //! [`ROLES`]. The workload, the faults and the judge need no change.

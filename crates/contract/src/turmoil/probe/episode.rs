@@ -1,4 +1,5 @@
-//! A random sequence of store requests on a few new keys, sent one at a time.
+//! One episode of a probe: a random sequence of store requests on a few new keys, including late
+//! and stale ones. They are sent one at a time, and the responses are checked against a model.
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;

@@ -1,4 +1,5 @@
-//! What a probe knows for certain about its claims, and the safety rules that follow from it.
+//! What a probe knows for certain about its claims (lock requests), and which store responses would
+//! therefore violate a safety rule.
 //!
 //! A claim is certainly valid until shortly before its lease expires, and certainly gone once it
 //! was released, revoked, replaced or long expired. In between, every response is accepted.
