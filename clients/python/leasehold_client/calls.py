@@ -91,7 +91,8 @@ class Calls:
         self.options = StoreOptions(
             demand, history, lingers or 0.0, timeout, credentials, command, keys
         )
-        #: Identifies a pickled client, because two copies of a callback may not compare equal.
+        #: Lets unpickled copies of a `Client` share one instance of this class. Their settings
+        #: cannot identify it, because two copies of a credentials callback may not compare equal.
         self.identity = None if credentials is None else os.urandom(16)
         scheme, colon, rest = addresses[0].strip().partition(":")
         # `host:7600` is a gateway address with a missing scheme, not a store URL.
@@ -255,7 +256,7 @@ class Calls:
         named = listed_keys(keys)
         wait, cancel = in_seconds("wait", options.pop("wait", None)), options.pop("cancel", None)
         check_call(named[0], wait)
-        # No nesting check: if an outer block holds one member, another may become free.
+        # The 0 skips the nesting check: if an outer block holds one key, another may become free.
         transport, _ = self.prepare(named[0], LockRequest(), 0, cancel)
         terms = self._terms_from(options)
         claim = transport.acquire_any(named, acquire_any_fields(**options), terms, wait)

@@ -1,5 +1,8 @@
 //! Reads the slot count (the limit) of a `Slots` semaphore from the store, and keeps waiters'
-//! shares in sync when it changes. A share is the fraction of the key that a request takes.
+//! requests in sync when it changes.
+//!
+//! The store always sees the same limit. With N slots, a request for one slot asks for 1/N of that
+//! limit, which is the request's share.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -17,7 +20,7 @@ pub(crate) const KIND: &str = "slots/1";
 /// How often waiters reread the count. Also caps the read timeout in [`SlotShare::outdated`].
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A grant within this time of a read does not need another read.
+/// The count is normally checked again after a grant, unless it was read this recently.
 const MAX_COUNT_AGE: Duration = Duration::from_millis(10);
 
 #[derive(Serialize, Deserialize)]
@@ -83,7 +86,8 @@ impl SlotShare<'_> {
             }
             clock::sleep_until(asked + POLL_INTERVAL).await;
             let asked = clock::now();
-            // The lock wait already reports store errors.
+            // Store errors are ignored here, because the wait for the semaphore already reports
+            // them.
             *last = (read(self.handle, self.key).await.ok().flatten(), asked);
         }
     }

@@ -1,6 +1,9 @@
-//! A request that a key's worker task has dequeued, and the rules for its priority.
+//! A request that is being served by the worker task that performs all reads and writes of its key,
+//! and the rules for the request's priority.
 //!
-//! A request *yields* by delaying its write, so that another client's late renewal can succeed.
+//! Every write to a key is a compare-and-set on one value, so one client's write can make another
+//! client's renewal fail. A request *yields* by delaying its write, so that a late renewal
+//! succeeds.
 
 use std::time::Duration;
 
@@ -140,7 +143,8 @@ impl Request {
         }
     }
 
-    /// Whether the request is for a claim that does not hold, or only refreshes the snapshot.
+    /// Whether the request is for a claim that has not been granted, or has no operation and only
+    /// refreshes the snapshot.
     pub(crate) fn is_from_waiter(&self, view: &View) -> bool {
         match &self.operation {
             Some(Operation::Enter(..) | Operation::Renew(_)) => {
@@ -211,8 +215,8 @@ impl Request {
         self.created + share.map_or(MAX_YIELD, |share| share.min(MAX_YIELD))
     }
 
-    /// Whether the response denies a claim that another handle may have just written, as a stale
-    /// read would.
+    /// Whether the response rejects a claim that another handle may have just written. A stale read
+    /// would give the same response, so the worker must confirm it before it responds.
     pub(crate) fn is_denied_by(&self, response: &Response) -> bool {
         let is_about_a_claim =
             !matches!(self.operation, Some(Operation::Write(Condition::Unchanged(_), _)));

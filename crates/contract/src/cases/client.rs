@@ -184,10 +184,10 @@ pub(crate) async fn a_guard_outlives_its_ttl_and_renewals_are_shared(bench: &dyn
     assert_eq!(stalled, 0, "of {GUARDS} guards were lost while the store was well");
     let elapsed = clock::now().since(begun);
     let batch = chaos.guarantees().renew_batch.min(GUARDS);
-    // Regular renewals are at least four fifths of the interval apart. Each guard can add one early
-    // renewal if a hand-over leaves it a short lease.
+    // Regular renewal rounds are at least four fifths of the interval apart. Two extra rounds allow
+    // for renewals that start early.
     let rounds = elapsed.as_millis() / (every.as_millis() * 4 / 5) + 2;
-    // Renewals that time out on a busy server are retried.
+    // The bound is doubled, because renewals that time out on a busy server are retried.
     let calls = u128::try_from(GUARDS.div_ceil(batch)).expect("small") * rounds * 2;
     let made = chaos.count(Call::Renew);
     assert!(u128::try_from(made).expect("small") <= calls, "{made} renewals, {calls} at most");

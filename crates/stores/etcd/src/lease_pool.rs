@@ -31,8 +31,8 @@ struct PooledLease {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct LeaseRequirements {
-    /// The retention class. Its records are kept for at most this many seconds, and more than half
-    /// as many.
+    /// The retention class, for records whose requested retention is at most this many seconds, and
+    /// more than half as many.
     class: u64,
     pub(super) min_remaining: Duration,
     /// The TTL for a new lease, in whole seconds.

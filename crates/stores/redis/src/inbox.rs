@@ -229,8 +229,8 @@ impl Inbox {
         }
     }
 
-    /// Records a grant and discards the claim's pending notifications, so its owner must already
-    /// know of the grant.
+    /// Records a grant and discards the claim's pending notifications. Only call this if the
+    /// claim's owner already knows of the grant.
     pub(super) fn record_grant(&self, claim: ClaimId, fence: Fence) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.held = Some(fence);
@@ -347,7 +347,8 @@ impl Listener for Inbox {
     }
 }
 
-/// Returns a session's channel name. In a cluster, `session` may start with the channel's slot tag.
+/// Returns a session's channel name. In a cluster, the caller may prefix `session` with a slot tag
+/// and a colon, which `session_in` strips.
 pub fn channel_name(session: &str) -> String {
     format!("{CHANNEL_PREFIX}{session}")
 }

@@ -49,7 +49,7 @@ const GRANT_OFFSET: usize = 37;
 /// A key that is reserved for a waiter has this value, followed by the waiter's claim id.
 const RESERVATION_PREFIX: &[u8] = b"leasehold:next ";
 
-/// This auxiliary key stores the counter.
+/// Part of the name of the auxiliary key that stores the counter and the grant.
 const VOTE_KIND: &str = "vote";
 
 const WAITERS_KIND: &str = "next";

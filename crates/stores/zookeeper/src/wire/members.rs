@@ -26,8 +26,8 @@ pub(in super::super) struct Preferred {
 #[derive(Debug)]
 struct MemberState {
     pace: Pace,
-    /// Why the last attempt failed. The backoff only applies after a failure, because every session
-    /// opens its own connection.
+    /// Why the last attempt failed. The backoff only applies after a failure: every session opens
+    /// its own connection, so pacing all attempts would delay sessions on a healthy server.
     failure: Mutex<Option<Failure>>,
 }
 
@@ -81,7 +81,8 @@ impl MemberDialer {
             let opening = async move {
                 match dialer.dial(at).await {
                     Err(failure) if failure.is_retryable() => Err(failure),
-                    // The other members would reject the session too.
+                    // Success and fatal errors both stop the race, because the other members would
+                    // reject the session too.
                     ended => Ok((at, ended)),
                 }
             };
