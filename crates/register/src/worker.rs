@@ -476,7 +476,7 @@ impl<R: Register> Worker<R> {
                 Some(response) if pending.answers_once() => self.respond(pending, response),
                 // The claim has left the queue, so a retry would report a different rank.
                 Some(response @ Response::Place(Place::Refused(_))) => {
-                    self.respond(pending, response)
+                    self.respond(pending, response);
                 }
                 None if pending.answers_once() && !is_known => {
                     let detail = "the response to a write was lost. Try again";

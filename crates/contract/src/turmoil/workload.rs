@@ -114,7 +114,7 @@ impl Workload {
             Feature::IdempotencyKeys => self.work_once(caller, Purpose::IdempotencyKey).await,
             Feature::Jobs => self.work_once(caller, Purpose::Job).await,
             Feature::RateLimits if caller.random_below(2) == 0 => {
-                self.race_for_permits(caller).await
+                self.race_for_permits(caller).await;
             }
             Feature::RateLimits => self.take_permits(caller).await,
             Feature::Freezes => self.freeze_or_lock(caller).await,

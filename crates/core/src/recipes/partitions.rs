@@ -110,10 +110,10 @@ impl<'a> Group<'a> {
             Some(own) => Member { generation: newest, ..*own },
             None => Member { id, joined: next, generation: next, needs_help: false },
         };
-        let mut live = listed.clone();
-        live.retain(|member| is_mixed || member.generation == newest || member.id == id);
+        let mut active = listed.clone();
+        active.retain(|member| is_mixed || member.generation == newest || member.id == id);
         let obstacle = line.holders.iter().chain(&line.waiters).find(is_whole);
-        Self { obstacle, own, listed, live }
+        Self { obstacle, own, listed, live: active }
     }
 
     /// Whether this worker joined last and an earlier member may have crashed.

@@ -241,8 +241,8 @@ impl View {
     /// Returns the unexpired claims as other clients see them. Holders have a fencing token.
     pub fn parties<'a>(&'a self, bounds: &'a Bounds) -> impl Iterator<Item = Party> + 'a {
         let (line, now) = (self.state.iter().flat_map(|state| &state.line), self.answered());
-        let live = line.filter(move |entry| self.lapses_at(entry, bounds) > now);
-        live.map(move |entry| self.party(entry, now, bounds))
+        let unexpired = line.filter(move |entry| self.lapses_at(entry, bounds) > now);
+        unexpired.map(move |entry| self.party(entry, now, bounds))
     }
 
     /// An upper bound on the responding server's clock, which may run 10% faster than ours.

@@ -354,7 +354,7 @@ impl RecordedHold {
     pub(crate) fn detach(&self) {
         let mut hold = self.hold.lock();
         self.recorder.0.update_backlog(&self.entry.claim.key, false, |backlog| {
-            backlog.updates.detach(&hold, clock::now())
+            backlog.updates.detach(&hold, clock::now());
         });
         // Makes the drop a no-op.
         hold.state = HoldState::Ended;

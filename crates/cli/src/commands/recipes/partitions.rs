@@ -43,7 +43,7 @@ pub(crate) async fn partitions(
             Some(()) = running.next() => {}
             gained = gains.next() => match gained {
                 Ok(partition) => {
-                    running.push(run_partition(partition, &command, &settings, &backend, output))
+                    running.push(run_partition(partition, &command, &settings, &backend, output));
                 }
                 Err(error) => break Err(lock.codes.apply(error.into())),
             },

@@ -108,7 +108,7 @@ impl Wire {
                     return Ok(response);
                 }
                 Err(error) if by == EvalBy::Hash && error.code() == Some("NOSCRIPT") => {
-                    by = EvalBy::Text
+                    by = EvalBy::Text;
                 }
                 Err(error) => match (self.classify_error(&error), self.life.as_ref().zip(life)) {
                     // Boxed to keep the futures of other requests small.
