@@ -24,6 +24,10 @@ use crate::session::{Alarm, Entry, Handle, Hold, ReleaseMode};
 ///
 /// # Timing guarantees
 ///
+/// The [deadline](Guard::deadline) is the time until which the holder may act, and each renewal
+/// extends it. If renewals stop succeeding, the lock is reported as lost one
+/// [grace period](crate::ClientBuilder::grace) before the deadline, so that the work can stop.
+///
 /// - [`check`](Guard::check) succeeds only if it read the clock before the deadline.
 /// - While the process is scheduled, a loss is signalled before the deadline, even if the store
 ///   does not respond. After the process is stopped or suspended past its deadline, the first
@@ -208,7 +212,8 @@ impl Guard {
     }
 
     /// Resolves when the lock is lost. Unless the process is paused, this happens one grace period
-    /// before the deadline.
+    /// before the deadline, or half a grace period before it if the client's background task is
+    /// blocked.
     ///
     /// ```
     /// # leasehold::doc_test(async {
