@@ -376,7 +376,7 @@ fn a_line_takes_no_claim_that_may_not_fit() {
 }
 
 #[test]
-fn waiters_take_at_most_a_third_of_the_writes() {
+fn no_waiter_joins_once_a_third_of_the_writes_is_used() {
     let is_admitted = |writer: &Writer, waiters: u8, trip| {
         let line = (1..=waiters + 1).map(|number| LineEntry { ttl: 3 * TTL, ..entry(number) });
         let mut view = view(line);

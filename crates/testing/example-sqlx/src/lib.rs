@@ -1,4 +1,4 @@
-//! Fenced transactions with sqlx. Copy the adapter of your database into your program.
+//! Fenced transactions with sqlx. Copy the adapter for your database into your application.
 
 use leasehold::transaction::{Connection, DatabaseError, Dialect};
 use leasehold::{Client, Delivery};
@@ -6,7 +6,7 @@ use sqlx::mysql::MySqlDatabaseError;
 use sqlx::pool::PoolConnection;
 use sqlx::{AssertSqlSafe, PgPool, Row as _};
 
-/// The error of the application.
+/// The application's error type.
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// Adds to an account, once for each `id`, and returns the new balance.
@@ -74,7 +74,7 @@ impl Connection for Mysql {
             let query = values.iter().fold(sqlx::query(sql), sqlx::query::Query::bind);
             query.fetch_all(&mut *self.0).await
         };
-        // MySQL may describe a text as bytes.
+        // MySQL may report a string column as bytes.
         let text = rows.and_then(|it| it.first().map_or(Ok(None), |row| row.try_get_unchecked(0)));
         text.map_err(|error| {
             let own = error.as_database_error().and_then(|it| it.try_downcast_ref());
