@@ -21,7 +21,7 @@ tree=$results/tree
 
 # The clients' sources. Everything else in the tree comes from the release.
 readonly PRODUCT=(
-    clients/python/leasehold_client crates/python/leasehold_native
+    clients/python/{leasehold_client,pyproject.toml} crates/python/leasehold_native
     clients/node/{src,package.json,leasehold-client.mjs,leasehold-client.d.mts}
     clients/java/{src,spring-boot-starter/src}/main
     'clients/go/*.go' ':!*_test.go' ':!clients/go/'{examples,bench,internal/shop}
