@@ -27,6 +27,7 @@ static_checks() {
     section "dependencies" with_tools dependencies
     [[ $tier != nightly ]] || section "release" tools/release.sh --dry-run
     section "publishing" python3 tools/test/publishing.py
+    section "release check" python3 tools/test/release_check.py
     section "lints of scripts" with_tools tools/lint.sh
     section "book" with_tools tools/book.sh
     section "packages of the clients" provide_for_clients
@@ -118,8 +119,6 @@ installer() {
     grep -q checksum "$home/said"
     [[ ! -e $home/bad ]]
 }
-
-corpus() { LEASEHOLD_BUILT=${CARGO_TARGET_DIR:-target}/debug tools/corpus.sh; }
 
 ruby_example() {
     PATH=$(realpath "${CARGO_TARGET_DIR:-target}/debug"):$PATH ruby -w docs/examples/ruby/lock_test.rb
