@@ -14,24 +14,33 @@ env:
   CARGO_INCREMENTAL: 0
 
 jobs:
-  # Every case on every setup, and each store compiled alone.
-  matrix:
+  # All the checks of a release. They are split up because GitHub ends a job after six hours.
+  release-check:
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [nightly, advisories, corpus, platforms, beside]
     runs-on: ubuntu-latest
     container:
       image: rust:1-bookworm
       options: --init --privileged
-    timeout-minutes: 180
+    timeout-minutes: 350
     steps:
       - uses: actions/checkout@v6
         with:
-          # The compatibility corpus builds the previous release from git.
+          # The earlier releases are built from git.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: git config --global --add safe.directory "$PWD"
-      - run: ./test --nightly --advisories
+      - run: git config --global --add safe.directory '*'
+      - run: tools/release-check.sh ${{ matrix.steps }}
+      - uses: actions/upload-artifact@v6
+        if: always()
+        with:
+          name: ${{ matrix.steps }}
+          path: target/release-check/logs
 
   long:
     runs-on: ubuntu-latest
@@ -41,9 +50,6 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-        with:
-          # The released commits are built from git.
-          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -67,7 +73,3 @@ jobs:
         run: cargo test --locked --workspace --all-features -- can_be_read gets_an_answer
         env:
           PROPTEST_CASES: 50000
-      - name: Each release beside today's program
-        run: |
-          git config --global --add safe.directory "$PWD"
-          for release in tests/formats/*/; do tools/beside.sh "$(basename "$release")"; done
