@@ -21,7 +21,7 @@ stop() {
 
 all_steps() {
     printf '%s\n' nightly advisories corpus
-    printf 'platforms-%s\n' checkout windows-lint macos-lint macos-link portable wine release
+    printf 'platforms-%s\n' checkout windows-lint macos-lint macos-link portable wine debian release
     git ls-tree -d --name-only HEAD:tests/formats | sed 's/^/beside-/'
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the files of tools/package.sh outside the checkout, and uses them as somebody who has just
 # installed them. The tiers of ./test leave this out, because it needs root and some minutes.
-#     tools/try-package.sh [SUITE]     the Debian package, in a new Debian such as trixie; needs debootstrap
+#     tools/try-package.sh [SUITE]     the CLI and the four clients, in a new root of Debian trixie or a later SUITE
 #     tools/try-package.sh --static    the static program for Linux, by the installer
 #     tools/try-package.sh --windows   the zip, the wheels and the npm packages, under Wine
 #     tools/try-package.sh --commands  the static program for Linux, by uvx and npx
@@ -17,21 +17,18 @@ root=$(mktemp -d)
 trap 'rm -rf --one-file-system "$root"' EXIT
 
 try_debian() { # try_debian SUITE
-    debootstrap --variant=minbase "$1" "$root"
-    cp "$files"/leasehold_*.deb "$root/tmp"
+    have debootstrap || install_packages debootstrap
+    debootstrap --variant=minbase "$1" "$root" | tail -n1
+    cp -R "$files" "$root/files"
+    cp tools/package/try-debian.sh "$root"
+    install -D clients/go/README.md "$root/readme/go.md"
+    install -D clients/java/README.md "$root/readme/java.md"
+    # Maven downloads a plugin, possibly through a proxy that this machine trusts.
+    [[ ! -d /usr/local/share/ca-certificates ]] || cp -R /usr/local/share/ca-certificates "$root/usr/local/share"
     # All processes and mounts end with the first process.
-    # shellcheck disable=SC2016 # for the inner shell
-    unshare --mount --pid --fork env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin \
-        chroot "$root" bash -euxc '
-        mount -t proc proc /proc
-        apt-get install -y --no-install-recommends /tmp/leasehold_*.deb
-        test -e /usr/share/man/man1/leasehold-run.1.gz -a -e /usr/lib/systemd/system/leasehold.service
-        test "$(leasehold run hello -- echo "under a lock")" = "under a lock"
-        leasehold serve &
-        timeout 30 bash -c "until leasehold -q serve --probe; do sleep 0.2; done"
-        apt-get purge -y leasehold
-    '
-    echo "The package works in $1."
+    unshare --mount --pid --fork --kill-child env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 \
+        chroot "$root" /try-debian.sh
+    echo "The packages work in Debian $1 without a compiler."
 }
 
 # takes_a_lock NAME COMMAND…: the command prints a fencing token
@@ -110,7 +107,7 @@ await Client.default().withLock("hello", async (held) => console.log("fencing to
 quietly() { "$@" </dev/null >said 2>&1 || { cat said && return 1; }; }
 
 case $#:${1-} in
-    0:) try_debian "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" ;;
+    0:) try_debian trixie ;; # the first with a recent enough Go
     1:--static) try_static ;;
     1:--commands) try_commands ;;
     1:--windows) try_windows ;;

@@ -1,18 +1,33 @@
 # shellcheck shell=bash disable=SC2154 # tools/test/sections.sh sets `failed`
-# A part of `./test --platforms`: a release of the last commit, in a copy. Nothing is published.
+# Two parts of `./test --platforms` that release the last commit in a copy. Nothing is published.
+
+copy=${LEASEHOLD_RELEASE_COPY:-$BUILDS/trial}
+readonly TRIAL_ADDRESS=https://git.example/team/leasehold
+
+part_debian() {
+    local version failures=${#failed[@]}
+    version=$(git show HEAD:Cargo.toml | sed -n 's/^version = "\(.*\)"$/\1/p')
+    section "debian: tools for Java" provide default-jdk-headless:javac maven:mvn
+    section "debian: copy" copy_last_commit
+    ((${#failed[@]} == failures)) || return 0
+    section "debian: packages" in_the_copy env -u RELEASE_PROFILE \
+        tools/release.sh "$version" "$TRIAL_ADDRESS" x86_64-unknown-linux-gnu
+    ((${#failed[@]} == failures)) || return 0
+    section "debian: install" in_the_copy tools/try-package.sh
+}
 
 part_release() {
-    local copy=${LEASEHOLD_RELEASE_COPY:-$BUILDS/trial} failures=${#failed[@]}
+    local failures=${#failed[@]}
+    section "release: tools for Java and Go" provide default-jdk-headless:javac maven:mvn redis-server
     section "release: copy" copy_last_commit
     ((${#failed[@]} == failures)) || return 0
     section "release: Linux" in_the_copy env -u RELEASE_PROFILE \
-        tools/release.sh 9.9.9 https://git.example/team/leasehold x86_64-unknown-linux-musl
+        tools/release.sh 9.9.9 "$TRIAL_ADDRESS" x86_64-unknown-linux-musl
     section "release: Windows" in_the_copy tools/package.sh --clients x86_64-pc-windows-gnu
     section "release: gather" in_the_copy tools/publish.sh gather "file://$copy/target/release-files"
     section "release: install on Linux" in_the_copy tools/try-package.sh --static
     section "release: install under Wine" in_the_copy tools/try-package.sh --windows
     section "release: uvx and npx" in_the_copy tools/try-package.sh --commands
-    section "release: tools for Java and Go" provide default-jdk-headless:javac maven:mvn redis-server
     section "release: Go" in_the_copy clients/go/try-package.sh target/release-files --wine
     section "release: Java" in_the_copy clients/java/try-package.sh target/release-files --wine
     section "release: Spring Boot" in_the_copy clients/java/spring-boot-starter/try-package.sh target/release-files
@@ -35,7 +50,7 @@ copy_last_commit() {
     git fetch --quiet --no-tags "$source" HEAD
     git checkout --quiet --force --detach FETCH_HEAD
     git clean --quiet --force -d
-    git update-ref -d refs/tags/v9.9.9
+    git tag --list | xargs --no-run-if-empty git tag --delete
 }
 
 in_the_copy() {

@@ -4,6 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+readonly BUILDS=$PWD/target/platforms
 source tools/install.sh
 source tools/cross.sh
 source tools/wine.sh
@@ -30,6 +31,7 @@ micromamba, and builds below target/platforms. Without a PART, it runs the first
   portable     the backend of macOS, on Linux
   macos-link   Zig tries to link the program and the engines for macOS
   native       the tests that run on each system, on this one: for a real macOS or Windows
+  debian       builds the packages for Linux with glibc, and installs them in a new Debian root
   release      makes a release of the last commit in a copy, and installs it; takes about an hour
 
 `macos` stands for its two parts. These variables change a run:
@@ -42,14 +44,13 @@ END
 }
 
 export LEASEHOLD_PEERS_DIR=${LEASEHOLD_PEERS_DIR:-$PWD/target/peers}
-readonly BUILDS=$PWD/target/platforms
 # Most tests wait for leases, and not for the processor.
 export RUST_TEST_THREADS=${RUST_TEST_THREADS:-6}
 
 parts=''
 for part in "$@"; do
     case $part in
-        checkout | wine | windows-lint | macos-lint | macos-link | portable | native | release) parts+=" $part" ;;
+        checkout | wine | windows-lint | macos-lint | macos-link | portable | native | debian | release) parts+=" $part" ;;
         macos) parts+=" macos-lint macos-link" ;;
         --help | -h) usage && exit 0 ;;
         *) usage >&2 && exit 64 ;;
