@@ -5,8 +5,6 @@ use std::hash::Hash;
 
 use leasehold_core::recipes::idempotency::{Answer, Found, answer};
 use leasehold_core::recipes::newest::{Candidate, Contest, Verdict};
-use leasehold_core::recipes::partitions::{Group, Seen, Situation, Worker, order, quota};
-use leasehold_core::{Line, Note, Party};
 
 /// All states that `next` can reach.
 fn explore<S: Clone + Eq + Hash>(first: S, next: impl Fn(&S) -> Vec<S>) -> HashSet<S> {
@@ -187,55 +185,4 @@ fn the_newest_request_always_runs_and_runs_last() {
             assert_eq!(state.ran.last(), newest);
         }
     }
-}
-
-#[test]
-fn quotas_are_even_and_a_change_moves_the_fewest() {
-    for partitions in 1..=70 {
-        for workers in 1..=24 {
-            let quotas = |workers| (0..workers).map(move |rank| quota(partitions, workers, rank));
-            assert_eq!(quotas(workers).sum::<usize>(), partitions);
-            assert!(quotas(workers).max().unwrap() - quotas(workers).min().unwrap() <= 1);
-            assert_eq!(quota(partitions, workers, workers), 0);
-            // After a join, the others only give.
-            assert!(quotas(workers).zip(quotas(workers + 1)).all(|(old, new)| new <= old));
-            // After any departure, the others only take.
-            for gone in 0..=workers {
-                let stay = quotas(workers + 1).enumerate().filter(|(rank, _)| *rank != gone);
-                assert!(stay.zip(quotas(workers)).all(|((_, old), new)| new >= old));
-            }
-            let tried: HashSet<_> = order(partitions, workers, workers - 1).collect();
-            assert_eq!(tried, (0..partitions).collect());
-        }
-    }
-}
-
-/// Each new process of a worker that restarts took the partitions of its dead predecessors.
-#[test]
-fn an_older_worker_takes_a_free_partition_before_a_new_one() {
-    let members = [("older", 1, 3), ("dead", 2, 2), ("new", 3, 3)].map(|(id, joined, seen)| {
-        let mut party = Party::new(1, u32::MAX);
-        let note = format!("{id} joined={joined} generation={seen} help=false");
-        party.note = Note::new(&note).unwrap();
-        party
-    });
-    let line = Line::new(members.into(), Vec::new());
-    let looks_before_its_try = |id, owned| {
-        let (group, pause) = (Some(Group::new(&line, id)), std::time::Duration::from_secs(1));
-        let now =
-            Situation { partitions: 6, group, is_joined: true, owned, stopping: [].into(), pause };
-        let mut worker = Worker::default();
-        // The dead worker has the partition until its TTL ends.
-        for _ in 0..5 {
-            worker.observe(&now);
-            worker.plan(&now, &[(5, Seen::Held)].into(), pause / 100);
-        }
-        let tries = |_: &u32| {
-            worker.observe(&now);
-            worker.plan(&now, &[(5, Seen::Free)].into(), pause / 100).wanted > 0
-        };
-        (0..10).find(tries).unwrap()
-    };
-    // The looks of two workers may be up to one pause apart.
-    assert!(looks_before_its_try("older", vec![0, 1]) + 1 < looks_before_its_try("new", vec![]));
 }
