@@ -23,7 +23,11 @@ class ReleaseCheckTest(unittest.TestCase):
         self.home = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.home)
         self.repo = self.home / "two words"
-        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "CALLS": str(self.home / "calls")}
+        self.env = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(self.home),
+            "CALLS": str(self.home / "calls"),
+        }
         for name in ["test", "tools/corpus.sh", "tools/beside.sh"]:
             self.write(name, STUB).chmod(0o755)
         shutil.copy(SCRIPT, self.repo / "tools")
@@ -41,7 +45,9 @@ class ReleaseCheckTest(unittest.TestCase):
 
     def git(self, *args):
         identity = ["-c", "user.name=Test", "-c", "user.email=test@git.example"]
-        subprocess.run(["git", *identity, *args], cwd=self.repo, env=self.env, check=True, capture_output=True)
+        subprocess.run(
+            ["git", *identity, *args], cwd=self.repo, env=self.env, check=True, capture_output=True
+        )
 
     def commit(self, code):
         self.write("code", code)
@@ -81,18 +87,28 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertEqual(self.check(), 0, self.output)
         self.assertEqual(set(self.results.values()), {"passed"})
         self.assertEqual(len(set(self.calls)), len(self.results))
-        expected = {"test --nightly", "test --platforms wine", "corpus.sh", "beside.sh aaaa", "beside.sh bbbb"}
+        expected = {
+            "test --nightly",
+            "test --platforms wine",
+            "corpus.sh",
+            "beside.sh aaaa",
+            "beside.sh bbbb",
+        }
         self.assertLessEqual(expected, set(self.calls))
         self.assertEqual((self.check(), self.calls), (0, []))
 
     def test_only_the_failed_step_runs_again(self):
         self.assertEqual(self.check(plan='[ "$*" != --nightly ]'), 1)
-        self.assertEqual((self.results["nightly"], self.results["beside-bbbb"]), ("failed", "passed"))
+        self.assertEqual(
+            (self.results["nightly"], self.results["beside-bbbb"]), ("failed", "passed")
+        )
         self.assertEqual((self.check(), self.calls), (0, ["test --nightly"]))
         self.assertEqual(self.results["nightly"], "passed on a retry (failures: 1)")
 
     def test_a_group_leaves_the_other_steps_not_run(self):
-        self.assertEqual((self.check("beside"), self.calls), (0, ["beside.sh aaaa", "beside.sh bbbb"]))
+        self.assertEqual(
+            (self.check("beside"), self.calls), (0, ["beside.sh aaaa", "beside.sh bbbb"])
+        )
         self.assertEqual((self.check("--status"), self.calls), (1, []))
         self.assertEqual(self.results["corpus"], "not run")
 
@@ -101,7 +117,9 @@ class ReleaseCheckTest(unittest.TestCase):
         self.commit("second")
         self.assertEqual(self.check("--status", "corpus"), 1)
         self.assertEqual(self.results["corpus"], "not run (passed on another commit)")
-        self.assertEqual((self.check("corpus", plan="grep -q second code"), self.calls), (0, ["corpus.sh"]))
+        self.assertEqual(
+            (self.check("corpus", plan="grep -q second code"), self.calls), (0, ["corpus.sh"])
+        )
 
     def test_uncommitted_changes_are_rejected(self):
         self.assertEqual(self.check("corpus"), 0)
@@ -109,7 +127,8 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertEqual((self.check("--status", "corpus"), self.results), (64, {}))
 
     def test_a_commit_during_the_run_is_not_tested(self):
-        commit = f"git -C '{self.repo}' -c user.name=Test -c user.email=test@git.example commit -qam more"
+        author = "-c user.name=Test -c user.email=test@git.example"
+        commit = f"git -C '{self.repo}' {author} commit -qam more"
         plan = f"echo second >>'{self.repo}/code' && {commit} && ! grep -q second code"
         self.assertEqual(self.check("beside", plan=plan), 0, self.output)
         self.assertEqual(self.check("--status", "beside"), 1)
@@ -117,18 +136,29 @@ class ReleaseCheckTest(unittest.TestCase):
     def test_a_step_that_changes_the_code_fails(self):
         plan = '[ "$*" != aaaa ] || { echo edited >code; exit; }; grep -q first code'
         self.assertEqual(self.check("beside", plan=plan), 1)
-        self.assertEqual((self.results["beside-aaaa"], self.results["beside-bbbb"]), ("failed", "passed"))
+        self.assertEqual(
+            (self.results["beside-aaaa"], self.results["beside-bbbb"]), ("failed", "passed")
+        )
 
     def test_variables_that_skip_tests_are_cleared(self):
         plan = '[ -z "$LEASEHOLD_CASES$LEASEHOLD$CARGO_TARGET_DIR" ]'
-        self.assertEqual(self.check("nightly", plan=plan, LEASEHOLD_CASES="x", LEASEHOLD="x", CARGO_TARGET_DIR="x"), 0)
+        self.assertEqual(
+            self.check(
+                "nightly", plan=plan, LEASEHOLD_CASES="x", LEASEHOLD="x", CARGO_TARGET_DIR="x"
+            ),
+            0,
+        )
 
     def test_a_killed_step_is_unfinished_and_runs_again(self):
         process = self.start_and_block("corpus")
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()
-        subprocess.run(["flock", self.repo / "target/release-check/lock", "true"], check=True, timeout=60)
-        self.assertEqual((self.check("--status", "corpus"), self.results["corpus"]), (1, "unfinished"))
+        subprocess.run(
+            ["flock", self.repo / "target/release-check/lock", "true"], check=True, timeout=60
+        )
+        self.assertEqual(
+            (self.check("--status", "corpus"), self.results["corpus"]), (1, "unfinished")
+        )
         self.assertEqual((self.check("corpus"), self.calls), (0, ["corpus.sh"]))
 
     def test_a_step_that_outlives_the_script_keeps_the_lock(self):

@@ -16,10 +16,10 @@ fn note(id: &str, joined: u64, generation: u64, help: bool) -> String {
 }
 
 /// The group key's holders, with increasing fencing tokens.
-fn line<const N: usize>(notes: [String; N]) -> Line {
-    let holders = notes.iter().zip(1..).map(|(note, fence)| {
+fn line(notes: impl IntoIterator<Item = String>) -> Line {
+    let holders = notes.into_iter().zip(1..).map(|(note, fence)| {
         let mut party = Party::new(1, u32::MAX);
-        (party.note, party.fence) = (Note::new(note).unwrap(), Some(Fence::new(fence)));
+        (party.note, party.fence) = (Note::new(&note).unwrap(), Some(Fence::new(fence)));
         party
     });
     Line::new(holders.collect(), Vec::new())
@@ -75,8 +75,8 @@ fn quotas_are_even_and_a_change_moves_the_fewest() {
 
 #[test]
 fn each_worker_starts_at_another_free_partition() {
-    assert_eq!(Vec::from_iter(order(6, 3, 0)), [0, 1, 2, 3, 4, 5]);
-    assert_eq!(Vec::from_iter(order(6, 3, 2)), [4, 5, 0, 1, 2, 3]);
+    assert_eq!(order(6, 3, 0).collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5]);
+    assert_eq!(order(6, 3, 2).collect::<Vec<_>>(), [4, 5, 0, 1, 2, 3]);
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn partitions_are_handed_over_only_to_confirmed_workers() {
         (line([note("a", 1, 2, false), note("b", 2, 2, false), note("b", 2, 2, true)]), 3..6),
     ] {
         let plan = step(&mut worker(), &situation(&line, "a", &[0, 1, 2, 3, 4, 5]), &[]);
-        assert_eq!(plan.release, Vec::from_iter(released), "{line:?}");
+        assert_eq!(plan.release, released.collect::<Vec<_>>(), "{line:?}");
     }
 }
 
