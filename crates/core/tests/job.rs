@@ -210,3 +210,12 @@ fn a_period_is_skipped_while_it_may_come_again() {
     assert!(skipped.iter().all(|reason| !reason.is_error(Purpose::Periodic)));
     assert!([Reason::Failed, Reason::Missed].iter().all(|it| it.is_error(Purpose::Periodic)));
 }
+
+#[test]
+fn reasons_keep_the_names_that_clients_match_on() {
+    use Reason::{Done, Failed, Missed, Paused, Running, TooSoon};
+    assert_eq!(
+        [Done, Running, TooSoon, Paused, Failed, Missed].map(Reason::as_str),
+        ["done", "running", "too_soon", "paused", "failed", "missed"]
+    );
+}

@@ -186,3 +186,10 @@ fn the_newest_request_always_runs_and_runs_last() {
         }
     }
 }
+
+#[test]
+fn a_request_that_has_started_yields_to_no_waiter() {
+    let [own, newer] = [12, 13].map(|id| Candidate { id, sequence: Some(id) });
+    let record = Contest { announced: Some(newer), started: Some(own) };
+    assert_eq!(record.judge(own, false), Verdict::Stays);
+}

@@ -75,4 +75,32 @@ mod tests {
             assert_eq!(kept(u32::MAX).is_none(), held.key < wanted.key);
         }
     }
+
+    #[test]
+    fn the_limit_depends_on_rank_waits_and_time_spent() {
+        let [a, b] = ["a", "b"].map(|key| Key::new(key).unwrap());
+        let mutex = |key| Rank { is_semaphore: false, key };
+        let semaphore = |key| Rank { is_semaphore: true, key };
+        for (held, wanted, waits, spent, limit) in [
+            (mutex(&a), mutex(&b), 2, 4000, Some(500)),
+            (mutex(&a), mutex(&b), 3, 4000, None),
+            (mutex(&a), semaphore(&b), 3, 4000, None),
+            (mutex(&b), mutex(&a), 3, 4000, Some(500)),
+            (mutex(&a), mutex(&a), 3, 4000, Some(500)),
+            (semaphore(&a), mutex(&b), 14, 4000, Some(500)),
+            (semaphore(&a), mutex(&b), 15, 4000, None),
+            // A mutex is kept longer with each wait for a semaphore that has a smaller key.
+            (mutex(&b), semaphore(&a), 3, 4000, Some(4000)),
+            (mutex(&b), semaphore(&a), 3, 900_000, Some(10_000)),
+            (mutex(&b), semaphore(&a), 5, 900_000, Some(40_000)),
+            (mutex(&b), semaphore(&a), 14, 900_000, Some(600_000)),
+            (mutex(&b), semaphore(&a), 15, 900_000, Some(1000)),
+        ] {
+            assert_eq!(
+                keep(held, wanted, waits, Duration::from_millis(spent)),
+                limit.map(Duration::from_millis),
+                "{held:?} while waiting for {wanted:?}, after {waits} waits and {spent} ms"
+            );
+        }
+    }
 }
