@@ -198,6 +198,18 @@ fn a_helper_adopts_an_orphan_until_the_request_is_withdrawn() {
 }
 
 #[test]
+fn a_partition_must_be_free_for_four_pauses_to_be_adopted() {
+    for (pauses, wanted) in [(3, 0), (4, 1)] {
+        let mut worker = worker();
+        for _ in 0..pauses {
+            step(&mut worker, &situation(&pair(false), "a", &[0, 1, 2]), &[(5, Free)]);
+        }
+        let plan = step(&mut worker, &situation(&pair(true), "a", &[0, 1, 2]), &[(5, Free)]);
+        assert_eq!(plan.wanted, wanted, "after {pauses} pauses");
+    }
+}
+
+#[test]
 fn without_a_request_a_worker_stays_within_its_quota() {
     let (line, mut worker) = (pair(false), worker());
     for _ in 0..10 {
