@@ -27,6 +27,7 @@ link_peers() {
     mkdir -p "$peers"
     touch "$peers"
     [[ $(readlink target/peers) != "$peers" ]] || return 0
+    mkdir -p target
     rm -rf target/peers
     ln -s "$peers" target/peers
     prune_cache peers
