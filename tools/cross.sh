@@ -24,7 +24,7 @@ use_target() {
 # use_engine_flags TARGET: an engine gets the symbols of Python or Node when it is loaded
 use_engine_flags() {
     export PYO3_NO_PYTHON=1
-    [[ $1 != *-darwin ]] || export RUSTFLAGS="${RUSTFLAGS-} -C link-arg=-Wl,-undefined,dynamic_lookup"
+    [[ $1 != *-darwin ]] || export RUSTFLAGS="${RUSTFLAGS-} -C link-arg=-undefined -C link-arg=dynamic_lookup"
 }
 
 has_standard_library() { compgen -G "$(rustc --print target-libdir --target "$1")/libstd-*.rlib" >/dev/null; }

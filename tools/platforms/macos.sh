@@ -34,20 +34,23 @@ lint_for_macos() {
         -- -D warnings
 }
 
-# Zig has the list of the symbols of macOS's C library. The frameworks are only in Apple's SDK, so
-# empty ones stand for them. This shows that each function of the C library exists, and that all
-# other missing symbols are named like those of these frameworks, Python or Node.
+# Zig compiles the C code and has the symbol list of macOS's C library. Its linker crashes on these
+# files, so LLD links them. Apple's frameworks are only in its SDK, so empty stubs replace them. This
+# shows that every C library function exists, and that all other unresolved symbols are named like
+# those of the frameworks, Python or Node.
 link_for_macos() {
-    local frameworks=$BUILDS/frameworks built=$BUILDS/$1/debug name
+    local stubs=$BUILDS/macos-stubs built=$BUILDS/$1/debug libc name
+    use_zig
+    libc=$(find "$LEASEHOLD_PEERS_DIR/zig/" -name libSystem.tbd)
     for name in CoreFoundation Security SystemConfiguration; do
-        mkdir -p "$frameworks/$name.framework"
+        mkdir -p "$stubs/$name.framework"
         printf '%s\n' '--- !tapi-tbd' 'tbd-version: 4' 'targets: [ x86_64-macos, arm64-macos ]' \
             "install-name: '/System/Library/Frameworks/$name.framework/Versions/A/$name'" '...' \
-            >"$frameworks/$name.framework/$name.tbd"
+            >"$stubs/$name.framework/$name.tbd"
     done
-    # Zig 0.15 crashes on the assembly of aws-lc for Arm, so this trial takes the C in its place.
-    export AWS_LC_SYS_CFLAGS=-DOPENSSL_NO_ASM
-    RUSTFLAGS="-L framework=$frameworks" CARGO_TARGET_DIR=$BUILDS RELEASE_PROFILE=dev tools/build.sh "$1"
+    for name in System c m iconv; do cp "$libc" "$stubs/lib$name.tbd"; done
+    RUSTFLAGS="-C linker=rust-lld -L native=$stubs -L framework=$stubs" CARGO_TARGET_DIR=$BUILDS \
+        RELEASE_PROFILE=dev tools/build.sh "$1"
     name='_k?(CF|Sec|SC|SSL|CMS|Authorization)[A-Z_]|___CF'
     python3 tools/platforms/unbound.py "$built/leasehold" "$name"
     python3 tools/platforms/unbound.py "$built/libleasehold_python.dylib" "$name|__?Py"

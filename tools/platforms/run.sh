@@ -29,7 +29,7 @@ micromamba, and builds below target/platforms. Without a PART, it runs the first
   windows-lint clippy for Windows
   macos-lint   clippy for both processors of macOS
   portable     the backend of macOS, on Linux
-  macos-link   Zig tries to link the program and the engines for macOS
+  macos-link   links the program and the engines for macOS
   native       the tests that run on each system, on this one: for a real macOS or Windows
   debian       builds the packages for Linux with glibc, and installs them in a new Debian root
   release      makes a release of the last commit in a copy, and installs it; takes about an hour
