@@ -53,7 +53,7 @@ pack_loader() { # pack_loader NAME FILE…
 }
 
 pack_loaders() {
-    pack_loader leasehold-client-native clients/node/native/index.cjs
+    pack_loader leasehold-client-native clients/node/native/{index.cjs,README.md}
     pack_loader leasehold-cli clients/node/program/leasehold.cjs crates/cli/README.md
 }
 

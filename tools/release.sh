@@ -68,6 +68,15 @@ set_address() { # set_address ADDRESS
     done
 }
 
+# The registries show these pages, and an uploaded page cannot be corrected.
+set_install_commands() {
+    local old='The packages are not published yet, so build them' pages=(clients/{python,node,go}/README.md crates/cli/README.md)
+    sed -i "s/$old/Run \`pip install 'leasehold-client[native]'\`, or build the packages/" clients/python/README.md
+    sed -i "s/$old/Run \`npm install leasehold-client leasehold-client-native\`, or build the packages/" clients/node/README.md
+    sed -i 's/^\(. cargo install --locked\) .* in a checkout$/\1 leasehold-cli    # pipx and npm have the same package/' crates/cli/README.md
+    ! grep -n 'not published\|--path crates' "${pages[@]}" || stop "these lines do not apply to a published package"
+}
+
 # The first section has the changes since the last release. Its heading gets the version and a date.
 set_changelog() { # set_changelog VERSION
     [[ $(grep -m1 '^## ' CHANGELOG.md) != *' - '* ]] ||
@@ -103,6 +112,7 @@ dry_run() {
     set_version "$version" "$version-dry.run"
     set_address https://git.example/team/leasehold
     tools/go-modules.sh --address https://git.example/team/leasehold
+    set_install_commands
     set_changelog "$version-dry.run"
     package "$version-dry.run"
 }
@@ -114,6 +124,7 @@ release() { # release VERSION ADDRESS [TARGET…]
     set_address "$2"
     set_version "$(current_version)" "$1"
     tools/go-modules.sh --address "$2"
+    set_install_commands
     set_changelog "$1"
     package "$1"
     for target in "${targets[@]:-}"; do tools/package.sh --clients "$target"; done
