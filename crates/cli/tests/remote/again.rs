@@ -13,6 +13,8 @@ const DIRECT_ONLY: &[&str] = &[
     "exit_codes::what_is_demanded_",
     "history::a_history_that_is_off_",
     "incidents::a_break_says_if_its_reason_has_no_room",
+    "incidents::history_may_be_turned_off_",
+    "incidents::unrecorded_runs_",
     "limit::without_a_command_it_tells_what_was_decided",
     "once::the_runner_of_a_job_can_have_a_note",
     // These test the CLI's own use of a store, or of the library's log.
