@@ -85,7 +85,7 @@ in_empty_root() { # in_empty_root WRITABLE_FOLDER [VARIABLE=VALUE]
     install -d -o 65532 "$root$1"
     takes_a_lock "$name, Redis" "${enter[@]}" /service "$redis"
     # SQLite tells one boot of the machine from another by a file in /proc.
-    if said=$(timeout 120 "${enter[@]}" /service "sqlite:$1/locks.db" 2>&1) || [[ $said != *'mount /proc'* ]]; then
+    if said=$(timeout 120 "${enter[@]}" /service "sqlite:$1/locks.db" 2>&1) || [[ $said != *'Mount /proc'* ]]; then
         stop "$name, SQLite did not ask for /proc: $said"
     fi
     mkdir "$root/proc"
