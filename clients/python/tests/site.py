@@ -90,6 +90,7 @@ class Relay:
         self.said, self.sockets, self.refuses, self.runs = b"", [], False, threading.Event()
         #: Gets each piece of an answer before it is passed on.
         self.on_answer = len
+        self.closing = threading.Lock()
         self.restart()
         place = f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
         self.address = self.target._replace(netloc=place).geturl()
@@ -97,12 +98,19 @@ class Relay:
     def restart(self):
         family = socket.AF_INET6 if ":" in self.host else socket.AF_INET
         self.server = socket.create_server((self.host, self.port), family=family)
+        self.server.settimeout(0.1)  # only on Linux does `shutdown` interrupt `accept`
+        self.is_killed = False
         self.thaw()
-        threading.Thread(target=self._accept, args=(self.server,), daemon=True).start()
+        self.acceptor = threading.Thread(target=self._accept, daemon=True)
+        self.acceptor.start()
 
-    def _accept(self, server):
+    def _accept(self):
         with contextlib.suppress(OSError):
-            while caller := server.accept()[0]:
+            while not self.is_killed:
+                try:
+                    caller = self.server.accept()[0]
+                except socket.timeout:
+                    continue
                 if self.refuses:
                     caller.close()
                     continue
@@ -121,13 +129,21 @@ class Relay:
                 self.runs.wait()
                 target.sendall(data)
             self.runs.wait()
-            target.shutdown(socket.SHUT_WR)
+            with self.closing:
+                target.shutdown(socket.SHUT_WR)
 
     def kill(self):
-        for each in [self.server, *self.sockets]:
+        """Closes no socket while another thread is in `accept`, `setsockopt` or `shutdown` on it.
+        That causes a use-after-free in Wine 8's server, whose crash freezes every program."""
+        with self.closing:
+            self.is_killed = True
             with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
-            each.close()
+                self.server.shutdown(socket.SHUT_RDWR)
+            self.acceptor.join()
+            for each in [self.server, *self.sockets]:
+                with contextlib.suppress(OSError):
+                    each.shutdown(socket.SHUT_RDWR)
+                each.close()
         self.thaw()
 
     def freeze(self):
