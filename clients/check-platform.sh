@@ -5,7 +5,7 @@
 # FOLDER has the program and the engines, under the names that cargo gives them.
 #     LEASEHOLD_TEST_REDIS   the URL of a running Redis, such as redis://127.0.0.1:6379
 #     PYTHON, NODE, JAVA     the interpreters; by default those in PATH
-#     WINE                   the program wine, if FOLDER and the interpreters are for Windows
+#     WINE                   wine, if FOLDER and the interpreters are for Windows; run use_wine first
 #     ONLY                   a part of the names of the checks to run, such as systems
 # Java also needs javac and mvn in PATH, and Go needs go.
 set -euo pipefail
@@ -75,9 +75,15 @@ launch() {
     exec ${WINE:+"$WINE"} "$@" </dev/null
 }
 
+# The bash of macOS has no BASHPID.
+launch_with_pid_file() {
+    sh -c 'echo "$PPID"' >"$log.pid"
+    launch "$@"
+}
+
 # Under Wine 8, Node cannot write to a pipe of Linux, and Python cannot write to a file of Linux.
 launch_for_log() {
-    if [[ $client == python ]]; then launch "$@" 2>&1 | cat; else launch "$@"; fi
+    if [[ $client == python ]]; then launch_with_pid_file "$@" 2>&1 | cat; else launch_with_pid_file "$@"; fi
 }
 
 # check NAME [VARIABLE=VALUE…] PROGRAM…: starts a check. Most cases wait for leases, so several
@@ -87,7 +93,7 @@ check() {
     local name=$1 log=$work/logs/$1
     shift
     [[ $name == *${ONLY-}* ]] || return 0
-    until (($(find "$work/logs" -name '*.ended' | wc -l) > running - 5)); do sleep 0.2; done
+    await_checks 4
     running=$((running + 1))
     (
         if (launch_for_log "$@") >"$log" 2>&1; then
@@ -100,8 +106,32 @@ check() {
     ) &
 }
 
+# await_checks [COUNT]: waits until at most COUNT checks are running, by default none. Many cases wait
+# for a lock without a timeout, so they would hang forever if their gateway or Wine's server crashed.
 await_checks() {
-    until (($(find "$work/logs" -name '*.ended' | wc -l) == running)); do sleep 0.2; done
+    local deadline=$((SECONDS + 16 * 60))
+    until (($(find "$work/logs" -name '*.ended' | wc -l) >= running - ${1-0})); do
+        [[ -z $gateway ]] || kill -0 "$gateway" 2>/dev/null || abort "the gateway exited"
+        [[ -z ${WINE-} ]] || wineserver -k0 || abort "the wineserver exited"
+        ((SECONDS < deadline)) || abort "the checks are still running after 16 minutes"
+        sleep 0.2
+    done
+}
+
+# abort REASON: prints the gateway's log and kills the running checks, which then print theirs.
+abort() {
+    local file
+    echo "FAILED  $1"
+    if [[ -n $gateway ]]; then
+        tail -n 50 "$work/logs/gateway-$client"
+        kill -KILL "$gateway" 2>/dev/null || true
+        wait "$gateway" || echo "The gateway's exit status is $?."
+        gateway=''
+    fi
+    for file in "$work"/logs/*.pid; do
+        [[ -e ${file%.pid}.ended ]] || kill -KILL "$(<"$file")" 2>/dev/null || true
+    done
+    exit 1
 }
 
 # Sets GATEWAY. Each client has a prefix, and so a gateway, of its own.
@@ -134,8 +164,8 @@ check_python() {
     cp -R "$root"/clients/python/{leasehold_client,tests,README.md} "$root/crates/python/leasehold_native" .
     cp "$(engine python)" "leasehold_native/_native.$extension"
     start_gateway python
-    check python-systems GATEWAY="$GATEWAY" STORE="$(store python)" "$PYTHON" -W error -m unittest tests.systems
-    play python "$PYTHON" -W error -m unittest tests.steps
+    check python-systems GATEWAY="$GATEWAY" STORE="$(store python)" "$PYTHON" -W error -m unittest -v tests.systems
+    play python "$PYTHON" -W error -m unittest -v tests.steps
 }
 
 check_node() {
