@@ -5,6 +5,7 @@
 //! worth its cost, raise the number. A new compiler may change it too.
 
 use std::process::Command;
+use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, thread};
 
@@ -89,6 +90,11 @@ fn a_pair_of_a_busy_client_costs_no_more_than_before() {
     let url = server.as_ref().map(Redis::url).unwrap_or_default();
     costs_at_most_with(&url, 335_000, 35, |pairs| {
         simulated(async {
+            // The client checks the server's role at intervals, so a slower run would count more.
+            tokio::time::pause();
+            // A paused clock skips to the next timer during I/O, unless a blocking task is running.
+            let (_keep_blocking, finished) = mpsc::channel::<()>();
+            tokio::task::spawn_blocking(move || finished.recv());
             let url = env::var(STORE).unwrap();
             let client = Client::builder().url(&url).ttl(LONG).build().unwrap();
             let pair = async |number| {
