@@ -30,7 +30,7 @@ if [[ ${2-} == --dev ]]; then
 else
     target=${target/-linux-gnu/-linux-musl}
     use_target "$target"
-    "$cargo" build --profile "$profile" --locked "${for_target[@]}" -p leasehold-pipe --features "$features"
+    "$cargo" build --profile "$profile" --locked "${for_target[@]}" -p leasehold-binding --features "stdio,$features"
     program=${CARGO_TARGET_DIR:-target}/$target/${profile/#dev/debug}/$name
 fi
 
@@ -43,7 +43,7 @@ fi
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 cp "$program" LICENSE-APACHE LICENSE-MIT "$stage"
-"$(python_program)" tools/licences.py leasehold-pipe "$target" "$features" >"$stage/LICENSE-THIRD-PARTY"
+"$(python_program)" tools/licences.py leasehold-binding "$target" "stdio,$features" >"$stage/LICENSE-THIRD-PARTY"
 archive=$out/leasehold-pipe-$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)-$platform.tar.gz
 # The fastest level, because the unoptimised program is large, and the packages pack it again.
 tar -C "$stage" -cf - "$name" LICENSE-APACHE LICENSE-MIT LICENSE-THIRD-PARTY | gzip -1 >"$archive"

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, ready};
 use leasehold::OuterHold;
-use leasehold_json::in_words_of_json;
+use leasehold_operations::json::in_words_of_json;
 use leasehold_operations::{LockRequest, OnDeadlock};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};

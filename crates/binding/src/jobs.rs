@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use leasehold::{Begin, Client, Error, ErrorKind, Job, Purpose, clock};
-use leasehold_json::{self as shape, Party};
+use leasehold_operations::json::{self as shape, Party};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
 

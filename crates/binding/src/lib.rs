@@ -28,6 +28,8 @@ mod problem;
 mod rates;
 mod recipes;
 mod runtime;
+#[cfg(feature = "stdio")]
+pub mod stdio;
 
 pub use call::{Call, Work, read};
 pub use credentials::CredentialsOptions;

@@ -7,7 +7,7 @@ use std::time::UNIX_EPOCH;
 
 use foldhash::HashMap;
 use leasehold::metrics::{BUCKETS, DetachedMetrics, IdOutcome, set_enabled};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use metrics::{Counter, CounterFn, Gauge, GaugeFn, Histogram, HistogramFn, Key, KeyName};
 use metrics::{Metadata, Recorder, SharedString, Unit};
 use parking_lot::Mutex;

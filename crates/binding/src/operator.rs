@@ -1,6 +1,6 @@
 //! Engine methods for inspecting keys and breaking holds.
 
-use leasehold_json::{Leader, Party};
+use leasehold_operations::json::{Leader, Party};
 use leasehold_operations::{BreakRequest, HistoryRequest, Inspection};
 use serde_json::{Value, json};
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use leasehold::{CredentialsProvider, Moment, clock};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -91,12 +91,6 @@ pub struct ConfiguredStore {
     pub credentials: Option<CredentialsProvider>,
 }
 
-impl From<String> for ConfiguredStore {
-    fn from(url: String) -> Self {
-        Self { url, credentials: None }
-    }
-}
-
 #[derive(Debug, Deserialize)]
 struct Remaining {
     holds: Vec<i64>,
@@ -107,10 +101,10 @@ struct Remaining {
 /// This runs on a single-threaded runtime and takes over the process's logging. `default_store`
 /// supplies the URL if `open` has none. After an error, locks may stay held until their TTL
 /// expires.
-pub async fn serve<S: Into<ConfiguredStore>>(
+pub async fn serve(
     input: impl AsyncRead + Unpin,
     output: impl AsyncWrite + Unpin,
-    default_store: impl Fn() -> Result<S>,
+    default_store: impl Fn() -> Result<ConfiguredStore>,
 ) -> Result<()> {
     let pipe = Pipe::new();
     let outbox = Arc::clone(&pipe.outbox);
@@ -124,7 +118,7 @@ pub async fn serve<S: Into<ConfiguredStore>>(
         while let Ok(read @ (Read::Line | Read::TooLong)) = lines::read(&mut input, &mut line).await
         {
             let taken = if read == Read::Line {
-                pipe.handle_request(line.trim_ascii(), || default_store().map(Into::into))
+                pipe.handle_request(line.trim_ascii(), &default_store)
             } else {
                 Err(Problem::invalid(format!("the request exceeds {MAX_REQUEST_SIZE} bytes")))
             };

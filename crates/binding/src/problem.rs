@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use leasehold::{Ahead, Error, ErrorKind, Key, Lock};
-use leasehold_json::Party;
 pub(crate) use leasehold_operations::ANSWER;
+use leasehold_operations::json::Party;
 use leasehold_operations::{ErrorCodes, ForeignHolder, Kind};
 use serde_json::{Value, json};
 

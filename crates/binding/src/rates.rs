@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use leasehold::{Away, Limiter};
-use leasehold_json as shape;
+use leasehold_operations::json as shape;
 use leasehold_operations::{RateRequest, take_within};
 use serde_json::{Value, json};
 

@@ -17,7 +17,7 @@ mod present {
     use std::time::Duration;
 
     use leasehold::Key;
-    use leasehold_json::NAMES_SPAN;
+    use leasehold_operations::json::NAMES_SPAN;
     use opentelemetry::Context;
     use opentelemetry::propagation::TextMapPropagator as _;
     use opentelemetry::trace::{Status, TraceContextExt as _, TracerProvider as _};

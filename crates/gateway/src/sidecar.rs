@@ -124,7 +124,7 @@ impl Candidate {
         let mut leadership = self.leadership.lock();
         let leadership =
             leadership.as_mut().filter(|leadership| leadership.leader.check().is_ok())?;
-        let left = leasehold_json::millis(leadership.leader.guard().remaining());
+        let left = leasehold_operations::json::millis(leadership.leader.guard().remaining());
         let valid_ms = left.min(params.valid_ms.unwrap_or(DEFAULT_VALID_MS));
         leadership.valid_until =
             leadership.valid_until.max(clock::now() + Duration::from_millis(valid_ms));

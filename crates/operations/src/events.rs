@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
+use crate::json::shown_note;
 use leasehold::change::{Change, changes};
 use leasehold::store::Store;
 use leasehold::{Client, Fence, Key, Line, Note, Observed, OfficeObserver, Party, Result};
-use leasehold_json::shown_note;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
+use crate::json::{Job, Party, Pause, Times};
 use leasehold::{Begin, Client, Error, ErrorKind, Key, Purpose, Reason, Result, Schedule};
-use leasehold_json::{Job, Party, Pause, Times};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

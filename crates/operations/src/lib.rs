@@ -16,6 +16,7 @@ mod events;
 pub mod exit_code;
 mod fences;
 mod jobs;
+pub mod json;
 mod locks;
 mod operator;
 mod origin;

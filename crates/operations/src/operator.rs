@@ -4,9 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::json::{History, Party};
 use leasehold::store::Store;
 use leasehold::{Error, ErrorKind, Key, KeyHistory, Line, LineHead, Note, Property, Result};
-use leasehold_json::{History, Party};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
@@ -49,8 +49,7 @@ impl Inspection {
             futures::try_join!(store.head(key, most), record_of(store, key))?;
         let holders = line.holders.iter().map(show).collect();
         let waiters = line.waiters.iter().map(Party::shown).collect();
-        let (key, quarantine_ms) =
-            (key.to_string(), line.quarantine.map(leasehold_json::millis_up));
+        let (key, quarantine_ms) = (key.to_string(), line.quarantine.map(crate::json::millis_up));
         let format = record.as_ref().and_then(|record| record["leasehold"].as_str());
         let done = format.is_some_and(|it| it.starts_with("idempotency/")).then_some(true);
         Ok(Self { key, holders, waiters, more_holders, more_waiters, quarantine_ms, done, record })

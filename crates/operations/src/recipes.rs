@@ -4,8 +4,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
+use crate::json::{Party, millis};
 use leasehold::{Client, Error, ErrorKind, IdempotencyKey, Key, Result, Timing, WorkerReport};
-use leasehold_json::{Party, millis};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

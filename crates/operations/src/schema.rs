@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::json::{Decision, History, Job, Leader, Party};
 use leasehold::fence::redis;
 use leasehold::{IdempotencyKey, PartitionGroup, Pool};
-use leasehold_json::{Decision, History, Job, Leader, Party};
 use serde_json::{Map, Value, json};
 use utoipa::openapi::path::ParameterIn;
 use utoipa::{IntoParams as _, ToSchema};

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use foldhash::HashMap;
 use leasehold::{Key, Moment, clock};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::json;

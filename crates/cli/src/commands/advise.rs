@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use leasehold::{Choice, Client, Experience, Key, Property, Risk, Timing};
-use leasehold_json::Advice;
+use leasehold_operations::json::Advice;
 
 use crate::args::{AdviseArgs, Common};
 use crate::config::settings::{Flags, Settings};

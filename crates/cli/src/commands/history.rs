@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use leasehold::{HoldState, KeyHistory, KeyKind, PastHold, PastRun, RunState};
-use leasehold_json::{History, names_span};
+use leasehold_operations::json::{History, names_span};
 
 use self::table::{DAY_AND_TIME, broken, local, table};
 use super::{client_for, plain_backend};

@@ -24,10 +24,10 @@ pub(crate) const MAX_ON_SCREEN: usize = 20;
 pub(crate) struct LineOutput<'a> {
     key: &'a str,
     store: &'a str,
-    holders: Vec<leasehold_json::Party>,
-    waiters: Vec<leasehold_json::Party>,
+    holders: Vec<leasehold_operations::json::Party>,
+    waiters: Vec<leasehold_operations::json::Party>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    callers_by_owner: Option<Vec<leasehold_json::Callers>>,
+    callers_by_owner: Option<Vec<leasehold_operations::json::Callers>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     quarantine_ms: Option<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -41,7 +41,7 @@ impl<'a> LineOutput<'a> {
             store,
             holders: line.holders.iter().map(party_json).collect(),
             waiters: line.waiters.iter().map(party_json).collect(),
-            quarantine_ms: line.quarantine.map(leasehold_json::millis_up),
+            quarantine_ms: line.quarantine.map(leasehold_operations::json::millis_up),
             callers_by_owner: None,
             done,
         }
@@ -53,8 +53,8 @@ impl<'a> LineOutput<'a> {
 }
 
 /// Converts a holder or waiter with its full note, which may contain a span for tracing tools.
-pub(crate) fn party_json(party: &Party) -> leasehold_json::Party {
-    leasehold_json::Party::new(party, party.note.as_str().to_owned())
+pub(crate) fn party_json(party: &Party) -> leasehold_operations::json::Party {
+    leasehold_operations::json::Party::new(party, party.note.as_str().to_owned())
 }
 
 pub(crate) async fn inspect(args: &InspectArgs, common: &Common, output: Output) -> exit::Result {

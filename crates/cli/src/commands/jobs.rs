@@ -7,7 +7,7 @@ use std::time::Duration;
 use anstyle::{AnsiColor, Style};
 use leasehold::input::quoted;
 use leasehold::{JobHealth, JobStatus, JobVerdict, Listing, Run, RunState};
-use leasehold_json::{OperatorAction, PastRun};
+use leasehold_operations::json::{OperatorAction, PastRun};
 use serde::Serialize;
 
 use super::describe_empty_list;

@@ -2,8 +2,8 @@
 
 use futures::StreamExt as _;
 use leasehold::{Leadership, Observed};
-use leasehold_json::names_span;
 use leasehold_operations::Event;
+use leasehold_operations::json::names_span;
 use serde::Serialize;
 
 use super::plain_client;

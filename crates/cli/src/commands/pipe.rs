@@ -1,6 +1,8 @@
 //! `leasehold pipe`: manages locks for the parent process over stdin and stdout.
 
-use leasehold_pipe::{ConfiguredStore, Problem, serve_parent};
+use leasehold_binding::Problem;
+use leasehold_binding::pipe::ConfiguredStore;
+use leasehold_binding::stdio::serve_parent;
 
 use crate::args::Common;
 use crate::config::settings::{Flags, Settings};

@@ -19,7 +19,7 @@ use crate::remote::Explanation;
 struct WhyOutput<'a> {
     key: &'a str,
     #[serde(flatten)]
-    answer: leasehold_json::Why,
+    answer: leasehold_operations::json::Why,
 }
 
 pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit::Result {
@@ -44,7 +44,8 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
         holders = line.holders.len();
     }
     if args.json {
-        let answer = leasehold_json::Why::new(&why, party_json, None).with_callers(&callers);
+        let answer =
+            leasehold_operations::json::Why::new(&why, party_json, None).with_callers(&callers);
         output.json(&WhyOutput { key: args.key.as_str(), answer })?;
     } else {
         output.print(&human(args.key.as_str(), &backend.to_string(), &why, holders, &callers))?;

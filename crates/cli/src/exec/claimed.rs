@@ -8,7 +8,7 @@ use futures::{FutureExt as _, TryFutureExt as _};
 use leasehold::{
     Ahead, Begin, Client, Delivery, ErrorKind, Guard, IdempotencyKey, Key, Lock, Moment, clock,
 };
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use leasehold_operations::{ANSWER, IdempotentRequest, LockRequest};
 
 use crate::args::{

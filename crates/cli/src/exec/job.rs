@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold::input::quoted;
 use leasehold::{Begin, Client, Job, Moment, Pause, Run, RunState, Schedule, Times, clock};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use leasehold_operations::{ErrorCodes, JobRequest};
 
 use crate::args::OnceArgs;

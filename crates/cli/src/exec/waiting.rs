@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::{Ahead, Attempt, AttemptAll, Client, Guard, Key, Lock, Party, Pool, Wait, clock};
-use leasehold_json::names_span;
 use leasehold_operations::LockRequest;
+use leasehold_operations::json::names_span;
 use leasehold_system::signal::Signal;
 
 use self::status_line::StatusLine;

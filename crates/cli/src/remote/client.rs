@@ -12,7 +12,7 @@ use std::time::Duration;
 use leasehold::duration::exact;
 use leasehold::{Ahead, Client, CredentialsProvider, Error, ErrorKind, Key, Moment, Result, Wait};
 use leasehold::{Party, Timing, clock};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use leasehold_store::error::QuarantineLeft;
 use leasehold_store::random;
 use parking_lot::Mutex;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
 use leasehold::{Effect, Error, ErrorKind, Key, Moment, clock};
-use leasehold_json::millis_up;
+use leasehold_operations::json::millis_up;
 use leasehold_store::credentials::Account;
 use leasehold_store::failure::Failure;
 use leasehold_store::{random, url};

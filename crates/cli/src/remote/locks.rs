@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use leasehold::metrics::DetachedMetrics;
 use leasehold::{Ahead, ClientBuilder, ErrorKind, Key, Result, clock};
-use leasehold_json::Party;
+use leasehold_operations::json::Party;
 use leasehold_operations::{Granted, Kind, LockRequest, OnDeadlock, Within, process_environment};
 use serde::Deserialize;
 use serde_json::json;

@@ -7,7 +7,7 @@ use leasehold::{
     Callers, Error, ErrorKind, Fence, Gap, Incidents, JobStatus, Key, KeyHistory, Line, LineHead,
     Listing, Moment, Party, Pause, PauseEnd, Result, Retry, Why, clock,
 };
-use leasehold_json::{self as json, millis};
+use leasehold_operations::json::{self as json, millis};
 use leasehold_operations::{Ended, Kind};
 use leasehold_store::url::encode;
 use serde::Deserialize;

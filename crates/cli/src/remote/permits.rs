@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use leasehold::{Ahead, Away, Decision, ErrorKind, Key, Result};
-use leasehold_json::{millis, millis_up};
 use leasehold_operations::RateRequest;
+use leasehold_operations::json::{millis, millis_up};
 use leasehold_store::failure::Failure;
 use serde::Deserialize;
 use serde_json::json;

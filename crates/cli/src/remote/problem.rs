@@ -37,7 +37,7 @@ pub(super) struct Problem {
     page: String,
     detail: String,
     pub(super) reason: Option<String>,
-    pub(super) holder: Option<leasehold_json::Party>,
+    pub(super) holder: Option<leasehold_operations::json::Party>,
     pub(super) place: Option<String>,
     pub(super) decision: Option<Value>,
 }

@@ -11,7 +11,7 @@ use leasehold::metrics::{DetachedMetrics, IdOutcome};
 use leasehold::{
     Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, RunState, Times, clock,
 };
-use leasehold_json::{Job, Party, Pause, millis};
+use leasehold_operations::json::{Job, Party, Pause, millis};
 use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -39,7 +39,7 @@ struct JobResponse {
     run: Option<Job>,
     pause: Option<Pause>,
     holder: Option<Party>,
-    times: Option<leasehold_json::Times>,
+    times: Option<leasehold_operations::json::Times>,
 }
 
 pub(crate) enum JobStart {
@@ -220,7 +220,7 @@ impl Remote {
             "missed" => Begin::Missed,
             _ => return None,
         };
-        let times = times.map(leasehold_json::Times::read);
+        let times = times.map(leasehold_operations::json::Times::read);
         Some(Step::Done(JobStart::NoTurn { why: Box::new(why), is_error, times }))
     }
 

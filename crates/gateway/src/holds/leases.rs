@@ -49,8 +49,11 @@ pub(crate) fn is_late(holder: &Party, lease: Duration) -> bool {
     is_renewed && holder.left.is_some_and(|left| left < lease / 3)
 }
 
-pub(crate) fn to_json(holder: &Party, lease: Option<Duration>) -> leasehold_json::Party {
-    let party = leasehold_json::Party::shown(holder);
+pub(crate) fn to_json(
+    holder: &Party,
+    lease: Option<Duration>,
+) -> leasehold_operations::json::Party {
+    let party = leasehold_operations::json::Party::shown(holder);
     match lease {
         Some(lease) => party.with_lease(lease, is_late(holder, lease)),
         None => party,

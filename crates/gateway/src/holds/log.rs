@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 
 use leasehold::store::ClaimId;
 use leasehold::{Claimed, Fence, Key, Moment, Party};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use leasehold_store::clock;
 use parking_lot::{Condvar, Mutex};
 use serde::Serialize;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use leasehold::{Claimed, HoldState, Key};
-use leasehold_json::millis;
+use leasehold_operations::json::millis;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};

@@ -8,7 +8,7 @@ use axum::extract::State;
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use leasehold::{Key, Leadership, Property};
-use leasehold_json::Leader;
+use leasehold_operations::json::Leader;
 use leasehold_operations::{Ended, Event, Granted, LockRequest, Watch};
 use serde::{Deserialize, Serialize};
 use utoipa::openapi::{RefOr, Schema};

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold_json::{History, Incidents};
 use leasehold_operations::ANSWER;
 use leasehold_operations::HistoryRequest;
+use leasehold_operations::json::{History, Incidents};
 use serde::Deserialize;
 use utoipa::IntoParams;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use leasehold::{Begin, Claimed, Fence, JobStatus, RunState, WorkEnd, clock};
-use leasehold_json::{Job, millis};
+use leasehold_operations::json::{Job, millis};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -9,7 +9,7 @@ use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
 use futures::stream::{self, StreamExt};
 use leasehold::{Away, Error, Limiter};
-use leasehold_json::Decision;
+use leasehold_operations::json::Decision;
 use leasehold_operations::{RateRequest, take_within};
 use serde::Serialize;
 use utoipa::ToSchema;

@@ -9,7 +9,7 @@ use axum::Json;
 use axum::extract::State;
 use futures::stream::{self, StreamExt};
 use leasehold::{Contention, Key, LineHead, clock};
-use leasehold_json::{Finding, Party, millis};
+use leasehold_operations::json::{Finding, Party, millis};
 use leasehold_operations::record_of;
 use serde::Serialize;
 use utoipa::ToSchema;

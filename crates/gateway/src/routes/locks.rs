@@ -12,7 +12,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
 use leasehold::{Ahead, Claimed, Client, Fence, Grant, Key, Lock, Moment, Note, clock};
-use leasehold_json::{Party, millis};
+use leasehold_operations::json::{Party, millis};
 use leasehold_operations::{ANSWER, Ended, Granted, LockRequest};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use leasehold::input::shown;
-use leasehold_json::{Advice, Party, Why};
+use leasehold_operations::json::{Advice, Party, Why};
 use leasehold_operations::{BreakRequest, Inspection};
 use serde::Serialize;
 use utoipa::ToSchema;

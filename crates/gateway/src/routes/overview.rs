@@ -13,7 +13,7 @@ use leasehold::{
     Contention, Error, ErrorKind, Examination, JobHealth, JobStatus, Key, Line, Severity,
     WaitGraph, clock,
 };
-use leasehold_json::{Callers, Deadlock, Finding, Job, Party, millis};
+use leasehold_operations::json::{Callers, Deadlock, Finding, Job, Party, millis};
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -7,7 +7,7 @@ use axum::Json;
 use axum::extract::State;
 use leasehold::PauseEnd;
 use leasehold::input::shown;
-use leasehold_json::Pause;
+use leasehold_operations::json::Pause;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -10,7 +10,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
 use leasehold::{Attempt, Claimed, Client, Grant, Lock, Pool, clock};
-use leasehold_json::{Party, millis};
+use leasehold_operations::json::{Party, millis};
 use leasehold_operations::{Granted, LockRequest, Rebalance, RebalanceRequest};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead as _, IsTerminal as _};
 
 use leasehold::{HoldState, Line, Note};
-use leasehold_json::Party;
+use leasehold_operations::json::Party;
 use leasehold_operations::{BreakRequest, ErrorCodes};
 use serde::Serialize;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold::store::Guarantees;
 use leasehold::{ClockOffset, Examination, Examined, Probe, Properties, Property, RoundTrip};
-use leasehold_json::Finding;
+use leasehold_operations::json::Finding;
 use serde::Serialize;
 
 /// The output of `--json`. The field names are part of the interface.

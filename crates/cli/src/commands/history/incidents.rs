@@ -22,7 +22,7 @@ pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) 
         incidents.is_complete_as_recorded()
     };
     if args.json {
-        output.json(&leasehold_json::Incidents::from(incidents))?;
+        output.json(&leasehold_operations::json::Incidents::from(incidents))?;
     } else {
         output.print(&human(&incidents, &printable(&backend.to_string())))?;
     }

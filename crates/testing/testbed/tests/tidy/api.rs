@@ -15,7 +15,6 @@ pub(crate) const LIBRARIES: &[(&str, &str)] = &[
     ("store", "leasehold_store"),
     ("register", "leasehold_register"),
     ("leasehold", "leasehold"),
-    ("json", "leasehold_json"),
     ("gateway", "leasehold_gateway"),
     ("proxy", "leasehold_proxy"),
     ("contract", "leasehold_contract"),

@@ -5,7 +5,7 @@ use std::fs;
 use super::{assert_none, root, sources};
 
 /// The folders of the crates, from the bottom up. A crate may use the crates that come before it.
-const ORDER: &str = "core system store register stores leasehold json operations binding pipe python node gateway \
+const ORDER: &str = "core system store register stores leasehold operations binding python node gateway \
                      proxy contract cli testbed scenes register-tests example-store example-sqlx \
                      platforms bench";
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::actions::OperatorAction;
-use crate::values::{millis, named};
+use super::actions::OperatorAction;
+use super::values::{millis, named};
 
 /// The incidents across all keys. Times are Unix time in milliseconds, according to the store's
 /// clock.

@@ -6,9 +6,9 @@ use leasehold::{Fence, JobHealth, JobStatus, Key, Run, RunState};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::actions::OperatorAction;
-use crate::history::PastRun;
-use crate::values::{millis, period_begins, run_state};
+use super::actions::OperatorAction;
+use super::history::PastRun;
+use super::values::{millis, period_begins, run_state};
 
 /// A job and its last run. Times are Unix time in milliseconds, according to the store's clock.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

@@ -4,10 +4,12 @@
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
+use leasehold_binding::Problem;
+use leasehold_binding::pipe::ConfiguredStore;
+use leasehold_binding::stdio::serve_parent;
 use leasehold_operations::{
     Configuration, SettingError, check_default, check_shared, exit_code, process_environment,
 };
-use leasehold_pipe::{ConfiguredStore, Problem};
 use leasehold_system::process::check_room_for_runtime;
 use leasehold_system::signal;
 
@@ -38,7 +40,7 @@ fn serve() -> io::Result<u8> {
     check_room_for_runtime()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let default_store = || configured_store().map_err(|error| Problem::invalid(error.message));
-    let code = runtime.block_on(leasehold_pipe::serve_parent(default_store, print_to_stderr));
+    let code = runtime.block_on(serve_parent(default_store, print_to_stderr));
     // A store's thread may still be busy, and its result is not worth waiting for.
     runtime.shutdown_background();
     code

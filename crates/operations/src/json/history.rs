@@ -6,8 +6,8 @@ use leasehold::{Fence, Key, KeyHistory, KeyKind};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::actions::OperatorAction;
-use crate::values::{millis, named, names_span, period_begins, run_state};
+use super::actions::OperatorAction;
+use super::values::{millis, named, names_span, period_begins, run_state};
 
 /// A key's recent holds, and a job's recent runs. Times are Unix time in milliseconds, according to
 /// the store's clock.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::values::{millis, named};
+use super::values::{millis, named};
 
 /// An operator's action on a key. Truncated strings end with `…`.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

@@ -3,18 +3,19 @@
 
 use std::io::{self, IsTerminal as _};
 
-pub use leasehold_binding::Problem;
-pub use leasehold_binding::pipe::ConfiguredStore;
 use leasehold_operations::exit_code;
 use leasehold_system::signal::{ENDING, Listener};
 use leasehold_system::{BACKEND, Backend, stdio};
+
+use crate::pipe::{ConfiguredStore, serve};
+use crate::problem::Problem;
 
 /// Serves requests until standard input closes, and returns the exit code.
 ///
 /// `default_store` supplies the URL if the parent specifies none. If the input is a terminal,
 /// `note` receives a hint on how to exit.
-pub async fn serve_parent<S: Into<ConfiguredStore>>(
-    default_store: impl Fn() -> Result<S, Problem>,
+pub async fn serve_parent(
+    default_store: impl Fn() -> Result<ConfiguredStore, Problem>,
     note: impl FnOnce(&str),
 ) -> io::Result<u8> {
     // A signal to the process group must not release locks that the parent needs to shut down.
@@ -26,7 +27,7 @@ pub async fn serve_parent<S: Into<ConfiguredStore>>(
         ));
     }
     let (input, output, copying) = stdio::channel()?;
-    let served = leasehold_binding::pipe::serve(input, output, default_store).await;
+    let served = serve(input, output, default_store).await;
     let _ = copying.map(std::thread::JoinHandle::join);
     // The last output line already gave the reason.
     Ok(if served.is_ok() { 0 } else { exit_code::UNAVAILABLE })
