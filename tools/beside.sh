@@ -2,7 +2,7 @@
 # Builds the program of a commit, and runs it beside today's on every store. It needs the servers
 # that `./test --install` installs.
 #     tools/beside.sh COMMIT           its data carry over, and the two never both hold a key
-#     tools/beside.sh --save COMMIT    writes its data and its interface to tests/formats/COMMIT
+#     tools/beside.sh --save COMMIT    writes its data to tests/formats/COMMIT
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export PATH=$PATH:/usr/sbin:/sbin
@@ -41,9 +41,6 @@ if [[ -e $OLDER_FOLDER ]]; then
     exit 1
 fi
 mkdir "$OLDER_FOLDER"
-for listing in "$OLDER_CHECKOUT"/crates/*/public-api.txt; do
-    cp "$listing" "$OLDER_FOLDER/api-$(basename "$(dirname "$listing")").txt"
-done
 # The data name their host, which is not to be this machine.
 unshare --uts sh -c 'hostname writer && exec "$@"' sh "${tests[@]}" save::
 echo "Now write $OLDER_FOLDER/config.toml with every setting."

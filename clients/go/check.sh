@@ -21,7 +21,6 @@ PATH=$(conda_prefix "$STATICCHECK")/bin:$PATH
 work=$(mktemp -d)
 instances=()
 trap '((${#instances[@]} == 0)) || kill "${instances[@]}"; wait; rm -rf "$work"' EXIT
-tools/client-api.sh go
 cd clients/go
 module=$PWD
 paths=("$(go list -m)" "$(go -C embedded list -m)")

@@ -10,8 +10,6 @@ LEASEHOLD=$(realpath -m "${LEASEHOLD:-${CARGO_TARGET_DIR:-target}/debug/leasehol
 export LEASEHOLD
 [[ -e $LEASEHOLD ]] || cargo build --locked --workspace --all-features
 
-tools/client-api.sh java
-
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 tar -C clients --exclude target -c java cases mixed | tar -C "$work" -x

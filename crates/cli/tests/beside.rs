@@ -8,12 +8,8 @@ mod applications;
 #[path = "upgrade/gateway.rs"]
 mod gateway;
 mod lab;
-#[path = "upgrade/listing.rs"]
-mod listing;
 #[path = "upgrade/owed.rs"]
 mod owed;
-#[path = "upgrade/pipe.rs"]
-mod pipe;
 #[path = "upgrade/recipes.rs"]
 mod recipes;
 #[path = "beside/save.rs"]

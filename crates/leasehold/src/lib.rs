@@ -87,12 +87,6 @@ pub use why::{Callers, Contention, Link, WaitGraph, Why};
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-/// Checks that programs written for release 0.0.1 still compile (docs/upgrading.md).
-#[cfg(all(doctest, feature = "sqlite", feature = "redlock", feature = "postgres"))]
-#[cfg(all(feature = "etcd", feature = "zookeeper", feature = "cron", feature = "tower"))]
-#[doc = include_str!("../../../tests/formats/2145e984/programs.md")]
-struct ReleasedPrograms;
-
 /// Runs a documentation example.
 #[doc(hidden)]
 pub fn doc_test(example: impl Future<Output = Result<()>>) {

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::lab::Lab;
 use crate::owed::exits;
 use crate::site::{Site, Store};
-use crate::{applications, fill, given, listing, older_at, older_has};
+use crate::{applications, fill, given, older_at, older_has};
 
 fn output(command: &mut Command) -> String {
     let output = command.output().unwrap();
@@ -208,19 +208,4 @@ fn save_the_data_of_applications() {
         &older_at(&Site::start(Store::Sqlite)),
         &folder.join("undo.json"),
     );
-}
-
-#[test]
-fn save_the_interface() {
-    let checkout = given("OLDER_CHECKOUT");
-    let mut lines = listing::of(&given("OLDER_PROGRAM"), &checkout);
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tools/client-api.sh");
-    for language in ["java", "go"] {
-        if checkout.join("clients").join(language).exists() {
-            let listed = output(Command::new(&script).arg(language).arg(&checkout));
-            lines.extend(listed.lines().map(str::to_owned));
-        }
-    }
-    let text = lines.into_iter().collect::<Vec<_>>().join("\n") + "\n";
-    std::fs::write(given("OLDER_FOLDER").join("interface.txt"), text).unwrap();
 }

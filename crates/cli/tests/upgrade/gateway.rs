@@ -23,11 +23,6 @@ impl Gateway {
         Self { url, agent: config.build().new_agent(), _process: process }
     }
 
-    pub(crate) fn get(&self, path: &str) -> Value {
-        let mut answer = self.agent.get(format!("{}/{path}", self.url)).call().unwrap();
-        answer.body_mut().read_json().unwrap()
-    }
-
     /// Returns the grant, the place or the problem.
     pub(crate) fn acquire(&self, key: &str, request: &Value) -> Value {
         self.post(&format!("locks/{key}/acquire"), request)

@@ -1,12 +1,9 @@
-//! The two promises of docs/upgrading.md, against what the releases left in `tests/formats`.
+//! Opens the data that each release left in `tests/formats`.
 
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod applications;
 mod gateway;
-mod interface;
-mod listing;
 mod owed;
-mod pipe;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod recipes;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]

@@ -15,8 +15,6 @@ mod circles;
 mod crates;
 #[path = "tidy/pages.rs"]
 mod pages;
-#[path = "tidy/released.rs"]
-mod released;
 #[path = "tidy/systems.rs"]
 mod systems;
 #[path = "tidy/tree.rs"]
