@@ -26,7 +26,7 @@ CALLS = {
     "freeze": "a freeze",
 }
 #: The fields that come from the arguments of a call.
-ARGUMENTS = {"key", "keys", "migration", "take.rate", "campaign.note", "freeze.reason"}
+ARGUMENTS = {"key", "keys", "migration", "trigger", "take.rate", "campaign.note", "freeze.reason"}
 #: The fields that hand-written code sets. Each gets a constant listing its requests.
 BY_HAND = {"wait_ms": "waitOps", "within": "withinOps", "fingerprint": "payloadOps"}
 OPTION_NAMES = {"ttl_ms": "TTL", "on_deadlock": "FailOnDeadlock", "away": "FailOpen"}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Begin, Client, Error, ErrorKind, Job, Purpose, clock};
+use leasehold::{Begin, Client, Error, ErrorKind, Job, clock};
 use leasehold_operations::json::{self as shape, Party};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
@@ -32,8 +32,6 @@ impl Engine {
         loop {
             let waited = clock::now().since(started_at);
             let job = request.job(&client, key, waited)?;
-            let is_trigger = self.for_parent && is_shedlock_trigger(request, wait);
-            let job = if is_trigger { job.purpose(Purpose::Periodic) } else { job };
             let left = wait.map(|wait| wait.saturating_sub(waited));
             let begun = match left {
                 None => job.begin_or_wait().await,
@@ -82,16 +80,6 @@ impl Engine {
         let jobs = with_timeout(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
         Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }
-}
-
-/// Whether the request comes from our ShedLock provider for Java.
-///
-/// ShedLock does not expose its schedule, so the provider uses a random UUID as each trigger's
-/// version, and skips the task within `lockAtLeastFor`.
-fn is_shedlock_trigger(request: &JobRequest, wait: Option<Duration>) -> bool {
-    let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
-    let is_try = wait == Some(Duration::ZERO) && !request.migration;
-    is_try && request.at_least_ms > 0 && request.version.as_deref().is_some_and(is_uuid)
 }
 
 async fn to_reply(job: &Job, begun: Begin) -> Reply {

@@ -465,7 +465,6 @@ fn a_request_for_another_kind_of_hold_leaves_the_lock() {
     assert_eq!(pipe.release(&hold), true);
 }
 
-/// Released clients read only `outcome`. Their provider of `ShedLock` relies on `too_soon`.
 #[test]
 fn a_version_that_is_too_soon_is_no_skip_but_a_trigger_is() {
     let lab = Lab::new();
@@ -473,10 +472,13 @@ fn a_version_that_is_too_soon_is_no_skip_but_a_trigger_is() {
     let begin = |version: &str| json!({ "op": "begin", "key": "k", "version": version, "at_least_ms": HOUR, "wait_ms": 0 });
     let hold = pipe.hold(begin("v1"));
     pipe.ask(json!({ "op": "end", "hold": hold, "ok": true }));
-    for (version, outcome, health) in
-        [("1b4e28ba-2fa1-41d2-883f-0016d3cca427", "too_soon", "fine"), ("v2", "missed", "retrying")]
-    {
-        assert_eq!(pipe.ask(begin(version))["value"]["outcome"], outcome);
+    for (version, trigger, outcome, health) in [
+        ("v2", true, "too_soon", "fine"),
+        ("1b4e28ba-2fa1-41d2-883f-0016d3cca427", false, "missed", "retrying"),
+    ] {
+        let mut request = begin(version);
+        request["trigger"] = trigger.into();
+        assert_eq!(pipe.ask(request)["value"]["outcome"], outcome);
         assert_eq!(pipe.ask(json!({ "op": "jobs" }))["value"][0]["health"], health);
     }
 }
@@ -487,7 +489,11 @@ fn a_trigger_is_skipped_after_a_failure_but_not_after_a_stop() {
     let lab = Lab::new();
     let mut pipe = Pipe::open(&lab);
     let begin = |version: &str| json!({ "op": "begin", "key": "k", "version": version, "at_least_ms": HOUR, "wait_ms": 0 });
-    let trigger = |number: u8| begin(&format!("1b4e28ba-2fa1-41d2-883f-0016d3cca42{number}"));
+    let trigger = |number: u8| {
+        let mut request = begin(&number.to_string());
+        request["trigger"] = true.into();
+        request
+    };
     let stopped = pipe.hold(trigger(1));
     pipe.release(&stopped);
     let failed = pipe.hold(trigger(2));

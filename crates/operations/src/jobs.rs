@@ -47,6 +47,11 @@ pub struct JobRequest {
     /// it is done. Default: `false`.
     #[serde(default)]
     pub migration: bool,
+    /// Whether `version` only identifies one trigger of a scheduler whose schedule is unknown. The
+    /// job is then treated as periodic, so a trigger within `at_least_ms` is skipped rather than
+    /// missed. Default: `false`.
+    #[serde(default)]
+    pub trigger: bool,
     /// How long the run's lock lasts after it is acquired or renewed. Default: the gateway's TTL.
     pub ttl_ms: Option<u64>,
     /// The runner's name, shown to other users. Default: the token's name, or the caller's address.
@@ -60,6 +65,9 @@ impl JobRequest {
         match (self.every_ms, &self.cron, &self.version) {
             (Some(_), ..) | (_, Some(_), _) | (.., None) if self.migration => {
                 invalid("a migration needs a `version`, and cannot have another schedule")
+            }
+            (_, _, version) if self.trigger && (self.migration || version.is_none()) => {
+                invalid("a `trigger` needs a `version`, and cannot be a `migration`")
             }
             (Some(every), None, None) => Schedule::every(Duration::from_millis(every)),
             (None, None, Some(version)) => Schedule::version(version),
@@ -94,6 +102,7 @@ impl JobRequest {
         let alarm_after = self.alarm_after_ms.map(Duration::from_millis);
         let job = alarm_after.into_iter().fold(job, leasehold::Job::alarm_after);
         let job = if self.migration { job.purpose(Purpose::Migration) } else { job };
+        let job = if self.trigger { job.purpose(Purpose::Periodic) } else { job };
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
 }
