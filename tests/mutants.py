@@ -171,12 +171,12 @@ def mutants(store, program):
 
 def built():
     """The program with the tests of each store, by the name of its folder."""
-    build = "cargo test --workspace --all-features --test store --no-run --message-format=json".split()
+    build = "cargo test --workspace --all-features --test *_store --no-run --message-format=json".split()
     said = subprocess.run(build, cwd=REPOSITORY, check=True, stdout=subprocess.PIPE, text=True).stdout
     programs = {}
     for line in said.splitlines():
         artifact = json.loads(line)
-        if artifact.get("executable") and artifact["target"]["name"] == "store":
+        if artifact.get("executable") and artifact["target"]["name"].endswith("_store"):
             programs[pathlib.Path(artifact["manifest_path"]).parent.name] = pathlib.Path(artifact["executable"])
     return programs
 
