@@ -10,8 +10,8 @@ from .schema import NOTICE, ROOT, Field, Schema, fields_of_operation, fields_of_
 PACKAGE = "clients/python/leasehold_client"
 KINDS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool"}
 
-#: Fields that hand-written code sets, because they identify the lock or control the hold or wait.
-OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock".split()
+#: Fields that are not options: hand-written code sets them, or only other clients use them.
+OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock trigger".split()
 #: The released options whose default is not None. They are not sent if they are false or empty.
 DEFAULTS = {"shared": "False", "migration": "False", "at_least_ms": "0.0", "retries": "0"}
 DEFAULTS |= {"stored_slots": "False"}

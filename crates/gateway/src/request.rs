@@ -3,3 +3,4 @@
 pub(crate) mod access;
 pub(crate) mod admission;
 pub(crate) mod input;
+mod min_version;

@@ -29,6 +29,7 @@ use axum::routing::get;
 use axum::{Json, Router, middleware};
 use futures::future::FutureExt as _;
 use leasehold::input::shown;
+use leasehold_operations::version::{VERSION, VERSION_HEADER};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa_axum::router::OpenApiRouter;
@@ -123,14 +124,18 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
             Problem::new(Kind::NotAllowed, detail)
         })
         .layer(DefaultBodyLimit::max(MAX_BODY_SIZE))
-        .layer(middleware::from_fn(|request, next| metrics::measure(request, next).map(uncached)))
+        .layer(middleware::from_fn(|request, next| {
+            metrics::measure(request, next).map(with_common_headers)
+        }))
         .with_state(Arc::clone(gateway))
 }
 
-/// Disables HTTP caching, which could report a former leader as current.
-fn uncached(mut response: Response) -> Response {
+/// Names the gateway's version, and disables HTTP caching, which could report a former leader as
+/// current.
+fn with_common_headers(mut response: Response) -> Response {
     let no_store = HeaderValue::from_static("no-store");
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(no_store);
+    response.headers_mut().insert(VERSION_HEADER, HeaderValue::from_static(VERSION));
     response
 }
 

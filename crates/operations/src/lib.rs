@@ -27,6 +27,7 @@ mod recipes;
 mod schema;
 mod store_choice;
 mod typos;
+pub mod version;
 
 pub use config_file::{CONFIG_VARIABLE, Contents};
 pub use configuration::{Configuration, DefaultStore, default_store};

@@ -65,6 +65,35 @@ fn bad_input_is_refused_with_the_reason() {
     assert_eq!(gateway.get("/v1/locks").body["found"], 0, "nothing was taken");
 }
 
+#[test]
+fn a_client_can_require_a_version() {
+    let lab = Lab::new();
+    let gateway = lab.gateway(&[]);
+    let version = env!("CARGO_PKG_VERSION");
+    let acquire = |body| gateway.post("/v1/locks/k/acquire", &body);
+
+    let too_old = acquire(json!({ "min_version": "10.0.0" }));
+    assert_eq!(too_old.problem(), "unsupported");
+    let detail = too_old.body["detail"].as_str().unwrap();
+    assert!(detail.contains(version) && detail.contains("10.0.0"), "{detail}");
+    for body in [
+        json!({ "min_version": "new" }),
+        json!({ "min_version": 3 }),
+        json!({ "min_version": version, "ttl": 1 }),
+    ] {
+        let invalid = acquire(body);
+        assert_eq!(invalid.problem(), "invalid");
+        assert_eq!(invalid.headers["leasehold-version"], version);
+    }
+    assert_eq!(gateway.get("/v1/locks").body["found"], 0, "nothing was taken");
+
+    for (key, minimum) in [("same", version), ("older", "0.2.10")] {
+        let grant =
+            gateway.take_or_queue(key, json!({ "min_version": minimum, "ttl_ms": 60_000.0 }));
+        assert_eq!(grant["ttl_ms"], 60_000, "{grant}");
+    }
+}
+
 /// Each character that has a meaning in a URL, and some that have one in a store.
 #[test]
 fn any_key_fits_into_a_path() {

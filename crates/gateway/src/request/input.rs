@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
+use super::min_version::Versioned;
 use crate::problem::{Kind, Problem};
 
 /// The maximum body size, in bytes.
@@ -255,12 +256,13 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Input<T> {
             }
             Problem::new(Kind::Invalid, "the request body was truncated. Send the request again")
         })?;
-        read(&body).map(Self).map_err(|why| {
+        let versioned: Versioned<T> = read(&body).map_err(|why| {
             Problem::new(
                 Kind::Invalid,
                 format!("invalid request body: {why}. See /openapi.json for its fields"),
             )
-        })
+        })?;
+        versioned.check().map(Self)
     }
 }
 
