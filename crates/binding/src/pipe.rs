@@ -249,8 +249,9 @@ impl Pipe {
             )));
         }
         let open: Open = read(line)?;
-        let ConfiguredStore { url, credentials } =
-            open.store.map_or_else(default_store, |url| Ok(url.into()))?;
+        let ConfiguredStore { url, credentials } = open
+            .store
+            .map_or_else(default_store, |url| Ok(ConfiguredStore { url, credentials: None }))?;
         let options = EngineOptions {
             demand: open.demand,
             history: open.history,
