@@ -2,8 +2,6 @@
 //! drives one request at a time.
 
 use std::collections::HashMap;
-use std::io::Write;
-use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -12,19 +10,17 @@ use futures::FutureExt as _;
 use leasehold::store::Store;
 use leasehold::{Client, Error, ErrorKind, Lock, Result, clock};
 use leasehold_core::{
-    Ahead, Claim, ClaimId, Enter, Fence, Key, Left, Line, Moment, Note, Place, Renewed, SessionId,
-    Terms, Together, Waiting,
+    Ahead, Claim, ClaimId, Enter, Fence, Left, Line, Moment, Place, Renewed, SessionId, Terms,
+    Together, Waiting,
+};
+use leasehold_torture::chaos::Chaos;
+pub(crate) use leasehold_torture::fixtures::{
+    HANG_TIMEOUT, LASTING_TTL, client, is_test_runner_output, key, note, random_bytes, share,
+    sleep_until, terms,
 };
 use tokio::task::JoinHandle;
 
-use crate::{Bench, Chaos};
-
-/// A TTL that outlasts any case, so the session needs no renewals.
-pub(crate) const LASTING_TTL: Duration = Duration::from_mins(15);
-
-/// Timeout for an event that must happen. It is far longer than a loaded machine needs, and only
-/// serves to turn a hang into a failure.
-pub(crate) const HANG_TIMEOUT: Duration = Duration::from_mins(1);
+use crate::Bench;
 
 /// A TTL short enough to wait out, but long enough for a few requests on a loaded machine.
 pub(crate) fn short_ttl(store: &dyn Store) -> Duration {
@@ -67,37 +63,11 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut condition: i
     soon(what, polling).await;
 }
 
-/// Sleeps until `moment` has passed on the library's clock.
-pub(crate) async fn sleep_until(moment: Moment) {
-    while clock::now() < moment {
-        // sleep: the passage of time is under test.
-        tokio::time::sleep(moment.since(clock::now())).await;
-    }
-}
-
-pub(crate) fn print_line(line: &str) {
-    let mut out = std::io::stdout().lock();
-    if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {
-        // The parent was interrupted and has stopped reading.
-        std::process::exit(1);
-    }
-}
-
-pub(crate) fn random_bytes() -> [u8; 16] {
-    let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).expect("the operating system's random source works");
-    bytes
-}
-
 /// Like [`tokio::spawn`], but boxes the future to avoid compiling a copy per caller.
 pub(crate) fn spawn<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
     tokio::spawn(task.boxed())
-}
-
-pub(crate) fn key(text: &str) -> Key {
-    Key::new(text).expect("a valid key")
 }
 
 /// Revokes the key's first holder, as an operator would.
@@ -111,22 +81,6 @@ pub(crate) fn claim(key_text: &str) -> Claim {
     Claim::exclusive(ClaimId::from_random(random_bytes()), key(key_text), note("from the suite"))
 }
 
-pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
-    let positive = |n| NonZeroU32::new(n).expect("above zero");
-    Claim::counting(
-        ClaimId::from_random(random_bytes()),
-        key(key_text),
-        Note::default(),
-        positive(units),
-        positive(limit),
-    )
-    .expect("fits")
-}
-
-pub(crate) fn is_test_runner_output(line: &str) -> bool {
-    matches!(line, "" | "running 1 test")
-}
-
 /// Checks the remaining lease that a store reports. A store that does not know it must not guess.
 pub(crate) fn assert_time_left(
     store: &dyn Store,
@@ -137,10 +91,6 @@ pub(crate) fn assert_time_left(
     if let Some(left) = left {
         assert!(!left.is_zero() && possible.contains(&left), "{left:?} left, not {possible:?}");
     }
-}
-
-pub(crate) fn note(text: &str) -> Note {
-    Note::new(text).expect("a valid note")
 }
 
 /// Checks that an error names the store, or the shard that failed.
@@ -164,10 +114,6 @@ pub(crate) async fn assert_times_out(lock: &Lock) {
     }
 }
 
-pub(crate) fn client(store: Arc<dyn Store>, ttl: Duration) -> Client {
-    Client::builder().shared_store(store).ttl(ttl).build().expect("a client")
-}
-
 pub(crate) fn chaos_client(bench: &dyn Bench, ttl: Duration) -> (Chaos, Client) {
     let chaos = Chaos::new(bench.handle());
     // A background history write could consume a fault meant for another request.
@@ -186,10 +132,6 @@ pub(crate) fn long_grace_client(store: Arc<dyn Store>, ttl: Duration) -> Client 
 pub(crate) fn detached_client(store: Arc<dyn Store>, ttl: Duration) -> Client {
     let builder = Client::builder().shared_store(store).ttl(ttl).detached(true);
     builder.build().expect("a client")
-}
-
-pub(crate) fn terms(ttl: Duration, owner: &str) -> Terms {
-    Terms { ttl, owner: note(owner), detached: false }
 }
 
 #[derive(Debug)]

@@ -118,32 +118,19 @@
 //! Failed cases are never retried. A scenario that needs a timely response detects machine stalls,
 //! and starts over before it has made any safety assertion.
 
-#![cfg_attr(
-    not(feature = "suite"),
-    allow(dead_code, reason = "the cases use more of the actors than the turmoil does")
-)]
-
 mod actor;
-pub mod bench;
-#[cfg(feature = "suite")]
 mod cases;
-pub mod chaos;
-#[cfg(feature = "suite")]
 pub mod faults;
-pub mod history;
-mod links;
-#[cfg(feature = "suite")]
 mod needs;
-pub mod network;
-#[cfg(feature = "suite")]
 mod run;
-pub mod turmoil;
-pub mod worker;
 
-pub use bench::{Bench, Link, Reach, Server, Weather};
-#[cfg(feature = "suite")]
 pub use cases::{CASES, Case};
-pub use chaos::Chaos;
-pub use links::Proxied;
-#[cfg(feature = "suite")]
+pub use leasehold_torture::{Bench, Link, Proxied, Reach, Server, Weather, worker};
 pub use run::{essential_cases, run, run_each, store_cases};
+
+/// The randomized checker, for running it longer than the suite does.
+pub mod turmoil {
+    pub use leasehold_torture::turmoil::{
+        Fault, Faults, Plan, Report, Verdict, Writes, any_seed, torture, usual_ttl,
+    };
+}

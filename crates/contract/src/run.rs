@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use crate::cases::{Case, NAMES, progress_time};
 use crate::needs::{Need, unmet_in};
-use crate::{Bench, CASES, turmoil};
+use crate::{Bench, CASES};
+use leasehold_torture::turmoil;
 
 const ESSENTIAL_CASES: &str = include_str!("../essential-cases.txt");
 const CLIENT_CASES: &str = include_str!("../client-cases.txt");

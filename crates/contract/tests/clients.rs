@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::{Client, ClientBuilder};
-use leasehold_contract::chaos::Chaos;
+use leasehold_torture::chaos::Chaos;
 
 pub(crate) const TTL: Duration = Duration::from_secs(3);
 /// Long enough for everything that should happen.

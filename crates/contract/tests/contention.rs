@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold::stores::Memory;
 use leasehold::{Client, Contention, Guard, Key, TransferOptions, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 use tokio::task::JoinSet;
 
 /// A client whose callers wait, with its way to the store, and another client that holds `k`.

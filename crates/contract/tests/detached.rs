@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use leasehold::stores::Memory;
 use leasehold::{Claimed, Client, Grant, Lock, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
-use leasehold_contract::network::Network;
+use leasehold_torture::chaos::{Call, Chaos, Fault};
+use leasehold_torture::network::Network;
 
 use crate::clients::{SOON, TTL, over};
 

@@ -9,7 +9,7 @@ use leasehold::stores::Memory;
 use leasehold::{
     Begin, Client, ErrorKind, Guard, Lock, Released, Result, Schedule, Timing, blocking, clock,
 };
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 use tokio::task::JoinSet;
 
 use crate::clients::{SOON, TTL, all_run, over, soon};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold::stores::Memory;
 use leasehold::{Client, Experience, Guard, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 const MINUTE: Duration = Duration::from_mins(1);
 

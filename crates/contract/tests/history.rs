@@ -8,7 +8,7 @@ use leasehold::{
     Begin, Client, ClientBuilder, Forgotten, Guard, HoldState, Job, JobHealth, JobStatus, Key,
     KeyKind, Released, RunState, Schedule, Turn, clock,
 };
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 pub(crate) const HOUR: Duration = Duration::from_hours(1);
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold::store::{Provided, Record};
 use leasehold::{Claimed, Client, HoldState, IncidentKind, Incidents, Key, RunState, Schedule};
-use leasehold_contract::chaos::{Call, Fault};
+use leasehold_torture::chaos::{Call, Fault};
 
 use crate::history::{Fleet, HOUR, lock, pass, turn};
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use leasehold::store::Store;
 use leasehold::stores::Memory;
 use leasehold::{Client, ClientBuilder, ErrorKind, Fence, Lock, Released, blocking, clock};
-use leasehold_contract::chaos::{Call, Chaos};
 use leasehold_core::Key;
+use leasehold_torture::chaos::{Call, Chaos};
 use tokio::time::{sleep, timeout};
 
 const LONG: Duration = Duration::from_mins(5);

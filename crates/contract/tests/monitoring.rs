@@ -9,8 +9,8 @@ use leasehold::{
     Begin, Client, ErrorKind, Job, JobHealth, JobStatus, JobVerdict, Key, PauseEnd, Schedule, Turn,
     clock,
 };
-use leasehold_contract::chaos::{Call, Chaos, Fault};
 use leasehold_core::{Provided, Record};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 use serde_json::{Value, json};
 
 pub(crate) const MINUTE: Duration = Duration::from_mins(1);

@@ -6,7 +6,7 @@ use leasehold::{
     ActionKind, Begin, Client, ErrorKind, Job, JobHealth, OperatorAction, PauseEnd, RunState,
     Schedule,
 };
-use leasehold_contract::chaos::{Call, Fault};
+use leasehold_torture::chaos::{Call, Fault};
 
 use crate::monitoring::{DAY, HOUR, MINUTE, every, pass, start, status, succeed, turn, version};
 

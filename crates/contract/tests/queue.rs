@@ -15,9 +15,9 @@ use leasehold::{
     Attempt, Begin, Client, ErrorKind, Guard, Lock, Released, Result, RunState, Schedule, Wait,
     clock,
 };
-use leasehold_contract::chaos::{Call, Chaos, Fault};
-use leasehold_contract::network::Network;
 use leasehold_core::Key;
+use leasehold_torture::chaos::{Call, Chaos, Fault};
+use leasehold_torture::network::Network;
 use tokio::task::JoinHandle;
 
 const LONG: Duration = Duration::from_mins(1);

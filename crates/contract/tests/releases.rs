@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use leasehold::stores::Memory;
 use leasehold::{ErrorKind, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 use crate::clients::{SOON, TTL, all_run, over, soon};
 

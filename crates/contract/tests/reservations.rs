@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold::stores::Memory;
 use leasehold::{Away, Client, Limiter, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 const TICK: Duration = Duration::from_millis(100);
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use leasehold::stores::Memory;
 use leasehold::{Client, ErrorKind, Guard, clock};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::clients::{SOON, TTL, over, soon};

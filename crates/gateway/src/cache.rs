@@ -366,7 +366,7 @@ mod tests {
     use leasehold::store::{Claim, ClaimId, Enter, Provided, Record, Terms};
     use leasehold::stores::Memory;
     use leasehold::{Client, Note};
-    use leasehold_contract::chaos::{Call, Chaos, Fault};
+    use leasehold_torture::chaos::{Call, Chaos, Fault};
 
     use super::*;
     use crate::gateway::{Capacity, Gateway, Settings};

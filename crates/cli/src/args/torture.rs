@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args as Group, ValueEnum};
-use leasehold_contract::turmoil;
+use leasehold_torture::turmoil;
 
 use crate::duration;
 use crate::exit;

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use leasehold::Client;
 use leasehold::store::{Guarantees, Store};
-use leasehold_contract::Bench as _;
-use leasehold_contract::turmoil::{self, Coverage, Fault, Plan, Programs, Report};
+use leasehold_torture::Bench as _;
+use leasehold_torture::turmoil::{self, Coverage, Fault, Plan, Programs, Report};
 
 use self::bench::UserStore;
 pub(crate) use self::bench::worker_main;

@@ -12,8 +12,8 @@ use crate::actor::{
     Actor, HANG_TIMEOUT, LASTING_TTL, assert_time_left, assert_times_out, chaos_client, claim,
     client, detached_client, key, renewable_ttl, revoke_holder, sleep_until, soon, spawn, until,
 };
-use crate::chaos::{Call, Fault};
-use crate::history;
+use leasehold_torture::chaos::{Call, Fault};
+use leasehold_torture::history;
 
 pub(crate) async fn a_hundred_tasks_lock_one_at_a_time(bench: &dyn Bench) {
     const TASKS: usize = 100;

@@ -6,9 +6,9 @@ use leasehold::store::Store;
 use leasehold::{ErrorKind, Examination, Property, Severity};
 
 use crate::actor::{Actor, LASTING_TTL, assert_names_store, claim, client, is_lost, soon, until};
-use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Reach};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
     let client = client(store, LASTING_TTL);

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, assert_time_left, claim, key, note, terms, until};
-use crate::history::{self, Held};
+use leasehold_torture::history::{self, Held};
 
 pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
     let store = bench.handle();

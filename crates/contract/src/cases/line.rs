@@ -9,8 +9,8 @@ use leasehold_core::{Enter, Left, Line, Place};
 
 use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, chaos_client, claim, client, key, short_ttl, soon, spawn};
-use crate::chaos::{Call, Chaos};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Chaos};
 
 pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     let actors = [Actor::long_lived(bench).await, Actor::long_lived(bench).await];

@@ -11,9 +11,9 @@ use tokio::task::JoinSet;
 use super::queue::take_turns;
 use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, soon};
-use crate::chaos::{Call, Chaos};
-use crate::history;
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Chaos};
+use leasehold_torture::history;
 
 /// Outlasts any case.
 const LONG_LINGER: Duration = Duration::from_mins(10);

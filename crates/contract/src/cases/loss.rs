@@ -12,9 +12,9 @@ use leasehold::{Client, ErrorKind, Guard, Moment, Released, clock};
 use crate::actor::{
     Actor, LASTING_TTL, client, long_grace_client, renewable_ttl, revoke_holder, soon, spawn,
 };
-use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
 use crate::{Bench, Server};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 /// The TTL for a lock that will be lost. Half of it outlasts a machine stall.
 fn ttl(store: &dyn Store) -> Duration {

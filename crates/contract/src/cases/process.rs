@@ -12,9 +12,10 @@ use tokio::process::{Child, ChildStdin, ChildStdout};
 
 use crate::actor::is_test_runner_output;
 use crate::actor::{Actor, claim, key, renewable_ttl, short_ttl, soon, until};
-use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
-use crate::{Bench, Reach, turmoil};
+use crate::{Bench, Reach};
+use leasehold_torture::history::{self, Held};
+use leasehold_torture::turmoil;
 
 /// A worker process. It is killed on drop, and also exits when its standard input closes.
 pub(super) struct Worker {

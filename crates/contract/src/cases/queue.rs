@@ -16,9 +16,9 @@ use crate::Bench;
 use crate::actor::{
     Actor, LASTING_TTL, claim, client, key, revoke_holder, share, soon, spawn, until,
 };
-use crate::chaos::{Call, Chaos};
-use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Chaos};
+use leasehold_torture::history::{self, Held};
 
 /// Acquires the lock `turns` times and returns the holds.
 pub(super) async fn take_turns(lock: Lock, turns: usize) -> Vec<Held> {

@@ -11,7 +11,7 @@ use crate::Bench;
 use crate::actor::{
     Actor, LASTING_TTL, chaos_client, claim, client, key, renewable_ttl, soon, spawn, until,
 };
-use crate::chaos::{Chaos, Fault};
+use leasehold_torture::chaos::{Chaos, Fault};
 
 /// More polls than acquiring a lock needs.
 const MAX_POLLS: usize = 16;
@@ -72,7 +72,7 @@ pub(crate) async fn rule_6_dropping_a_run_at_any_await_releases(bench: &dyn Benc
 }
 
 pub(crate) async fn rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left(bench: &dyn Bench) {
-    use crate::chaos::Call;
+    use leasehold_torture::chaos::Call;
     let (chaos, alice) = chaos_client(bench, renewable_ttl(&*bench.handle(), 8));
     let bob = Actor::long_lived(bench).await;
     // Another hold keeps the session alive, along with any leaked claim.

@@ -13,8 +13,8 @@ use crate::actor::{
     Actor, LASTING_TTL, assert_names_store, chaos_client, claim, client, key, long_grace_client,
     poll_pause, renewable_ttl, short_ttl, sleep_until, soon, spawn, until,
 };
-use crate::chaos::{Call, Chaos, Fault};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 pub(crate) async fn rule_2_a_late_grant_is_no_grant_and_is_given_back(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());

@@ -13,9 +13,10 @@ use leasehold_core::{Fence, Left, Provided, Record};
 use leasehold_proxy::{Direction, Proxy};
 
 use super::queue::take_turns;
+use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, claim, client, is_lost, key, renewable_ttl, soon};
 use crate::needs::{Need, lacks};
-use crate::{Bench, history};
+use leasehold_torture::history;
 
 /// How a lock is acquired and released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

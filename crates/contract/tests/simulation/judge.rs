@@ -9,9 +9,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use leasehold::{Error, ErrorKind, Fence, Key, Moment};
-use leasehold_contract::history::{self, Held, Violation};
 use leasehold_core::line::Share;
 use leasehold_core::waiter::{HEARTBEAT, LEASE};
+use leasehold_torture::history::{self, Held, Violation};
 
 use super::journal::Stamp;
 use super::plan::{Feature, listed};

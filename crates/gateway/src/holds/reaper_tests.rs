@@ -5,7 +5,7 @@ use std::future::{pending, ready};
 use leasehold::metrics::DetachedMetrics;
 use leasehold::stores::Memory;
 use leasehold::{Claimed, Client, ErrorKind};
-use leasehold_contract::chaos::{Call, Chaos, Fault};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
 
 use super::*;
 

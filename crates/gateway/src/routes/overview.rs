@@ -421,7 +421,7 @@ mod tests {
     use leasehold::store::{Claim, ClaimId, Enter, Store as _, Terms};
     use leasehold::stores::Memory;
     use leasehold::{Client, Note};
-    use leasehold_contract::chaos::{Call, Chaos, Fault};
+    use leasehold_torture::chaos::{Call, Chaos, Fault};
     use serde_json::{Value, json};
     use tower_service::Service as _;
 

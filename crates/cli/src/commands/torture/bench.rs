@@ -10,8 +10,8 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use leasehold::store::Store;
 use leasehold::{Key, stores};
-use leasehold_contract::{Bench, Link, Proxied, Reach, Server, worker};
 use leasehold_proxy::Proxy;
+use leasehold_torture::{Bench, Link, Proxied, Reach, Server, worker};
 use parking_lot::Mutex;
 
 /// The hidden argument that starts a worker. The suite's worker arguments follow, except the URL.

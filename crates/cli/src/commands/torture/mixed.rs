@@ -8,8 +8,8 @@ use std::time::Duration;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use leasehold::Property;
 use leasehold::store::{Provided, Record, Store};
-use leasehold_contract::turmoil::Programs;
 use leasehold_system::process::allow_many_files;
+use leasehold_torture::turmoil::Programs;
 use tempfile::NamedTempFile;
 
 use super::bench::CHILD_VARIABLE;

@@ -5,7 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use leasehold::{Properties, Property};
-use leasehold_contract::turmoil::{Coverage, Faults, Plan, Report, Verdict, Writes};
+use leasehold_torture::turmoil::{Coverage, Faults, Plan, Report, Verdict, Writes};
 use serde::Serialize;
 
 use crate::duration::show;

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 use leasehold::Moment;
-use leasehold_contract::turmoil::{Bar, Row, Scene};
+use leasehold_torture::turmoil::{Bar, Row, Scene};
 
 use crate::drawing::{coordinate, escape};
 use crate::duration::show;

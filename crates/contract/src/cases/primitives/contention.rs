@@ -14,8 +14,8 @@ use tokio_util::sync::CancellationToken;
 use super::limiter::{assert_within, limiter, permit_call};
 use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, client, key, soon, spawn};
-use crate::chaos::Call;
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::Call;
 
 /// Typical and extreme rates and bursts.
 const QUOTAS: &[(&str, u32)] = &[

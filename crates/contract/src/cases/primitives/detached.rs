@@ -15,8 +15,8 @@ use crate::actor::{
     Actor, LASTING_TTL, assert_time_left, chaos_client, claim, client, detached_client, key,
     poll_pause, renewable_ttl, soon, spawn, until,
 };
-use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Fault};
 
 /// Round-trips the grant through its token, as if passing it to another process.
 fn elsewhere(grant: &Grant) -> Grant {

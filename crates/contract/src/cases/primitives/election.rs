@@ -8,8 +8,8 @@ use leasehold_core::{Provided, Record};
 
 use crate::Bench;
 use crate::actor::{Actor, LASTING_TTL, chaos_client, claim, client, key, soon, spawn};
-use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Fault};
 
 fn named(bench: &dyn Bench, owner: &str) -> Client {
     let builder = Client::builder().shared_store(bench.handle()).ttl(LASTING_TTL).owner(owner);

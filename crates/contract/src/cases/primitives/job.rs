@@ -14,7 +14,7 @@ use crate::actor::{
     LASTING_TTL, chaos_client, client, key, poll_pause, renewable_ttl, revoke_holder, short_ttl,
     sleep_until, soon, spawn, until,
 };
-use crate::chaos::{Call, Fault};
+use leasehold_torture::chaos::{Call, Fault};
 
 fn version(client: &Client, name: &str) -> Job {
     client.job("job", Schedule::version(name).expect("a schedule")).expect("a job")

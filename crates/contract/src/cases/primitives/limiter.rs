@@ -16,9 +16,10 @@ use crate::actor::{
     spawn, until,
 };
 use crate::cases::process::Worker;
-use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
-use crate::{Bench, Chaos, Reach};
+use crate::{Bench, Reach};
+use leasehold_torture::chaos::Chaos;
+use leasehold_torture::chaos::{Call, Fault};
 
 fn another(bench: &dyn Bench) -> Client {
     client(bench.handle(), LASTING_TTL)

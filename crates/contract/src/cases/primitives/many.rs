@@ -16,9 +16,9 @@ use crate::actor::{
     sleep_until, soon, spawn, until,
 };
 use crate::cases::trouble::latest_deadline;
-use crate::chaos::{Call, Chaos, Fault};
-use crate::history::{self, Held};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Chaos, Fault};
+use leasehold_torture::history::{self, Held};
 
 const KEYS: [&str; 3] = ["{k}/c", "{k}/a", "{k}/b"];
 

@@ -14,8 +14,8 @@ use leasehold_core::{Provided, Record};
 
 use crate::Bench;
 use crate::actor::{LASTING_TTL, chaos_client, client, key, revoke_holder, soon, spawn, until};
-use crate::chaos::{Call, Fault};
 use crate::needs::{Need, lacks};
+use leasehold_torture::chaos::{Call, Fault};
 
 const DAY: Duration = Duration::from_hours(24);
 

@@ -14,8 +14,8 @@ use crate::actor::{
     Actor, LASTING_TTL, assert_times_out, chaos_client, client, key, revoke_holder, share, soon,
     spawn, until,
 };
-use crate::chaos::{Call, Fault};
 use crate::needs;
+use leasehold_torture::chaos::{Call, Fault};
 
 const MAX: u32 = u32::MAX;
 

@@ -13,8 +13,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::log::{Step, StepKind};
 use super::resource::{Counters, Increment, KEYS};
-use crate::Chaos;
-use crate::actor::print_line;
+use crate::chaos::Chaos;
+use crate::fixtures::print_line;
 
 const CONCURRENT_LOCKS: u8 = 2;
 const CHECK_INTERVAL: Duration = Duration::from_millis(3);

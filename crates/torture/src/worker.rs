@@ -30,7 +30,7 @@ use leasehold::store::Store;
 use leasehold::{Away, Client, Error, Key, Limiter, Lock, Released, Result, clock};
 use tokio::runtime::Handle;
 
-use crate::actor::{LASTING_TTL, client, is_test_runner_output, print_line};
+use crate::fixtures::{LASTING_TTL, client, is_test_runner_output, print_line};
 use crate::turmoil::lock_randomly;
 
 const CONCURRENT_LOCKS: u64 = 32;

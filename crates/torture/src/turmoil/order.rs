@@ -12,7 +12,7 @@ use leasehold::{Error, Property, Result, Wait};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::actor::client;
+use crate::fixtures::client;
 
 const CLIENTS: usize = 3;
 
@@ -55,62 +55,78 @@ pub(super) async fn is_fifo(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
 #[cfg(test)]
 mod tests {
     use leasehold::stores::Memory;
+    use leasehold_core::{Claim, ClaimId, Enter, SessionId};
     use leasehold_register::{MemoryRegister, Register as _, RegisterStore};
+    use tokio::time::{sleep, timeout};
 
     use super::*;
-    use crate::actor::{Actor, LASTING_TTL, claim, soon, until};
     use crate::chaos::{Call, Chaos, Fault};
+    use crate::fixtures::{HANG_TIMEOUT, LASTING_TTL, key, share, terms};
+
+    /// Opens a session with `count` claims on the key, of which the first holds.
+    async fn fill_queue(store: &dyn Store, count: usize) -> (SessionId, Vec<Claim>) {
+        let session = store.open(&terms(LASTING_TTL, "test")).await.unwrap();
+        let claims: Vec<_> = (0..count).map(|_| share("k", 1, 1)).collect();
+        for claim in &claims {
+            store.enter(&session, claim, Enter::Wait).await.unwrap();
+        }
+        (session, claims)
+    }
+
+    /// Waits until all clients are queued and `first` is not at the front, and returns the front.
+    async fn first_waiter_other_than(store: &dyn Store, first: Option<ClaimId>) -> Option<ClaimId> {
+        loop {
+            let waiters = store.inspect(&key("k")).await.unwrap().waiters;
+            if waiters.len() == CLIENTS && waiters[0].claim != first {
+                return waiters[0].claim;
+            }
+            // sleep: the polling interval.
+            sleep(Duration::from_millis(5)).await;
+        }
+    }
 
     /// With `is_sent_back`, an operator sends the first client to the back of the queue.
     async fn is_kept_if(is_sent_back: bool) -> bool {
-        let actor = Actor::open(Arc::new(Memory::new()), LASTING_TTL).await;
-        let (store, hold) = (Arc::clone(&actor.store), claim("k"));
-        actor.holds(&hold).await;
-        let kept = tokio::spawn(async move { is_fifo(&store, "k").await });
-        let waiters = || async { actor.line("k").await.1 };
-        until("all are in line", || async { waiters().await.len() == CLIENTS }).await;
+        let store: Arc<dyn Store> = Arc::new(Memory::new());
+        let (session, claims) = fill_queue(&*store, 1).await;
+        let checked = Arc::clone(&store);
+        let kept = tokio::spawn(async move { is_fifo(&checked, "k").await });
+        let first = first_waiter_other_than(&*store, None).await;
         if is_sent_back {
-            let first = waiters().await[0];
-            assert!(actor.store.revoke(&hold.key, &first).await.unwrap());
-            let comes_again = || async {
-                let line = waiters().await;
-                line.len() == CLIENTS && line[0] != first
-            };
-            until("it comes again", comes_again).await;
+            assert!(store.revoke(&key("k"), &first.unwrap()).await.unwrap());
+            first_waiter_other_than(&*store, first).await;
         }
-        actor.leave(&hold).await;
-        soon("all are served", kept).await.unwrap().unwrap()
+        store.leave(&session, &claims[0]).await.unwrap();
+        kept.await.unwrap().unwrap()
     }
 
     #[tokio::test]
     async fn a_client_that_is_overtaken_in_line_is_noticed() {
-        assert!(is_kept_if(false).await);
-        assert!(!is_kept_if(true).await);
+        assert!(timeout(HANG_TIMEOUT, is_kept_if(false)).await.unwrap());
+        assert!(!timeout(HANG_TIMEOUT, is_kept_if(true)).await.unwrap());
     }
 
     #[tokio::test]
     async fn a_client_outside_the_queue_is_not_called_overtaken() {
         let register = MemoryRegister::new();
-        let actor = Actor::open(Arc::new(RegisterStore::new(register.clone())), LASTING_TTL).await;
-        actor.holds(&claim("k")).await;
-        for _ in 1..register.profile().longest_line {
-            actor.waits(&claim("k")).await;
-        }
+        let inner: Arc<dyn Store> = Arc::new(RegisterStore::new(register.clone()));
+        let (session, _) = fill_queue(&*inner, register.profile().longest_line).await;
         // The first client learns late that the queue has room.
-        let chaos = Chaos::new(Arc::clone(&actor.store));
+        let chaos = Chaos::new(Arc::clone(&inner));
         chaos.once(Call::Changed, Fault::HoldReply);
         let store: Arc<dyn Store> = Arc::new(chaos.clone());
         let kept = tokio::spawn(async move { is_fifo(&store, "k").await });
         // sleep: time for the second client to overtake; a sound check never lets it start.
-        let chance_to_overtake = || tokio::time::sleep(Duration::from_millis(200));
+        let chance_to_overtake = || sleep(Duration::from_millis(200));
         chance_to_overtake().await;
-        actor.close().await;
-        until("all are served", || async {
-            chance_to_overtake().await;
-            chaos.let_go();
-            kept.is_finished()
-        })
-        .await;
+        inner.close(&session).await.unwrap();
+        let served = async {
+            while !kept.is_finished() {
+                chance_to_overtake().await;
+                chaos.let_go();
+            }
+        };
+        timeout(HANG_TIMEOUT, served).await.unwrap();
         assert!(kept.await.unwrap().unwrap());
     }
 }

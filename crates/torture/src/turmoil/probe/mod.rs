@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use self::episode::{Episode, Stop};
 use super::observation::Event;
 use super::recorder::Recorder;
-use crate::actor::{HANG_TIMEOUT, sleep_until};
+use crate::fixtures::{HANG_TIMEOUT, sleep_until};
 
 pub(super) const PROBE_KEY_PREFIX: &str = "probe/";
 

@@ -23,7 +23,7 @@ use super::probe::PROBE_KEY_PREFIX;
 use super::recorder::Recorder;
 use super::resource::KEYS;
 use super::workload::Workload;
-use crate::actor::key;
+use crate::fixtures::key;
 
 /// A substring of the owner name of every engine, gateway and CLI process.
 pub(super) const OWNER_MARKER: &str = "torture ";

@@ -31,7 +31,7 @@ use leasehold::{Property, clock};
 use tokio::task::JoinSet;
 
 use crate::Bench;
-use crate::actor::random_bytes;
+use crate::fixtures::random_bytes;
 
 pub use self::judge::Verdict;
 pub use self::nemesis::{Fault, Faults};
@@ -248,7 +248,12 @@ async fn report(
 }
 
 /// The number of fault bursts when the checker runs as a suite case.
-pub(crate) fn rounds() -> u32 {
+///
+/// # Panics
+///
+/// Panics if `LEASEHOLD_TURMOIL_ROUNDS` is not a number.
+#[must_use]
+pub fn rounds() -> u32 {
     env_number("LEASEHOLD_TURMOIL_ROUNDS").map_or(2, |rounds| rounds.try_into().expect("a number"))
 }
 
@@ -276,7 +281,11 @@ pub fn any_seed() -> u64 {
 }
 
 /// Runs the checker as a suite case.
-pub(crate) async fn run(bench: &dyn Bench) {
+///
+/// # Panics
+///
+/// Panics if a rule was violated.
+pub async fn run(bench: &dyn Bench) {
     // `./test` fixes the seed. The offset gives each store different faults.
     let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();
     let offset: u64 = package.bytes().map(u64::from).sum();

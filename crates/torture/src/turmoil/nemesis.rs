@@ -17,7 +17,7 @@ use super::log::Span;
 use super::order;
 use super::resource::KEYS;
 use super::workload::Workload;
-use crate::actor::{key, sleep_until};
+use crate::fixtures::{key, sleep_until};
 use crate::{Bench, Server, Weather};
 
 const MIN_HEALTHY_NODES: usize = 2;

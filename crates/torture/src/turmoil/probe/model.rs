@@ -107,7 +107,7 @@ impl Model {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::actor::share;
+    use crate::fixtures::share;
 
     fn at(nanos: u64) -> Span {
         Span { from: Moment::from_nanos(nanos), to: Moment::from_nanos(nanos + 1) }

@@ -17,7 +17,7 @@ use futures::future::FutureExt as _;
 use leasehold::fence::{Ledger as _, MemoryLedger};
 use leasehold::{Fence, Moment};
 
-use crate::actor::random_bytes;
+use crate::fixtures::random_bytes;
 
 /// The keys for a mutex, a semaphore and a read-write lock. All are mutexes if the store has no
 /// shared locks.

@@ -19,7 +19,7 @@ use super::log::Span;
 use super::mix::{Feature, LONG_KEY_PREFIX, LONG_TTL, MAX_WAIT_TTLS, Quota};
 use super::observation::Event;
 use super::resource::KEYS;
-use crate::actor::{random_bytes, sleep_until};
+use crate::fixtures::{random_bytes, sleep_until};
 
 const MUTEX: Purpose = Purpose::Lock(Share::MUTEX);
 const BATCH_SIZE: u32 = 12;

@@ -22,7 +22,7 @@ use super::recorder::Recorder;
 use super::resource::{CounterFile, Counters, KEYS};
 use super::workload::Workload;
 use super::{Plan, worker};
-use crate::actor::{HANG_TIMEOUT, is_test_runner_output};
+use crate::fixtures::{HANG_TIMEOUT, is_test_runner_output};
 use crate::{Bench, Link, Weather};
 
 /// Runs one process, and replaces it when it is killed. Each node has its own link to the store.

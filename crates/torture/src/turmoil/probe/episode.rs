@@ -13,7 +13,7 @@ use leasehold_core::{
 };
 
 use super::model::{Entry, Model};
-use crate::actor::{key, share, sleep_until, terms};
+use crate::fixtures::{key, share, sleep_until, terms};
 use crate::turmoil::log::Span;
 use crate::turmoil::recorder::Recorder;
 
