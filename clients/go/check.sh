@@ -48,6 +48,8 @@ LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/s
     lint drivers .
     lint drivers ../../mixed/bank/worker.go
     lint ../corpus/go ./...
+    go -C ../corpus/go build -ldflags=-w -o "$work/corpus/" ./...
+    ../corpus/run.sh go "$work/corpus/{name}"
     go -C drivers test -vet=off -count=1 -parallel=12 "$@" .
     for adapter in leasehold{otel,prom}; do
         lint "$adapter" .

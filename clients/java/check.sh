@@ -26,5 +26,6 @@ clients/java/spring-boot-starter/check.sh
 # The starter's tests have fetched this driver.
 version=$(sed -n '/<artifactId>postgresql</{n;s/ *<[^>]*>//gp}' clients/java/spring-boot-starter/pom.xml)
 export CLASSPATH="$work/guides:$work/java/target/*:$HOME/.m2/repository/org/postgresql/postgresql/$version/*"
-javac -Xlint:all,-path -Werror -d "$work/guides" docs/examples/java/*.java
+javac -Xlint:all,-path -Werror -d "$work/guides" docs/examples/java/*.java clients/corpus/java/*.java
 LEASEHOLD_PROGRAM=$LEASEHOLD docs/examples/run.py java -XX:TieredStopAtLevel=1 '{Name}Example'
+LEASEHOLD_PROGRAM=$LEASEHOLD clients/corpus/run.sh java java -XX:TieredStopAtLevel=1 '{name}'

@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.."
 source tools/install.sh
 
 examples=$PWD/docs/examples
+corpus=$PWD/clients/corpus
 player=$PWD/clients/header/play.py
 built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
 export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
@@ -63,3 +64,5 @@ if [[ -z ${LEASEHOLD_SKIP_NIGHTLY-} ]]; then
 fi
 cp -R "$examples/node" guides
 "$examples/run.py" node 'guides/{name}.mjs'
+cp -R "$corpus/node" corpus
+"$corpus/run.sh" node node "$PWD/corpus/{name}.mjs"

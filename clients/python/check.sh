@@ -29,5 +29,6 @@ BUILT=${CARGO_TARGET_DIR:-$root/target}/debug \
     LEASEHOLD=$place/site/bin/leasehold CHECKOUT=$root WHEELS=$place/wheels PYTHONPATH=$place/site \
     BUILDER=$peers/../wheels/bin/python DYNALITE=$peers/../dynalite/node_modules \
     "$peers/bin/python" -m tests.native "$@"
-(($# > 0)) ||
-    PYTHONPATH=$place/site "$root/docs/examples/run.py" "$peers/bin/python" -W error "$root/docs/examples/python/{name}.py"
+(($# == 0)) || exit 0
+PYTHONPATH=$place/site "$root/docs/examples/run.py" "$peers/bin/python" -W error "$root/docs/examples/python/{name}.py"
+PYTHONPATH=$place/site "$root/clients/corpus/run.sh" python "$peers/bin/python" -B "$root/clients/corpus/python/{name}.py"

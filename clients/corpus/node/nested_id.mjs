@@ -10,10 +10,10 @@ await client.withIdempotencyKey("orders/7", async () => {
   try {
     await inner(200);
   } catch (error) {
-    console.log(error.name, error instanceof InProgress);
+    console.log("in progress:", error instanceof InProgress);
   }
   started.push(inner(60_000));
-  console.log(await Promise.race([started[0], sleep(50, "timed out")]).catch((error) => error.name));
+  console.log(await Promise.race([started[0], sleep(50, "timed out")]));
   started.push(inner(Infinity));
   return "outer";
 });

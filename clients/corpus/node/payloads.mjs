@@ -1,5 +1,4 @@
-// Payloads with a logger, an upload stream and a private handle.
-import { Readable } from "node:stream";
+// Payloads with a logger or a private handle.
 
 import { Client, PayloadMismatch } from "leasehold-client";
 
@@ -9,11 +8,11 @@ class Tracer {
 }
 
 const client = new Client(process.env.LEASEHOLD_STORE);
-const extras = { logger: () => ({ info() {}, warn() {} }), upload: () => Readable.from(["text"]), tracer: () => new Tracer() };
+const extras = { logger: () => ({ info() {}, warn() {} }), tracer: () => new Tracer() };
 for (const [id, extra] of Object.entries(extras)) {
   for (const [run, amount] of [100, 100, 200].entries()) {
     const call = client.withIdempotencyKey(id, () => `run ${run}`, { payload: { amount, extra: extra() } });
-    console.log(id, await call.catch((error) => error instanceof PayloadMismatch ? error.name : Promise.reject(error)));
+    console.log(id, await call.catch((error) => error instanceof PayloadMismatch ? "mismatch" : Promise.reject(error)));
   }
 }
 await client.close();

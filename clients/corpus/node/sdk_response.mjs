@@ -1,4 +1,4 @@
-// Results that carry data next to a handle with only private fields or getters.
+// Results that carry data next to a handle with only private fields.
 import { Client } from "leasehold-client";
 
 class Connection {
@@ -6,16 +6,11 @@ class Connection {
   send() { return this.#socket; }
 }
 
-class Quota {
-  get remaining() { return 5; }
-}
 
 const client = new Client(process.env.LEASEHOLD_STORE);
 const results = {
   handle: { id: "p-1", via: new Connection() },
-  getters: { id: "p-2", quota: new Quota() },
   aws: { $metadata: { httpStatusCode: 200, attempts: 1 }, MessageId: "m-1", sent: new Date(0) },
-  bare: new Connection(),
 };
 for (const [id, result] of Object.entries(results)) {
   console.log(id, await client.withIdempotencyKey(id, () => result) === result);

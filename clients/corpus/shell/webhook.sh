@@ -5,10 +5,7 @@ echo charging
 echo ch_1 >"$LEASEHOLD_RESULT"
 END
 for amount in 100 100 200; do
-    printf '{"id": "evt_1", "amount": %s}' "$amount" >./-
-    leasehold idempotent webhooks/evt_1 --payload - -- sh charge
-    status=$?
-    echo "amount $amount: $status"
+    printf '{"id": "evt_1", "amount": %s}' "$amount" |
+        leasehold idempotent webhooks/evt_1 --payload - -- sh charge
+    echo "amount $amount: $?"
 done
-# The last delivery is a payload mismatch.
-[ "$status" = 65 ]

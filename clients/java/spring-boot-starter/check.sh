@@ -14,6 +14,7 @@ unset LEASEHOLD_STORE
 # These JVMs end before an optimising compiler would pay off.
 export MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
+corpus=$PWD/clients/corpus
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/java"
@@ -38,6 +39,11 @@ project all "<packaging>pom</packaging><modules>
 
 build() { mvn --batch-mode --quiet --file all -Dsurefire.failIfNoSpecifiedTests=false "$@" test; }
 build --activate-profiles starter-lint "$@"
+# The applications of the corpus run with the class path of the tests.
+classes=$work/corpus:$(sed -n 's/.*"surefire.test.class.path" value="\([^"]*\)".*/\1/p; T; q' \
+    spring-boot-starter/target/surefire-reports/*.xml)
+javac -proc:none -parameters -cp "$classes" -d "$work/corpus" "$corpus"/spring/{.,support}/*.java
+"$corpus/run.sh" spring java -XX:TieredStopAtLevel=1 -cp "$classes" '{name}'
 if [[ -n ${LEASEHOLD_SKIP_NIGHTLY-} ]]; then
     echo "The starter works on Spring Boot 3.5. Spring Boot 4 is tested nightly."
     exit
