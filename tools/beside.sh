@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the program of a commit, and runs it beside today's on every store. It needs the servers
 # that `./test --install` installs.
-#     tools/beside.sh COMMIT           its data carry over, and the two never both hold a key
+#     tools/beside.sh COMMIT           its data carries over, and it is never a second holder
 #     tools/beside.sh --save COMMIT    writes its data to tests/formats/COMMIT
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Builds an earlier release under target/beside. beside.sh and corpus.sh source this file, and run in
-# the repository root.
+# Builds an earlier release under target/beside. beside.sh and release-examples.sh source this file,
+# and run in the repository root.
 
 # Prints the newest release in tests/formats.
 latest_release() {
@@ -34,17 +34,4 @@ build_release_cli() {
     extract_release
     CARGO_PROFILE_DEV_DEBUG=0 cargo install --locked --debug --all-features --path "$OLDER_CHECKOUT/crates/cli" \
         --root "$OLDER_CHECKOUT" --target-dir target/beside/build
-}
-
-# Puts the Python and Node engines next to the CLI, if the release has them.
-build_release_engines() {
-    local engine missing=()
-    for engine in python node; do
-        [[ ! -d $OLDER_CHECKOUT/crates/$engine || -e $OLDER_CHECKOUT/bin/libleasehold_$engine.so ]] || missing+=("$engine")
-    done
-    ((${#missing[@]})) || return 0
-    extract_release
-    CARGO_PROFILE_DEV_DEBUG=0 cargo build --locked --workspace --all-features --lib \
-        --manifest-path "$OLDER_CHECKOUT/Cargo.toml" --target-dir target/beside/build
-    for engine in "${missing[@]}"; do cp "target/beside/build/debug/libleasehold_$engine.so" "$OLDER_CHECKOUT/bin"; done
 }

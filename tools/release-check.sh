@@ -20,7 +20,7 @@ stop() {
 }
 
 all_steps() {
-    printf '%s\n' nightly advisories corpus
+    printf '%s\n' nightly advisories examples
     printf 'platforms-%s\n' checkout windows-lint macos-lint macos-link portable wine debian release
     git ls-tree -d --name-only HEAD:tests/formats | sed 's/^/beside-/'
 }
@@ -28,7 +28,7 @@ all_steps() {
 run_command() { # run_command STEP
     case $1 in
         nightly | advisories) ./test "--$1" ;;
-        corpus) ./test --install && tools/corpus.sh ;;
+        examples) ./test --install && tools/release-examples.sh ;;
         platforms-*) ./test --platforms "${1#platforms-}" ;;
         beside-*) ./test --install && tools/beside.sh "${1#beside-}" ;;
     esac

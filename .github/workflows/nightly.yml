@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        steps: [nightly, advisories, corpus, platforms, beside]
+        steps: [nightly, advisories, examples, platforms, beside]
     runs-on: ubuntu-latest
     container:
       image: rust:1-bookworm

@@ -28,7 +28,7 @@ class ReleaseCheckTest(unittest.TestCase):
             "HOME": str(self.home),
             "CALLS": str(self.home / "calls"),
         }
-        for name in ["test", "tools/corpus.sh", "tools/beside.sh"]:
+        for name in ["test", "tools/release-examples.sh", "tools/beside.sh"]:
             self.write(name, STUB).chmod(0o755)
         shutil.copy(SCRIPT, self.repo / "tools")
         for name in ["README.md", "aaaa/data", "bbbb/data"]:
@@ -90,7 +90,7 @@ class ReleaseCheckTest(unittest.TestCase):
         expected = {
             "test --nightly",
             "test --platforms wine",
-            "corpus.sh",
+            "release-examples.sh",
             "beside.sh aaaa",
             "beside.sh bbbb",
         }
@@ -110,21 +110,22 @@ class ReleaseCheckTest(unittest.TestCase):
             (self.check("beside"), self.calls), (0, ["beside.sh aaaa", "beside.sh bbbb"])
         )
         self.assertEqual((self.check("--status"), self.calls), (1, []))
-        self.assertEqual(self.results["corpus"], "not run")
+        self.assertEqual(self.results["examples"], "not run")
 
     def test_a_pass_does_not_count_for_another_commit(self):
-        self.assertEqual(self.check("corpus"), 0)
+        self.assertEqual(self.check("examples"), 0)
         self.commit("second")
-        self.assertEqual(self.check("--status", "corpus"), 1)
-        self.assertEqual(self.results["corpus"], "not run (passed on another commit)")
+        self.assertEqual(self.check("--status", "examples"), 1)
+        self.assertEqual(self.results["examples"], "not run (passed on another commit)")
         self.assertEqual(
-            (self.check("corpus", plan="grep -q second code"), self.calls), (0, ["corpus.sh"])
+            (self.check("examples", plan="grep -q second code"), self.calls),
+            (0, ["release-examples.sh"]),
         )
 
     def test_uncommitted_changes_are_rejected(self):
-        self.assertEqual(self.check("corpus"), 0)
+        self.assertEqual(self.check("examples"), 0)
         self.write("code", "edited")
-        self.assertEqual((self.check("--status", "corpus"), self.results), (64, {}))
+        self.assertEqual((self.check("--status", "examples"), self.results), (64, {}))
 
     def test_a_commit_during_the_run_is_not_tested(self):
         author = "-c user.name=Test -c user.email=test@git.example"
@@ -150,19 +151,19 @@ class ReleaseCheckTest(unittest.TestCase):
         )
 
     def test_a_killed_step_is_unfinished_and_runs_again(self):
-        process = self.start_and_block("corpus")
+        process = self.start_and_block("examples")
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()
         subprocess.run(
             ["flock", self.repo / "target/release-check/lock", "true"], check=True, timeout=60
         )
         self.assertEqual(
-            (self.check("--status", "corpus"), self.results["corpus"]), (1, "unfinished")
+            (self.check("--status", "examples"), self.results["examples"]), (1, "unfinished")
         )
-        self.assertEqual((self.check("corpus"), self.calls), (0, ["corpus.sh"]))
+        self.assertEqual((self.check("examples"), self.calls), (0, ["release-examples.sh"]))
 
     def test_a_step_that_outlives_the_script_keeps_the_lock(self):
-        process = self.start_and_block("corpus")
+        process = self.start_and_block("examples")
         self.addCleanup(os.killpg, process.pid, signal.SIGKILL)
         process.kill()
         process.wait()
@@ -170,7 +171,7 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertIn("another check is still running", self.output)
 
     def test_an_unknown_step_is_rejected(self):
-        self.assertEqual((self.check("corpus", "nighty"), self.calls), (64, []))
+        self.assertEqual((self.check("examples", "nighty"), self.calls), (64, []))
         self.assertIn('no step "nighty"', self.output)
 
 
