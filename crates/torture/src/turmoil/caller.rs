@@ -29,6 +29,7 @@ pub(super) struct Caller {
     pub(super) recorder: Recorder,
     pub(super) counters: Arc<Counters>,
     pub(super) ttl: Duration,
+    /// Whether the process runs the previous release, which the store may reject.
     pub(super) is_previous: bool,
     pub(super) random: Mutex<Random>,
     pub(super) turns: AtomicU64,
@@ -67,7 +68,12 @@ impl Caller {
     ) -> Result<T, Problem> {
         let response = tokio::time::timeout(wait + self.ttl + RESPONSE_TIMEOUT, request).await;
         response.map_err(Problem::no_response)?.inspect_err(|problem| {
-            if !problem.is_expected() {
+            if problem.is_expected() {
+                return;
+            }
+            if self.is_previous {
+                self.recorder.count("previous_release_errors");
+            } else {
                 let mut history = self.recorder.history();
                 history.errors.entry(problem.kind.clone()).or_insert(problem.detail.clone());
             }

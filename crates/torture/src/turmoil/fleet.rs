@@ -322,10 +322,14 @@ impl Node {
 
     async fn kill(self, recorder: &Recorder) -> Option<Box<dyn Link>> {
         let Self { link, process, mut child, reader, driver, .. } = self;
-        if let Ok(Some(status)) = child.try_wait() {
-            recorder.history().failures.push(format!("process {process} exited early: {status}"));
-        } else {
-            victim(&child).kill().expect("it can be killed");
+        match child.try_wait() {
+            // The store may have rejected it.
+            Ok(Some(_)) if driver.as_ref().is_some_and(|it| it.caller.is_previous) => {}
+            Ok(Some(status)) => {
+                let failure = format!("process {process} exited early: {status}");
+                recorder.history().failures.push(failure);
+            }
+            _ => victim(&child).kill().expect("it can be killed"),
         }
         // Aborting a loop cancels its request, so do it only after the kill.
         if let Some(mut driver) = driver {

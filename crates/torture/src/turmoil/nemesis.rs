@@ -316,14 +316,10 @@ impl<'a> Nemesis<'a> {
             self.end_stall(at, "late_requests");
             // The late requests need time to take effect.
             sleep_until(clock::now() + self.fleet.ttl() / 4).await;
-            // Up to 0.2.2, a process keeps renewing a lock that a late request has acquired.
-            if self.fleet.caller(at).is_some_and(|caller| caller.is_previous) {
-                self.kill(at).await;
-            }
         }
         self.fleet.log_fault(None, "pauses the workload of");
-        let callers: Vec<_> =
-            (0..self.fleet.size()).filter_map(|at| self.fleet.caller(at).cloned()).collect();
+        let callers = (0..self.fleet.size()).filter_map(|at| self.fleet.caller(at).cloned());
+        let callers: Vec<_> = callers.filter(|caller| !caller.is_previous).collect();
         let (store, recorder) = (self.bench.handle(), self.fleet.recorder());
         Audit { store: &*store, recorder, liveness_timeout: self.liveness_timeout }
             .run(workload, &callers)

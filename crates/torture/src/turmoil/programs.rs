@@ -32,8 +32,8 @@ pub struct Programs {
     pub store: String,
     /// The binary under test. It needs the subcommands `pipe` and `serve`.
     pub program: PathBuf,
-    /// The binary of the previous release, which some of the processes run instead. They avoid the
-    /// known liveness bugs of 0.2.2, and all safety rules apply to them.
+    /// The binary of the previous release, which some of the processes run instead. The store may
+    /// reject them, but all safety rules apply to them.
     pub previous: Option<PathBuf>,
     /// Environment variables for the processes, which inherit no `LEASEHOLD_` variable.
     pub env: Vec<(OsString, OsString)>,

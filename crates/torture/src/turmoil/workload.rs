@@ -185,10 +185,7 @@ impl Workload {
         for limit in [small, large, small] {
             let _ = caller.take(limit, 1 + caller.random_below(3), Duration::ZERO).await;
         }
-        // The previous release only waits for one permit, because a dead waiter from 0.2.2 or
-        // earlier keeps its whole reservation, whichever release reads it.
         let (limit, permits) = match caller.random_below(4) {
-            _ if caller.is_previous => (small, 1),
             0 => (large, Quota::LARGE.burst),
             1 => (small, 1 + caller.random_below(Quota::SMALL.burst)),
             _ => return,
