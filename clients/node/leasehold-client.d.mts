@@ -1,6 +1,6 @@
 // The types of leasehold-client.mjs. All times are milliseconds.
 
-/** A request failed. The message says what to do. */
+/** A request failed. The message says what to do, and `name` is the name of the error's class. */
 export class LeaseholdError extends Error {
   /** The status of the answer; null if there was none. */
   readonly status: number | null;
@@ -46,8 +46,6 @@ export class CommitUnknown extends LeaseholdError {}
 /** The connection, its tables or the work do not fit a transaction. The message names the cure. */
 export class TransactionError extends LeaseholdError {}
 
-// The `name` of the next six errors is "LeaseholdError". Use `instanceof`.
-
 /** A key, an option or a URL is wrong. */
 export class Invalid extends LeaseholdError {}
 
@@ -63,7 +61,7 @@ export class Unavailable extends LeaseholdError {}
 /** The token or the login was refused, or the data of the store are damaged. */
 export class Denied extends LeaseholdError {}
 
-/** This store cannot do it, or lacks a property that was demanded. */
+/** The store does not support this or lacks a demanded property, or the gateway is too old. */
 export class Unsupported extends LeaseholdError {}
 
 /** Others use the key with another number of slots. */
@@ -523,7 +521,8 @@ export class Client {
    * types. An error of `work` frees the id.
    *
    * Throws InProgress if another caller still works at the end of `wait`, and Lost if the work may
-   * not be recorded. Throws NoResult if the work is done, but its result could not be stored.
+   * not be recorded. Throws NoResult if the work is done, but its result could not be stored, and
+   * Nested if the work for this id is awaiting the call.
    */
   withIdempotencyKey<T>(
     key: string,
@@ -715,7 +714,7 @@ export interface Party {
   /** The fencing token of a holder, if the store keeps it. */
   fence: number | null;
   /** Whether it is another program, not a leasehold client. */
-  foreign?: boolean;
+  foreign: boolean;
   /** Whether its renewal is late, meaning that less than a third of `lease_ms` remains. */
   is_late?: boolean | null;
   /**
@@ -729,7 +728,7 @@ export interface Party {
    */
   left_ms?: number | null;
   /** How many units the key has. A reader has 1 unit of 4294967295. */
-  limit?: number;
+  limit: number;
   /** Its note. Empty if the note only identifies a trace span. */
   note: string;
   /**
@@ -740,7 +739,7 @@ export interface Party {
   /** Its name, or an empty string if unknown. */
   owner: string;
   /** How many units it holds or is requesting. */
-  units?: number;
+  units: number;
 }
 
 /** A leader. */
@@ -765,9 +764,9 @@ export interface Line {
   /** The key. */
   key: string;
   /** How many more holders were omitted because of `most`. */
-  more_holders?: number;
+  more_holders: number;
   /** How many more waiters were omitted. */
-  more_waiters?: number;
+  more_waiters: number;
   /**
    * After a restart or failover, how much longer holders that the store has lost track of may still
    * be active. Until then, a key without holders is not known to be free.
@@ -924,7 +923,7 @@ export interface PastRun {
   /**
    * If `false`, more periods may have been missed. For a cron expression, counting stops at 2000.
    */
-  missed_is_exact?: boolean;
+  missed_is_exact: boolean;
   /** The client that ran the job. */
   owner: string;
   /** The version, or the start time of the period. */
@@ -981,14 +980,14 @@ export interface History {
    * How far back the history goes without a gap. Missing runs are detected, but not holds that
    * clients did not record.
    */
-  complete_since_unix_ms?: number;
+  complete_since_unix_ms: number;
   /** The current holds and the last 50, oldest first. For an election, these are its leaders. */
   holds: PastHold[];
   /**
    * Whether the history covers the whole requested time. If `false`, an empty list does not mean
    * that the key was never held.
    */
-  is_complete?: boolean;
+  is_complete: boolean;
   /** The key. */
   key: string;
   /** `lock`, `job` or `office` (an election). */

@@ -23,11 +23,11 @@ RUN_STATES = '"running" | "succeeded" | "failed" | "interrupted" | "died" | "mis
 
 
 class Answer(NamedTuple):
-    """The released form of a type. Any other field is optional: an older gateway lacks it."""
+    """What the schema does not say about a response type."""
 
     source: str
-    #: The fields that are always there.
-    always: str
+    #: The fields that are always there, although the schema does not require them.
+    always: str = ""
     #: The fields that are omitted instead of being `null`.
     never_null: str = ""
     #: The fields whose type is narrower than that of the schema.
@@ -35,51 +35,44 @@ class Answer(NamedTuple):
 
 
 ANSWERS = {
-    "Party": Answer("Party", "fence owner note"),
-    "LeaderInfo": Answer("Leader", "fence owner note"),
-    "Line": Answer("Line", "key holders waiters record", "quarantine_ms"),
-    "Decision": Answer("Decision", "allowed limit remaining retry_after_ms reset_after_ms"),
+    "Party": Answer("Party", "fence"),
+    "LeaderInfo": Answer("Leader", "fence"),
+    "Line": Answer("Line", "record", "quarantine_ms"),
+    "Decision": Answer("Decision"),
     "PartyEvent<Name>": Answer(
         "Event",
-        "event key owner note",
+        "owner note",
         "fence owner note changes problem",
         {"event": "Name", "changes": "undefined", "problem": "undefined"},
     ),
     "OtherEvent<Name>": Answer(
         "Event",
-        "event key",
+        "",
         "fence owner note changes problem",
         {"event": "Name", "problem": PROBLEM}
         | dict.fromkeys(["fence", "owner", "note"], "undefined"),
     ),
     "Job": Answer(
         "Job",
-        "key state period is_periodic owner fence started_unix_ms ended_unix_ms code failures "
-        "next_unix_ms",
+        "fence ended_unix_ms code next_unix_ms",
         "health health_reason pause due_unix_ms last_success_unix_ms overdue_unix_ms runs",
         {
             "state": f'{RUN_STATES} | "unknown"',
             "health": '"failed" | "overdue" | "too_long" | "retrying" | "paused" | "fine"',
         },
     ),
-    "Pause": Answer("Pause", "by reason since_unix_ms until_unix_ms"),
+    "Pause": Answer("Pause", "until_unix_ms"),
     "PastRun": Answer(
         "PastRun",
-        "state period is_periodic owner fence started_unix_ms ended_unix_ms duration_ms code tries "
-        "missed",
+        "fence ended_unix_ms duration_ms code",
         narrow={"state": RUN_STATES},
     ),
     "PastHold": Answer(
         "PastHold",
-        "state owner note fence units limit began_unix_ms seen_unix_ms ended_unix_ms waited_ms "
-        "broken_by reason",
+        "fence ended_unix_ms waited_ms broken_by reason",
         narrow={"state": '"held" | "released" | "lost" | "broken" | "died" | "ended"'},
     ),
-    "History": Answer(
-        "History",
-        "key kind now_unix_ms holds runs left_out left_out_is_exact",
-        narrow={"kind": '"lock" | "job" | "office"'},
-    ),
+    "History": Answer("History", narrow={"kind": '"lock" | "job" | "office"'}),
 }
 
 
@@ -129,7 +122,7 @@ def answer_interface(schema: Schema, name: str, answer: Answer) -> str:
         if field.is_nullable and field.name not in answer.never_null.split():
             kind += " | null"
         own = camel(field.name) if name == "Decision" else field.name
-        mark = "" if field.name in answer.always.split() else "?"
+        mark = "" if field.is_required or field.name in answer.always.split() else "?"
         text = "" if kind == "undefined" else field.description
         members.append(f"{comment(text, '  ')}  {own}{mark}: {kind};\n")
     about = comment(" ".join(schema["types"][answer.source]["description"].split()))
@@ -137,13 +130,13 @@ def answer_interface(schema: Schema, name: str, answer: Answer) -> str:
 
 
 def answers(schema: Schema) -> dict[str, Answer]:
-    """The released types, and those that their new fields have."""
+    """The listed types, and the types of their fields."""
     found, waiting = dict(ANSWERS), list(ANSWERS.values())
     while waiting:
         for field in fields_of_type(schema, waiting.pop().source):
             own = schema["types"].get(field.kind, {})
             if "properties" in own and field.kind not in found:
-                found[field.kind] = Answer(field.kind, " ".join(own.get("required", [])))
+                found[field.kind] = Answer(field.kind)
                 waiting.append(found[field.kind])
     return found
 

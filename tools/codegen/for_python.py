@@ -12,7 +12,7 @@ KINDS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool"
 
 #: Fields that are not options: hand-written code sets them, or only other clients use them.
 OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock trigger".split()
-#: The released options whose default is not None. They are not sent if they are false or empty.
+#: The options whose default is not None. They are not sent if they are false or empty.
 DEFAULTS = {"shared": "False", "migration": "False", "at_least_ms": "0.0", "retries": "0"}
 DEFAULTS |= {"stored_slots": "False"}
 #: `migrate` has no schedule, and its version is an argument.
@@ -25,38 +25,31 @@ BLOCKS |= {"campaign": "lead", "begin": "job"}
 
 
 class Shape(NamedTuple):
-    """A response type as released. Other fields are optional, as older gateways omit them."""
+    """What the schema does not say about a response type."""
 
     name: str
-    #: The fields that every release sends.
-    always: str
+    #: The fields that are always there, although the schema does not require them.
+    always: str = ""
     #: The fields that are omitted instead of being `null`.
     never_null: str = ""
 
 
-RUN = "state period is_periodic owner fence started_unix_ms ended_unix_ms code"
 SHAPES = {
-    "Party": Shape("Party", "fence owner note"),
-    "Line": Shape("Line", "key holders waiters record", "quarantine_ms"),
-    "Event": Shape("KeyEvent", "event key", "fence owner note changes problem"),
-    "PastRun": Shape("PastRun", f"{RUN} duration_ms tries missed"),
-    "Pause": Shape("JobPause", "by reason since_unix_ms until_unix_ms"),
-    "OperatorAction": Shape(
-        "OperatorAction", "kind key by reason version at_unix_ms until_unix_ms skipped_periods"
-    ),
+    "Party": Shape("Party", "fence"),
+    "Line": Shape("Line", "record", "quarantine_ms"),
+    "Event": Shape("KeyEvent", never_null="fence owner note changes problem"),
+    "PastRun": Shape("PastRun", "fence ended_unix_ms code duration_ms"),
+    "Pause": Shape("JobPause", "until_unix_ms"),
+    "OperatorAction": Shape("OperatorAction", "version until_unix_ms skipped_periods"),
     "Job": Shape(
         "JobStatus",
-        f"{RUN} key failures next_unix_ms",
+        "fence ended_unix_ms code next_unix_ms",
         "health health_reason last_success_unix_ms pause due_unix_ms overdue_unix_ms runs",
     ),
-    "PastHold": Shape(
-        "PastHold",
-        "state owner note fence units limit began_unix_ms seen_unix_ms ended_unix_ms waited_ms "
-        "broken_by reason",
-    ),
-    "History": Shape("History", "key kind now_unix_ms holds runs left_out left_out_is_exact"),
+    "PastHold": Shape("PastHold", "fence ended_unix_ms waited_ms broken_by reason"),
+    "History": Shape("History"),
 }
-#: The released values of fields that the schema declares as plain strings.
+#: The values of fields that the schema declares as plain strings.
 WORDS = {
     ("Event", "event"): "held ended waiting gave_up free leads vacant missed trouble",
     ("PastRun", "state"): "running succeeded failed interrupted died missed",
@@ -64,7 +57,7 @@ WORDS = {
     ("PastHold", "state"): "held released lost broken died ended",
     ("History", "kind"): "lock job office",
 }
-#: `Decision` is a tuple, so its released fields keep their positions.
+#: `Decision` is a tuple, so its fields keep their positions.
 DECISION = "allowed retry_after_ms remaining limit reset_after_ms alone".split()
 ALONE = "Whether this process decided locally because the store was unreachable."
 
@@ -181,10 +174,10 @@ def answer_classes(schema: Schema, name: str) -> list[str]:
             kind = f"Literal[\n        {json.dumps(words.split())[1:-1]}\n    ]"
         if field.is_nullable and field.name not in shape.never_null.split():
             kind += " | None"
-        members = always if field.name in shape.always.split() else others
+        members = always if field.is_required or field.name in shape.always.split() else others
         members += member(field.name, kind, field.description)
     about = " ".join(schema["types"][name]["description"].split())
-    head = class_of(f"{shape.name}Head(TypedDict)", "The fields that every release sends.", always)
+    head = class_of(f"{shape.name}Head(TypedDict)", "The fields that are always present.", always)
     return head + class_of(f"{shape.name}({shape.name}Head, total=False)", about, others)
 
 

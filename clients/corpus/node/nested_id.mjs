@@ -1,7 +1,7 @@
 // Work that calls its own idempotency key: awaited with a timeout, in a race, and in the background.
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, InProgress } from "leasehold-client";
+import { Client, Nested } from "leasehold-client";
 
 const client = new Client(process.env.LEASEHOLD_STORE);
 const inner = (wait) => client.withIdempotencyKey("orders/7", () => "inner", { wait });
@@ -10,7 +10,7 @@ await client.withIdempotencyKey("orders/7", async () => {
   try {
     await inner(200);
   } catch (error) {
-    console.log("in progress:", error instanceof InProgress);
+    console.log("nested:", error instanceof Nested);
   }
   started.push(inner(60_000));
   console.log(await Promise.race([started[0], sleep(50, "timed out")]));

@@ -3,7 +3,7 @@
 import asyncio
 import os
 
-from leasehold_client import Client, InProgress
+from leasehold_client import Client, InProgress, Nested
 
 client = Client(os.environ["LEASEHOLD_STORE"])
 
@@ -14,8 +14,8 @@ async def on_saved(wait: float) -> object:
 
     try:
         return await client.run_idempotent_async(f"saves/{wait}", notify, wait=wait)
-    except InProgress:
-        return "duplicate skipped"
+    except (InProgress, Nested) as error:
+        return f"duplicate skipped: {type(error).__name__}"
 
 
 print(asyncio.run(on_saved(0)))

@@ -6,7 +6,7 @@ const { UnorderedList } = require("./unordered-list.cjs");
 const { enclosingHolds, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
   InProgress, JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported,
-  anyOf, closedDuringWait, selfWaits, skipOf,
+  anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Transaction, Turn } = require("./held.cjs");
@@ -98,9 +98,7 @@ class Client {
     const { token = null, tls = {}, history, linger, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
-    // Omit unset options, because a worker on an older release rejects unknown names.
-    const newer = Object.entries({ responseTimeout, credentialsCommand, metricKeys }).filter(([, value]) => value);
-    const common = { demand, history, linger, ...Object.fromEntries(newer) };
+    const common = { demand, history, linger, responseTimeout, credentialsCommand, metricKeys };
     watchHandlers();
     let addresses = [given].flat();
     if (addresses.length === 1 && isStore(addresses[0])) {
@@ -282,8 +280,9 @@ class Client {
     const waitsForItself = holdsKey(this.#transport.name, key) && await this.#checkNestedId(key, once);
     const closeCount = this.#closeCount;
     const answer = await traced(key, once, () => this.#transport.idempotent(key, once)).catch((error) => {
-      if (waitsForItself && error instanceof InProgress) selfWaits.add(error);
-      throw error;
+      if (!waitsForItself || !(error instanceof InProgress) || error === once.signal?.reason) throw error;
+      throw new Nested(`the call for idempotency key ${key} timed out, because it is nested in the work for the same key. ` +
+        "Use a different key.");
     });
     if (!answer.lease) return replay(key, answer.result, { serializer, onReplay });
     const held = await this.#deliver(new Processing(answer.lease, this.#open), closeCount);
@@ -469,7 +468,7 @@ class Client {
     const closeCount = this.#closeCount;
     const answer = await traced(key, options, () => this.#transport.begin(key, options));
     if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open), closeCount);
-    const skip = skipOf(key, answer);
+    const skip = skipOf(answer);
     onSkip?.(skip);
     return null;
   }

@@ -8,9 +8,6 @@
 const OUTAGE_STATUSES = [null, 500, 502, 503, 504];
 
 class LeaseholdError extends Error {
-  /** Overrides the `name` of instances, which defaults to the class name. */
-  static told = "";
-
   /**
    * @param {string} message
    * @param {number | null} status
@@ -18,25 +15,14 @@ class LeaseholdError extends Error {
    */
   constructor(message, status = null, answer = {}) {
     super(message);
-    this.name = new.target.told || new.target.name;
+    this.name = new.target.name;
     this.status = status;
     this.answer = answer;
   }
 }
 
 class NotAcquired extends LeaseholdError {}
-/**
- * The `InProgress` errors of calls that waited for their own idempotency key. They also match
- * `instanceof Nested`, because 0.2.2 threw `Nested` in that case.
- * @type {WeakSet<object>}
- */
-const selfWaits = new WeakSet();
-class Nested extends NotAcquired {
-  /** @param {any} error */
-  static [Symbol.hasInstance](error) {
-    return super[Symbol.hasInstance](error) || (this === Nested && selfWaits.has(error));
-  }
-}
+class Nested extends NotAcquired {}
 class Deadlock extends NotAcquired {}
 class InProgress extends NotAcquired {}
 class PayloadMismatch extends LeaseholdError {}
@@ -48,13 +34,11 @@ class JobMissed extends LeaseholdError {}
 class Conflict extends LeaseholdError {}
 class CommitUnknown extends LeaseholdError {}
 class TransactionError extends LeaseholdError {}
-
-// For compatibility with earlier releases, these keep the name "LeaseholdError".
-class Invalid extends LeaseholdError { static told = "LeaseholdError"; }
-class Unavailable extends LeaseholdError { static told = "LeaseholdError"; }
-class Denied extends LeaseholdError { static told = "LeaseholdError"; }
-class Unsupported extends LeaseholdError { static told = "LeaseholdError"; }
-class Disagrees extends LeaseholdError { static told = "LeaseholdError"; }
+class Invalid extends LeaseholdError {}
+class Unavailable extends LeaseholdError {}
+class Denied extends LeaseholdError {}
+class Unsupported extends LeaseholdError {}
+class Disagrees extends LeaseholdError {}
 class NoResult extends Invalid {}
 
 const CLASSES = {
@@ -135,14 +119,11 @@ const JOB_ERRORS = { held: NotAcquired, "job-failed": JobFailed, "job-missed": J
 
 /**
  * Throws the error in a `begin` response, or returns the reason for skipping the work.
- * @param {string} key @param {JsonObject} answer
+ * @param {JsonObject} answer
  */
-function skipOf(key, answer) {
-  // A 0.2.0 gateway sends only the outcome.
-  const { outcome, error = `job-${outcome}`, reason = outcome === "ran" ? "done" : outcome } = answer;
-  const usual = ["ran", "running", "too_soon", "paused"].includes(outcome) ? "skip" : "error";
-  const message = String(answer.message ?? `the job ${key} did not run: ${outcome}`);
-  if ((answer.action ?? usual) === "skip") return { reason, message };
+function skipOf(answer) {
+  const { action, error, reason, message } = answer;
+  if (action === "skip") return { reason, message };
   throw new (Object.hasOwn(JOB_ERRORS, error) ? JOB_ERRORS[error] : LeaseholdError)(message, null, answer);
 }
 
@@ -151,5 +132,5 @@ module.exports = {
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,
   OUTAGE_STATUSES, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, problemOf, requestError,
-  selfWaits, skipOf,
+  skipOf,
 };

@@ -120,8 +120,7 @@ function setField(fields, name, value) {
 }
 
 /**
- * Converts the options that map directly to request fields. Unset options are omitted, because
- * older gateways reject unknown fields.
+ * Converts the options that map directly to request fields. Unset options are omitted.
  * @param {keyof typeof PLAIN} op @param {JsonObject} options
  */
 function plainFields(op, options) {

@@ -90,7 +90,8 @@ test("a limited wait for the work's own id is left to end", async () => {
   let started;
   await first.withIdempotencyKey("raced", async () => {
     const error = await (async () => await inner(100))().catch((thrown) => thrown);
-    assert.ok(error instanceof InProgress, error);
+    assert.deepEqual([error.name, error instanceof Nested, error instanceof InProgress], ["Nested", true, false]);
+    await assert.rejects(inner(0), InProgress);
     await Promise.race([(started = inner(60_000)), second.tryAcquire("raced", { wait: 100 })]);
     return "outer";
   });

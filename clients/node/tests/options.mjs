@@ -21,6 +21,12 @@ test("a time that is no number is refused", async () => {
   }
 });
 
+test("each error has the name of its class", () => {
+  const classes = Object.entries(leasehold).filter(([, it]) => it.prototype instanceof Error);
+  assert.ok(classes.length >= 20);
+  for (const [name, Kind] of classes) assert.equal(new Kind("").name, name);
+});
+
 test("a time may have a fraction", async () => {
   const third = 100_000 / 3;
   await first.withLock("k", () => {}, { ttl: third, wait: third });

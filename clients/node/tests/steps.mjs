@@ -201,7 +201,8 @@ function fits(result, expected) {
 
 function isExpected(error, expected) {
   const [kind, text = ""] = expected.split(": ");
-  const name = { LeaseholdError: "Error", TypeError: "Mistake" }[error.name] ?? error.name;
+  const isGeneral = ["LeaseholdError", "Denied", "Disagrees", "Invalid", "Unavailable", "Unsupported"].includes(error.name);
+  const name = isGeneral ? "Error" : error.name.replace("TypeError", "Mistake");
   return name === kind && (/^no (answer|response)$/.test(text) ? site.isNative || error.message.includes("no response") : error.message.includes(text));
 }
 

@@ -48,8 +48,7 @@ const adapter: OrmAdapter<typeof db> = { dialect: "postgres", transaction: (fn) 
 export const changed: number = await client.transaction("k", adapter, ({ connection }) => connection.query(""));
 // @ts-expect-error: the work gets the ORM's own type
 await client.withIdempotencyKey("id", ({ connection }) => connection.missing, { connection: adapter });
-// Programs of earlier releases make such values, and rely on these types.
-export const party: Party | null = (await client.leader("k")) ?? { fence: null, owner: "", note: "" };
+export const units: Party["units"] = (await client.inspect("k")).holders[0].units;
 export const due: number | undefined = (await client.jobs())[0].due_unix_ms;
 Client.default({ credentials: async () => ({ password: "", expiresAt: new Date() }), metricKeys: KEYS });
 // @ts-expect-error: no shell splits a command

@@ -48,7 +48,6 @@ from .errors import (
     TransactionError,
     Unavailable,
     Unsupported,
-    logger,
 )
 from .generated.constants import REDIS_FENCE_SCRIPT
 from .generated.options import HoldOptions, JobOptions, LockOptions, MigrationOptions, PoolOptions
@@ -60,7 +59,6 @@ from .native.fences import check_fenced, fence_sql, write_fenced
 from .recipes.partitions import Partition
 from .recipes.redis_fences import redis_fence_key, redis_refusal
 from .shapes import Decision, History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
-from .system import now as now
 from .telemetry.exporters import enable_opentelemetry, enable_prometheus
 from .telemetry.spans import enable_tracing
 from .transactions.block import TransactionBlock
@@ -145,9 +143,3 @@ __all__ = [
     "transaction_tables_sql",
     "write_fenced",
 ]
-
-
-def __getattr__(name: str) -> object:
-    if name == "log":
-        return logger()
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

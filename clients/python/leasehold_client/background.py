@@ -166,9 +166,6 @@ class BackgroundTask(Pending):
             self.done.set()
 
 
-Errand = BackgroundTask  # tests/site.py and its copy in the last release import this name
-
-
 class Background:
     """An event loop for background tasks, which never block and so cannot delay a loss report.
 

@@ -8,7 +8,7 @@ import threading
 import weakref
 from typing import Any, NamedTuple
 
-from .errors import Nested, _NestedInProgress
+from .errors import Nested
 from .introspection import waits_for
 from .logs import warn_once
 from .steps import running_task
@@ -119,7 +119,7 @@ def reject_nested_id(transport: Transport, key: str, wait: float | None) -> None
         ):
             message = "the call for idempotency key %r is nested in the work for the same key"
             if owner() is threading.current_thread() or waits_for(owner(), caller()):
-                raise _NestedInProgress(f"{message % key} and would deadlock. Use a different key.")
+                raise Nested(f"{message % key} and would deadlock. Use a different key.")
             warn_once(
                 f"{message}. It will deadlock if that work waits for this task or thread.", key
             )

@@ -145,8 +145,6 @@ class Calls:
             transport = self._transports[process_id()] = self._open()
         return transport
 
-    way = transport  # tests/site.py and its copy in the last release call this name
-
     def _open(self) -> Transport:
         transport: Transport
         if self._is_store:
@@ -179,7 +177,7 @@ class Calls:
 
     def terms(self, ttl: Duration, owner: str | None, max_hold: Any, detached: bool) -> Terms:
         if max_hold is not None:
-            max_hold = self._in_seconds("max_hold", max_hold)
+            max_hold = in_seconds("max_hold", max_hold)
         return Terms(ttl_in_seconds(ttl), owner or None, max_hold, detached)
 
     def _terms_from(self, options: dict[str, Any]) -> Terms:
@@ -187,11 +185,6 @@ class Calls:
         ttl, owner = options.pop("ttl", DEFAULT_TTL), options.pop("owner", None)
         max_hold, detached = options.pop("max_hold", None), options.pop("detached", False)
         return self.terms(ttl, owner, max_hold, bool(detached))
-
-    def _in_seconds(self, name: str, value: Duration) -> Any:
-        """Converts a duration. A string raises Invalid with a store, and TypeError with gateways.
-        """
-        return in_seconds(name, value, Invalid if self._is_store else TypeError)
 
     def acquire(
         self,
@@ -305,9 +298,7 @@ class Calls:
         transport, _ = self.prepare(key, LockRequest(), seconds := in_seconds("wait", wait), cancel)
         reject_nested_job(transport, key)
         terms = self.terms(ttl, owner, max_hold, False)
-        fields.update(
-            {it: self._in_seconds(it[:-3], fields[it]) for it in fields if it.endswith("_ms")}
-        )
+        fields.update({it: in_seconds(it[:-3], fields[it]) for it in fields if it.endswith("_ms")})
         begun = yield from traced(key, transport.begin(key, fields, terms, seconds))
         if isinstance(begun, dict):
             without_turn(key, begun, on_skip)

@@ -98,34 +98,29 @@ class Client(Recipes):
     ) -> Client:
         """Creates a client for the store that `leasehold run` uses: the one in LEASEHOLD_STORE or
         the configuration file, or else this user's embedded store. Requires the native package."""
-        options: dict[str, Any] = {"demand": demand, "history": history, "linger": linger}
-        newer = {  # a subclass may not accept these
-            "response_timeout": response_timeout,
-            "credentials": credentials,
-            "credentials_command": credentials_command,
-            "metric_keys": metric_keys,
-        }
-        options.update({name: it for name, it in newer.items() if it is not None})
-        return cls(ConfiguredUrl(default_store()), **options)
+        return cls(
+            ConfiguredUrl(default_store()),
+            demand=demand,
+            history=history,
+            linger=linger,
+            response_timeout=response_timeout,
+            credentials=credentials,
+            credentials_command=credentials_command,
+            metric_keys=metric_keys,
+        )
 
     def __getstate__(self) -> dict[str, Any]:
         """Pickles the settings, including the password or token, but not the holds."""
         calls = self._calls
         if calls.tls is not None:
             raise TypeError("cannot pickle an SSLContext. Create the client in the worker.")
-        # Omit unset trailing options, which a worker on an older release does not accept.
-        settings = [calls.addresses, calls.token, None, *calls.options]
-        while settings[-1] is None:
-            settings.pop()
-        origin = (calls.identity, calls.is_configured)
-        return {**vars(self), "_calls": tuple(settings), "_calls_origin": origin}
+        addresses = (ConfiguredUrl(calls.addresses[0]),) if calls.is_configured else calls.addresses
+        settings = (addresses, calls.token, None, *calls.options)
+        name = calls.identity or (settings, calls.is_configured)
+        return {**vars(self), "_calls": (name, settings)}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        settings = state["_calls"]
-        identity, is_configured = state.pop("_calls_origin", (None, False))
-        if is_configured:
-            settings = ((ConfiguredUrl(settings[0][0]),), *settings[1:])
-        name = identity or (settings, is_configured)
+        name, settings = state["_calls"]
         calls = UNPICKLED.get(name) or UNPICKLED.setdefault(name, Calls(*settings))
         vars(self).update(state, _calls=calls)
 
@@ -226,15 +221,13 @@ class Client(Recipes):
         Calls have the errors of `lock`. Raises TypeError if the function is or returns a generator,
         or returns a coroutine, because that work would run after the release.
         """
-        # A subclass's `lock` may not accept `reentrant`.
-        passed: Any = {**options, "reentrant": True} if reentrant else options
 
         def call(key: str, work: Callable[[], Any]) -> Any:
-            with self.lock(key, **passed):
+            with self.lock(key, reentrant=reentrant, **options):
                 return require_finished(key, work())
 
         async def call_async(key: str, work: Callable[[], Any]) -> Any:
-            async with self.lock(key, **passed):
+            async with self.lock(key, reentrant=reentrant, **options):
                 return require_finished(key, await work(), True)
 
         return decorator(key, call, call_async)

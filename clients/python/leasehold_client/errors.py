@@ -57,11 +57,6 @@ class InProgress(NotAcquired):
     acknowledge the message."""
 
 
-class _NestedInProgress(Nested, InProgress):
-    """Raised when idempotent work waits for its own key. It has both bases because code written for
-    0.2.1 catches InProgress, and later code catches Nested."""
-
-
 class PayloadMismatch(Error):
     """The idempotency key was already used with a different payload. Use a unique id for each
     message."""
@@ -133,7 +128,7 @@ class Denied(Error):
 
 
 class Unsupported(Error):
-    """The store does not support this, or the native package is missing."""
+    """The store does not support this, the gateway is too old, or the native package is missing."""
 
 
 class Disagrees(Error):

@@ -7,7 +7,7 @@ import threading
 import weakref
 from collections.abc import Callable
 from types import TracebackType
-from typing import Any, TypeVar, cast
+from typing import Any, TypeVar
 
 from .block_stack import caller, open_blocks, record_block
 from .drivers import eager, need_asyncio, run, run_async
@@ -23,17 +23,6 @@ from .transport import HoldHandle, Transport, release_all
 Hold = TypeVar("Hold", bound="Held")
 
 
-class FenceAttribute:
-    """The `fence` attribute. Reading it marks the hold as used (see `UnusedHold`). Unlike a
-    property, it allows assignment."""
-
-    def __get__(self, held: Held | None, owner: type | None = None) -> int:
-        if held is None:
-            return 0
-        held._note_use()
-        return held._handle.fence
-
-
 class Held:
     """An acquired lock. It is renewed until it is released or lost, or the program exits.
 
@@ -43,8 +32,6 @@ class Held:
                 send(page, fence=held.fence)
     """
 
-    #: The fencing token, which is higher for each later holder. Send it to the protected resource.
-    fence = cast("int", FenceAttribute())
     #: In a fenced transaction, the connection or session that the work must use.
     connection: Any = None
 
@@ -69,8 +56,6 @@ class Held:
     _interruption: Interruption | None = None
     #: The open blocks of a reentrant hold. None for any other hold.
     _entries: list[Any] | None = None
-    # tests/options.py and its copy in the last release read this name.
-    _grip = property(lambda self: self._handle)
 
     def __init__(self, transport: Transport, key: str, handle: HoldHandle) -> None:
         self.key: str = key
@@ -120,6 +105,13 @@ class Held:
         traceback: TracebackType | None,
     ) -> Steps[None]:
         return self._leave_task(error)
+
+    @property
+    def fence(self) -> int:
+        """The fencing token, which is higher for each later holder. Send it to the protected
+        resource."""
+        self._note_use()
+        return self._handle.fence
 
     @property
     def lost(self) -> threading.Event:

@@ -7,14 +7,20 @@ from typing import Any, Literal, NamedTuple, TypedDict
 
 
 class PartyHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: The fencing token of a holder, if the store keeps it.
     fence: int | None
+    #: Whether it is another program, not a leasehold client.
+    foreign: bool
+    #: How many units the key has. A reader has 1 unit of 4294967295.
+    limit: int
     #: Its note. Empty if the note only identifies a trace span.
     note: str
     #: Its name, or an empty string if unknown.
     owner: str
+    #: How many units it holds or is requesting.
+    units: int
 
 
 class Party(PartyHead, total=False):
@@ -22,8 +28,6 @@ class Party(PartyHead, total=False):
 
     #: How long it has been holding or waiting.
     age_ms: int | None
-    #: Whether it is another program, not a leasehold client.
-    foreign: bool
     #: Whether its renewal is late, meaning that less than a third of `lease_ms` remains.
     is_late: bool | None
     #: The longest remaining time that the gateway has observed for this hold, which is at most its
@@ -32,22 +36,22 @@ class Party(PartyHead, total=False):
     #: The time until it expires unless renewed. `null` if the store does not report it, or if it
     #: never expires.
     left_ms: int | None
-    #: How many units the key has. A reader has 1 unit of 4294967295.
-    limit: int
     #: An alternative token that the holder may be using instead of `fence`. Only set for holds that
     #: an earlier release took in etcd or `ZooKeeper`.
     other_fence: int | None
-    #: How many units it holds or is requesting.
-    units: int
 
 
 class LineHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: The holders.
     holders: list[Party]
     #: The key.
     key: str
+    #: How many more holders were omitted because of `most`.
+    more_holders: int
+    #: How many more waiters were omitted.
+    more_waiters: int
     #: The record stored for an election, job, semaphore or rate limit. Its `leasehold` field
     #: identifies the format.
     record: dict[str, Any] | None
@@ -60,17 +64,13 @@ class Line(LineHead, total=False):
 
     #: `true` for a completed idempotency key, and otherwise absent.
     done: bool | None
-    #: How many more holders were omitted because of `most`.
-    more_holders: int
-    #: How many more waiters were omitted.
-    more_waiters: int
     #: After a restart or failover, how much longer holders that the store has lost track of may
     #: still be active. Until then, a key without holders is not known to be free.
     quarantine_ms: int
 
 
 class KeyEventHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: For a key: `held`, `ended`, `waiting`, `gave_up` or `free`. For an election: `leads`,
     #: `vacant` or `missed`. For both: `trouble` if the store is not responding or may have lost
@@ -98,7 +98,7 @@ class KeyEvent(KeyEventHead, total=False):
 
 
 class PastRunHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: The exit code, if a program was run.
     code: int | None
@@ -112,6 +112,8 @@ class PastRunHead(TypedDict):
     is_periodic: bool
     #: How many periods were missed; 0 for a run.
     missed: int
+    #: If `false`, more periods may have been missed. For a cron expression, counting stops at 2000.
+    missed_is_exact: bool
     #: The client that ran the job.
     owner: str
     #: The version, or the start time of the period.
@@ -132,14 +134,12 @@ class PastRun(PastRunHead, total=False):
     #: Why the run failed, as one line of plain text: an exception's type and message, `exit code
     #: N`, `killed by signal N` or `reached max_hold`. Omitted if unknown.
     failure_reason: str | None
-    #: If `false`, more periods may have been missed. For a cron expression, counting stops at 2000.
-    missed_is_exact: bool
     #: The number of the signal that killed a failed run's command.
     signal: int | None
 
 
 class JobPauseHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: The operator who paused the job.
     by: str
@@ -156,7 +156,7 @@ class JobPause(JobPauseHead, total=False):
 
 
 class OperatorActionHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: When it happened.
     at_unix_ms: int
@@ -182,7 +182,7 @@ class OperatorAction(OperatorActionHead, total=False):
 
 
 class JobStatusHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: The exit code, if a program was run.
     code: int | None
@@ -241,7 +241,7 @@ class JobStatus(JobStatusHead, total=False):
 
 
 class PastHoldHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
     #: When the hold started.
     began_unix_ms: int
@@ -277,10 +277,16 @@ class PastHold(PastHoldHead, total=False):
 
 
 class HistoryHead(TypedDict):
-    """The fields that every release sends."""
+    """The fields that are always present."""
 
+    #: How far back the history goes without a gap. Missing runs are detected, but not holds that
+    #: clients did not record.
+    complete_since_unix_ms: int
     #: The current holds and the last 50, oldest first. For an election, these are its leaders.
     holds: list[PastHold]
+    #: Whether the history covers the whole requested time. If `false`, an empty list does not mean
+    #: that the key was never held.
+    is_complete: bool
     #: The key.
     key: str
     #: `lock`, `job` or `office` (an election).
@@ -303,12 +309,6 @@ class History(HistoryHead, total=False):
 
     #: Up to 20 recent operator actions on the key, oldest first. Omitted if there are none.
     actions: list[OperatorAction] | None
-    #: How far back the history goes without a gap. Missing runs are detected, but not holds that
-    #: clients did not record.
-    complete_since_unix_ms: int
-    #: Whether the history covers the whole requested time. If `false`, an empty list does not mean
-    #: that the key was never held.
-    is_complete: bool
 
 
 class Decision(NamedTuple):

@@ -104,23 +104,18 @@ def whole(number: Any) -> Any:
     return int(number) if isinstance(number, (bool, float)) and number % 1 == 0 else number
 
 
-def in_seconds(name: str, value: object, kind: type[Exception] = TypeError) -> Any:
-    """Converts a `timedelta`, and raises `kind` for a string. Other values pass unchanged, because
-    the transports accept different types of numbers."""
+def in_seconds(name: str, value: object) -> Any:
+    """Converts a `timedelta`, and rejects a string. Other values pass unchanged, because the
+    transports accept different types of numbers."""
     if type(value) is str:
-        raise kind(bad_duration(name, value))
+        raise TypeError(bad_duration(name, value))
     return value.total_seconds() if isinstance(value, timedelta) else value
 
 
 def ttl_in_seconds(ttl: Any) -> float:
-    """Unlike other durations, a `ttl` may be a numeric string."""
     try:
-        return float(ttl)
-    except ValueError:
-        raise ValueError(bad_duration("ttl", ttl)) from None
+        return float(in_seconds("ttl", ttl))
     except TypeError:
-        if isinstance(ttl, timedelta):
-            return ttl.total_seconds()
         raise TypeError(bad_duration("ttl", ttl)) from None
 
 

@@ -8,7 +8,8 @@ import socket
 import threading
 import time
 
-from leasehold_client import Cancelled, Client, Lost, Nested, NotAcquired, now
+from leasehold_client import Cancelled, Client, Lost, Nested, NotAcquired
+from leasehold_client.system import now
 from leasehold_client.steps import PIECE
 from tests.site import PATIENCE, SiteTest, gateway_only, in_thread, patient, until
 

@@ -5,9 +5,9 @@ import os
 import subprocess
 import sys
 
-from leasehold_client import Deadlock, Invalid
+from leasehold_client import Deadlock
 
-from tests.site import PATIENCE, Meddling, SiteTest, gateway_only, until
+from tests.site import PATIENCE, SiteTest, until
 from tests.standing import Standing, deadlock, why
 
 CROSSING = """if True:
@@ -20,18 +20,6 @@ CROSSING = """if True:
         with client.lock(inner):
             pass
 """
-
-
-class Released(Meddling):
-    """Its gateways do not know the field `within`."""
-
-    refusals = 0
-
-    def _ask(self, path, body, *rest):
-        if "within" in (body or {}):
-            self.refusals += 1
-            raise Invalid("unknown field `within`", 422)
-        return super()._ask(path, body, *rest)
 
 
 class DeadlocksTest(SiteTest):
@@ -90,14 +78,4 @@ class DeadlocksTest(SiteTest):
 
         other = Standing(self.second, "made/y")
         asyncio.run(work())
-        self.assertTrue(other.end())
-
-    @gateway_only
-    def test_a_wait_goes_on_at_a_gateway_of_a_release(self):
-        client = Released(*self.addresses)
-        with self.second.lock("old/y"), client.lock("old/x"), client.lock("old/free"):
-            self.assertEqual(client.refusals, 0, "a free lock needs no more than before")
-            other = Standing(client, "old/z")
-            other.lock("old/y")
-            until(lambda: client.refusals)
         self.assertTrue(other.end())

@@ -16,7 +16,7 @@ from fractions import Fraction
 from typing import Any
 
 import leasehold_client
-from leasehold_client import Client, Invalid, Mutex, NotAcquired, create_transaction_tables
+from leasehold_client import Client, Mutex, NotAcquired, create_transaction_tables
 from leasehold_client.asgi import IdempotencyMiddleware
 
 from tests.site import NATIVE, PATIENCE, SiteTest
@@ -129,26 +129,22 @@ class DurationsTest(CallsTest):
     def test_a_unix_time_is_not_a_duration(self) -> None:
         self.assertRaises(TypeError, self.first.history, "k", since=HOUR)
 
-    def test_a_string_names_the_option_and_keeps_its_class(self) -> None:
-        late = Invalid if NATIVE else TypeError
-        for name, option, kind in (
-            *(("lock", "ttl", ValueError), ("lock", "wait", TypeError), ("lock", "max_hold", late)),
-            *(("job", "every", late), ("job", "at_least", late), ("lock_all", "max_hold", late)),
-            *(("take", "wait", TypeError), ("idempotent", "keep", TypeError)),
-            *(("freeze", "duration", TypeError), ("transaction", "ttl", ValueError)),
+    def test_a_string_is_a_type_error_that_names_the_option(self) -> None:
+        for name, option in (
+            *(("lock", "ttl"), ("lock", "wait"), ("lock", "max_hold"), ("lock_all", "max_hold")),
+            *(("job", "every"), ("job", "at_least"), ("take", "wait"), ("idempotent", "keep")),
+            *(("freeze", "duration"), ("transaction", "ttl")),
         ):
             with self.subTest(name, option=option):
-                with self.assertRaises(kind) as caught:
-                    self.call(name, **{option: "10s"})
-                self.assertIs(type(caught.exception), kind)
-                self.assertRegex(str(caught.exception), f"`{option}` must be .*timedelta")
+                with self.assertRaisesRegex(TypeError, f"`{option}` must be .*timedelta"):
+                    self.call(name, **{option: "30"})
 
-    def test_other_numbers_still_work(self) -> None:
-        for ttl in ("30", b"30", Decimal(30), Fraction(61, 2)):
+    def test_other_number_types_work(self) -> None:
+        for ttl in (Decimal(30), Fraction(61, 2)):
             self.call("lock", ttl=ttl)
             self.call("transaction", ttl=ttl)
         self.call("lock", wait=Fraction(1, 2), max_hold=Fraction(600))
-        self.call("job", every=Decimal(60), at_least="")
+        self.call("job", every=Decimal(60))
 
     def test_the_type_hints_can_be_evaluated(self) -> None:
         if sys.version_info >= (3, 10):  # older versions cannot evaluate `X | None`

@@ -34,7 +34,7 @@ class OptionsTest(SiteTest):
             Closing(*self.addresses).acquire("k", wait=0)
         errors = [refused.exception, closing.exception]
         texts = [client, client.lock("k"), held, errors, [error.answer for error in errors]]
-        for secret in ("s3cret", held._grip.token):
+        for secret in ("s3cret", held._handle.token):
             self.assertNotIn(secret, repr(texts))
 
     def test_a_bad_number_of_retries_does_not_skip_the_work(self):

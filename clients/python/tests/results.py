@@ -208,8 +208,10 @@ class ResultsTest(SiteTest):
             lambda _: twin.run_idempotent(*inner, wait=5),
             lambda _: asyncio.run(run_async(*inner, wait=5)),
         ):
-            for kind in (Nested, InProgress):
-                self.assertRaises(kind, run, "nested", work)
+            with self.assertRaises(Nested) as caught:
+                run("nested", work)
+            self.assertIs(type(caught.exception), Nested)
+        self.assertRaises(InProgress, run, "nested", lambda _: run(*inner, wait=0))
         for start in (asyncio.ensure_future, asyncio.gather):
             call = run_async("nested", lambda _, start=start: start(run_async(*inner, wait=5)))
             self.assertRaises(Nested, asyncio.run, call)

@@ -16,7 +16,7 @@ from concurrent.futures import Future
 from unittest import mock
 
 from leasehold_client import Client
-from leasehold_client.background import Errand
+from leasehold_client.background import BackgroundTask
 from leasehold_client.steps import Signal, Wait
 from leasehold_client.wire import NoAnswer
 
@@ -216,7 +216,7 @@ class Meddling(Client):
 
     def __init__(self, *addresses):
         super().__init__(*addresses, response_timeout=STALL)
-        self._gateways = gateways = self._calls.way().gateways
+        self._gateways = gateways = self._calls.transport().gateways
         gateways.ask = lambda *request: self._steps(self._ask, *request)
         for each in gateways.all:
             each.exchange = lambda path, *rest, each=each: self._steps(
@@ -234,11 +234,11 @@ class Meddling(Client):
             raise NoAnswer(error) from None
 
     def _ask(self, *request):
-        return Errand(type(self._gateways).ask(self._gateways, *request)).block(None)
+        return BackgroundTask(type(self._gateways).ask(self._gateways, *request)).block(None)
 
     def _send(self, gateway, path, *rest):
-        path = path if path.endswith("z") else f"v1/{path}"
-        return Errand(type(gateway).exchange(gateway, path, *rest)).block(None)
+        path = path if path.endswith(("z", ".json")) else f"v1/{path}"
+        return BackgroundTask(type(gateway).exchange(gateway, path, *rest)).block(None)
 
 
 class Lossy(Meddling):

@@ -11,7 +11,7 @@ import threading
 from concurrent.futures import Future
 from typing import Any
 
-from leasehold_client import Client, Partition, log
+from leasehold_client import Client, Partition
 
 from tests.site import PATIENCE, in_thread, until
 
@@ -50,7 +50,7 @@ class Standing(Running):
 
     def __init__(self, client, key):
         self._client, self._orders, self._stop = client, queue.Queue(), threading.Event()
-        log.addHandler(WARNINGS)
+        logging.getLogger("leasehold").addHandler(WARNINGS)
         self._known, begun = len(WARNINGS.buffer), Future()
 
         def work():
@@ -82,7 +82,7 @@ class Worker:
     """A worker whose work ignores its stop until `finish`."""
 
     def __init__(self, client: Client, group: str, count: int, **options: Any) -> None:
-        log.addHandler(WARNINGS)
+        logging.getLogger("leasehold").addHandler(WARNINGS)
         self._known = len(WARNINGS.buffer)
         self._stop, self._may_end = threading.Event(), threading.Event()
         self._has_ended: dict[Partition, bool] = {}

@@ -201,7 +201,7 @@ class SystemsTest(unittest.TestCase):
                 real = time.clock_gettime
                 for name in ("clock_gettime", "CLOCK_BOOTTIME", "CLOCK_MONOTONIC"):
                     vars(time).pop(name, None)
-                from leasehold_client import now
+                from leasehold_client.system import now
                 assert real(6) - 1e-6 <= now() <= real(6) + 1e-6
             """
             self.assertEqual(program(code).stderr, "")

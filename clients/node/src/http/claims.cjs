@@ -146,7 +146,6 @@ class Claims {
         const { answer } = reply;
         if (reply instanceof LeaseholdError) {
           const { status } = reply;
-          if (deadlocks.isUnknown(reply, body)) continue;
           if (status === 410 || (now() < until && tracker.isSelfSuperseded(reply))) {
             // A queue entry may remain after the slot count changed, or after it was superseded.
             if (body.place && (fields.stored_slots || fields.newest)) late({ ...body });

@@ -45,17 +45,6 @@ class DeadlockDetection {
     body.on_deadlock = this.#fails ? "fail" : "tell";
   }
 
-  /**
-   * Whether an older gateway rejected the fields. If so, the wait continues without them.
-   * @param {import("../transport.js").LeaseholdError} error @param {JsonObject} body
-   */
-  isUnknown(error, body) {
-    if (error.status !== 422 || !body.within) return false;
-    body.within = body.on_deadlock = undefined;
-    if (this.#fails) warn(`\`failOnDeadlock\` is ignored for ${this.#key}, because the gateway rejected it: ${error.message}`);
-    return true;
-  }
-
   /** @param {JsonObject} answer @param {JsonObject} body */
   handleResponse({ deadlock }, body) {
     if (!deadlock || this.#hasWarned) return;

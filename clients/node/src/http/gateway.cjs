@@ -4,6 +4,7 @@
 const { version } = require("../../package.json");
 const { read } = require("./responses.cjs");
 const { Pool } = require("./connections.cjs");
+const { mayBeTooOld, rejectOldGateway, withMinVersion } = require("./versions.cjs");
 const { setLoopAwareTimeout, clearTimeout, now, setTimeout } = require("../time.cjs");
 
 /** @typedef {import("../transport.js").JsonObject} JsonObject */
@@ -76,7 +77,7 @@ class Gateway {
     const headers = { "User-Agent": USER_AGENT };
     if (this.#token !== null) headers.Authorization = `Bearer ${this.#token}`;
     // Omit null fields.
-    const body = fields && JSON.stringify(fields, (_, value) => value ?? undefined);
+    const body = fields && JSON.stringify(withMinVersion(fields), (_, value) => value ?? undefined);
     if (body) {
       headers["Content-Type"] = "application/json";
       headers["Content-Length"] = Buffer.byteLength(body);
@@ -91,7 +92,8 @@ class Gateway {
   }
 
   /**
-   * Returns the status and the response, or throws `NoResponse`.
+   * Returns the status and the response, or throws `NoResponse`. Throws `Unsupported` if the
+   * gateway is too old.
    * @param {string} path
    * @param {JsonObject | null} body
    * @param {number} timeout
@@ -102,8 +104,9 @@ class Gateway {
     const exchange = this.#pool.send(this.message(`v1/${path}`, body), sendOptions);
     /** @type {(() => void)[]} */
     const stops = [];
+    let reply;
     try {
-      const reply = await this.#await(exchange, path, sendOptions.late, (giveUp) => {
+      reply = await this.#await(exchange, path, sendOptions.late, (giveUp) => {
         const late = () => giveUp(`the request timed out after ${Math.round(timeout)} ms`);
         stops.push(setLoopAwareTimeout(timeout, late));
         if (sendOptions.hasOthers) stops.push(this.#watch(giveUp));
@@ -115,11 +118,24 @@ class Gateway {
         signal?.addEventListener("abort", halfClose);
         stops.push(() => signal?.removeEventListener("abort", halfClose));
       });
-      if ([200, 202, 409].includes(reply.status) && !sendOptions.isRenewal) this.#served = now();
-      return reply;
     } finally {
       for (const stop of stops) stop();
     }
+    if ([200, 202, 409].includes(reply.status) && !sendOptions.isRenewal) this.#served = now();
+    if (mayBeTooOld(reply)) {
+      const limit = Math.max(FIRST_RESPONSE_TIMEOUT, this.#responseTimeout);
+      const openapi = await this.#get("openapi.json", limit).then(({ answer }) => answer, () => ({}));
+      rejectOldGateway(this.url.host, reply.answer, openapi);
+    }
+    return reply;
+  }
+
+  /** Reads a path outside of `v1`. @param {string} path @param {number} limit */
+  #get(path, limit) {
+    let stop = () => {};
+    return this.#await(this.#pool.send(this.message(path, null), {}), null, undefined, (giveUp) => {
+      stop = setLoopAwareTimeout(limit, () => giveUp(""));
+    }).finally(() => stop());
   }
 
   /**
@@ -208,12 +224,7 @@ class Gateway {
   #probe(path, limit, cacheFor) {
     const known = this.#probes.get(path);
     if (known) return known;
-    const exchange = this.#pool.send(this.message(path, null), {});
-    let stop = () => {};
-    const probe = this.#await(exchange, null, undefined, (giveUp) => {
-      stop = setLoopAwareTimeout(limit, () => giveUp(""));
-    }).then(({ status }) => status !== 503, (error) => !error.isLate).then((isHealthy) => {
-      stop();
+    const probe = this.#get(path, limit).then(({ status }) => status !== 503, (error) => !error.isLate).then((isHealthy) => {
       if (isHealthy && path === "readyz") this.#served = now();
       // Only cache successes, because a frozen gateway may recover before the next request.
       if (isHealthy && cacheFor > 0) setTimeout(() => this.#probes.delete(path), cacheFor).unref();

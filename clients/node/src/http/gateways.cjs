@@ -1,7 +1,7 @@
 // Fails over between a client's gateways.
 "use strict";
 
-const { OUTAGE_STATUSES, Unavailable, errorOf, problemOf } = require("../errors.cjs");
+const { OUTAGE_STATUSES, Unavailable, Unsupported, errorOf, problemOf } = require("../errors.cjs");
 const { Gateway, RESPONSE_TIMEOUT, NoResponse } = require("./gateway.cjs");
 const { now, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
@@ -129,6 +129,10 @@ class Gateways {
         reply = await gateway.send(path, body, timeout - waited, signal, attemptOptions);
       } catch (error) {
         signal?.throwIfAborted();
+        if (error instanceof Unsupported) {
+          rejection = error; // The other gateways may have been upgraded.
+          continue;
+        }
         if (!(error instanceof NoResponse)) throw error;
         isDoubtful ||= error.isSent;
         if (isDoubtful) this.#routes.add(route);

@@ -175,14 +175,6 @@ class GatewayLease {
         }
         if (error === null) return;
         const { message, status, answer } = error;
-        if (status === 422 && this.#outcome.reached_max_hold) {
-          this.#outcome = { ok: false }; // a 0.2.0 gateway rejects the field
-          continue;
-        }
-        if (status === 422 && this.#outcome.failure_reason) {
-          this.#outcome = { ok: false, code: outcome.code }; // a 0.2.2 gateway rejects the reason
-          continue;
-        }
         if (status !== 410 && now() >= until) {
           this.#context.releases.noteUnreleased(this.#state.deadline, error);
         }

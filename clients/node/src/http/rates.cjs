@@ -161,9 +161,9 @@ class RateLimiter {
       if (problemOf(error.answer) === "exceeded" && isCount(decision?.retry_after_ms)) {
         return { ...decision, allowed: false };
       }
-      // The gateway may be too old to support waiting, or have too many waiters.
+      // The gateway may have too many waiters.
       const isFull = error.status === 429 || problemOf(error.answer) === "overloaded";
-      if (left && (isFull || error.message.includes("expected one of"))) {
+      if (left && isFull) {
         this.#pollsUntil = now() + MAX_POLL;
         return this.#send(key, body, until, signal, fallback, false);
       }

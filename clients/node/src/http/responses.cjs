@@ -32,7 +32,8 @@ function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ a
       return typeof answer.was_frozen === "boolean";
     case "begin":
       if (kind === "idempotency") return answer.turn === null ? "result" in answer : isGrant(answer.turn);
-      return answer.outcome === "turn" ? isGrant(answer.turn) : typeof answer.outcome === "string";
+      if (answer.outcome === "turn") return isGrant(answer.turn);
+      return [answer.outcome, answer.action, answer.reason, answer.message].every((text) => typeof text === "string");
     case "release":
     case "resign":
     case "finish":
@@ -58,7 +59,7 @@ function isValidResponse(/** @type {string} */ path, /** @type {JsonObject} */ a
 /**
  * @param {import("node:http").IncomingMessage} response
  * @param {string | null} path `null` accepts any response.
- * @returns {Promise<{ status: number, answer: JsonObject }>}
+ * @returns {Promise<{ status: number, answer: JsonObject, hasVersion: boolean }>}
  */
 async function read(response, path) {
   const parts = [];
@@ -79,7 +80,7 @@ async function read(response, path) {
   if ([200, 202].includes(status) && path !== null && !isValidResponse(path, answer)) {
     throw new Error("the response is not from a leasehold gateway");
   }
-  return { status, answer };
+  return { status, answer, hasVersion: "leasehold-version" in response.headers };
 }
 
 module.exports = { read };

@@ -2,7 +2,6 @@
 // begins and commits the transaction, or one reserved connection.
 "use strict";
 
-const { warnOnce } = require("../warnings.cjs");
 const { has } = require("../work.cjs");
 const { ENDED, dialectOf, lend, numbered, transact } = require("./sessions.cjs");
 
@@ -14,7 +13,6 @@ const { ENDED, dialectOf, lend, numbered, transact } = require("./sessions.cjs")
 const IDENTIFY = { postgres: "SELECT pg_backend_pid()", mysql: "SELECT CONNECTION_ID()" };
 
 const ignore = () => {};
-const isPostgresJs = (/** @type {unknown} */ sql) => typeof sql === "function" && has(sql, "unsafe");
 
 /**
  * Guards the work's transaction object, because most libraries still run statements after a
@@ -108,32 +106,6 @@ const throughTypeOrm = (runner, run) => ({
   },
 });
 
-/**
- * A reserved Postgres.js 3 connection silently reconnects in autocommit mode. This detects that
- * from the `state` of its results.
- * @param {any} sql @param {Scope["run"]} run @param {import("./sessions.cjs").Statements} statements
- * @param {() => void} checkHolds @returns {Promise<Scope>}
- */
-async function guardReserved(sql, run, statements, checkHolds) {
-  warnOnce("a reserved connection of Postgres.js 3 can reconnect and write outside the fenced transaction. " +
-    "Use the adapter `{ dialect, transaction: (fn) => sql.begin(fn), run: (tx, ...args) => tx.unsafe(...args) }`.");
-  const { state } = await sql.unsafe("SELECT 1");
-  const pid = state?.pid;
-  const checkConnection = () => {
-    if (state?.pid !== pid) throw statements.problem("ended");
-  };
-  const lent = lend(sql, (name) => ["unsafe", "file"].includes(name), () => {
-    checkHolds();
-    checkConnection();
-  });
-  /** @type {Scope["run"]} */
-  const runChecked = async (text, parameters) => {
-    checkConnection();
-    return run(text, parameters);
-  };
-  return { ...lent, run: runChecked };
-}
-
 /** @param {import("../../leasehold-client.mjs").SqlAdapter<any>} given @returns {Database} */
 function connectionAdapter(given) {
   const [dialect, { connection }] = [dialectOf(given.dialect), given];
@@ -142,11 +114,15 @@ function connectionAdapter(given) {
     throw new TypeError("the adapter's `connection` is a pool, so part of the work could commit on its own. " +
       "Use `{ dialect, transaction, run }`, or reserve one connection and run every statement on it.");
   }
+  if (typeof connection === "function" && has(connection, "unsafe")) {
+    throw new TypeError("the adapter's `connection` is from Postgres.js, which can reconnect and write outside the transaction. " +
+      "Use `{ dialect, transaction: (fn) => sql.begin(fn), run: (tx, ...args) => tx.unsafe(...args) }`.");
+  }
   /** @type {Session["run"]} */
   const run = (sql, parameters) => given.run(dialect.name === "postgres" ? numbered(sql) : sql, parameters);
 
   /** @type {Session["transaction"]} */
-  async function transaction(body, statements, checkHolds) {
+  async function transaction(body, statements) {
     const runner = connection.queryRunner ?? connection;
     const own = has(runner, "startTransaction", "commitTransaction", "rollbackTransaction") && "isTransactionActive" in runner
       ? throughTypeOrm(runner, run) : { begin: () => run(dialect.begin, []) };
@@ -154,7 +130,6 @@ function connectionAdapter(given) {
     const begin = async () => {
       const answer = await own.begin();
       if (IDENTIFY[dialect.name]) await statements.rejectPool(scope, IDENTIFY[dialect.name]);
-      if (isPostgresJs(connection)) Object.assign(scope, await guardReserved(connection, run, statements, checkHolds));
       return answer;
     };
     return transact(dialect, scope, body, { ...own, begin });

@@ -17,7 +17,7 @@ const { firstValue } = require("./statements.cjs");
 /**
  * @typedef {object} Session A database, while a call uses it.
  * @property {Run} run Runs a statement outside the transaction.
- * @property {(body: (scope: Scope) => Promise<boolean>, statements: Statements, checkHolds: () => void) => Promise<unknown>} transaction
+ * @property {(body: (scope: Scope) => Promise<boolean>, statements: Statements) => Promise<unknown>} transaction
  * Calls `body` in a new transaction, and commits if it returns true. Resolves to "ROLLBACK" if the commit rolled back.
  * @property {() => void} close Returns the connection to its pool, or discards it.
  */

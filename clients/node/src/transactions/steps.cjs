@@ -225,7 +225,7 @@ class TransactionCall {
     let [attempt, failure, answer] = /** @type {[Promise<Outcome>?, { cause: unknown }?, unknown?]} */ ([]);
     const body = async (/** @type {Scope} */ scope) => "result" in await (attempt = this.#attempt(scope, held, work));
     try {
-      answer = await session.transaction(body, statements, () => held.check());
+      answer = await session.transaction(body, statements);
     } catch (cause) {
       failure = { cause };
     }

@@ -239,23 +239,8 @@ each(/TypeORM/, "save() does not commit on a reserved query runner", 2, async ({
   }
 });
 
-each(/Postgres.js 3/, "a write that escapes a reserved connection is reported", 1, async ({ admin, call, names: { sql }, work }) => {
+each(/Postgres.js/, "a reserved connection is rejected", 0, async ({ call, names: { sql }, work }) => {
   const connection = await sql.reserve();
-  await fails(call(async () => {
-    await terminate(admin);
-    await Promise.all([1, 2].map(() => sql`SELECT pg_sleep(0.05)`));
-    await client.breakLock("accounts/1");
-    await work({ connection }); // not the guarded connection that the work receives
-  }, { dialect: "postgres", connection, run: connection.unsafe }), TransactionError, "ended");
-});
-
-each(/Postgres.js/, "a reserved connection that was replaced writes nothing", 1, async ({ admin, call, names: { sql }, work }) => {
-  const connection = await sql.reserve();
-  const reserved = { dialect: "postgres", connection, run: connection.unsafe };
-  await call(work, reserved);
-  await assert.rejects(call(async (held) => {
-    await terminate(admin);
-    await Promise.all([1, 2].map(() => sql`SELECT pg_sleep(0.05)`)); // Other users of the pool reconnect it.
-    await work(held);
-  }, reserved));
+  await assert.rejects(call(work, { dialect: "postgres", connection, run: connection.unsafe }), /^TypeError: .*sql\.begin/);
+  connection.release();
 });

@@ -3,7 +3,7 @@ holds (the enclosing holds), and the gateway reports any cycle of waits."""
 
 from __future__ import annotations
 
-from ..errors import Error, JsonObject
+from ..errors import JsonObject
 from ..logs import warn
 from ..transport import LockRequest
 
@@ -31,14 +31,6 @@ class DeadlockDetection:
     def add_holds(self, body: JsonObject) -> None:
         body.update(self._fields)
         self._fields = {}
-
-    def is_unknown(self, error: Error, body: JsonObject) -> bool:
-        """Whether an older gateway rejected the fields. If so, the wait continues without them."""
-        if error.status != 422 or body.pop("within", None) is None:
-            return False
-        if body.pop("on_deadlock") == "fail":
-            warn("the gateway does not support `fail_on_deadlock` for %r: %s", self._key, error)
-        return True
 
     def handle_response(self, response: JsonObject, body: JsonObject) -> None:
         if response.get("deadlock") is None or self._has_warned:

@@ -10,7 +10,7 @@ import urllib.parse
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ..background import BackgroundTask, background
-from ..errors import OUTAGE_STATUSES, Error, JsonObject, Unavailable, error_of
+from ..errors import OUTAGE_STATUSES, Error, JsonObject, Unavailable, Unsupported, error_of
 from ..logs import warn
 from ..process import this_process
 from ..steps import Abandoned, Steps, Wait
@@ -20,6 +20,7 @@ from ..wire import NOT_A_GATEWAY, Connection, Host, NoAnswer, Unreachable, conne
 from .pools import ACQUIRE_ANY, places_of, pool_request
 from .queues import Queues
 from .responses import has_fields, has_places, is_valid_response, parsed
+from .versions import VERSION_HEADER, may_be_too_old, reject_old_gateway, with_min_version
 
 if TYPE_CHECKING:
     import ssl
@@ -101,7 +102,8 @@ class Gateway:
             request = f"GET {head}\r\n"
         else:
             given = {name: value for name, value in body.items() if value is not None}
-            text = json.dumps(pool_request(given) if path == f"v1/{ACQUIRE_ANY}" else given)
+            given = pool_request(given) if path == f"v1/{ACQUIRE_ANY}" else given
+            text = json.dumps(with_min_version(given))
             head += f"Content-Type: application/json\r\nContent-Length: {len(text)}\r\n"
             request = f"POST {head}\r\n{text}"
         connection = yield from self._connection(until, renews)
@@ -117,7 +119,8 @@ class Gateway:
         probe: Probe | None = None,
         until: float = math.inf,
     ) -> Steps[tuple[int, JsonObject]]:
-        """Sends a request and reads the response. The response timeout applies after `until`."""
+        """Sends a request and reads the response. The response timeout applies after `until`.
+        Raises Unsupported if the gateway is too old."""
         renews, last = path == "v1/renew", now() + timeout
         connected_by = min(last, max(until, now()) + self.response_timeout)
         connection = yield from self.begin(path, body, connected_by, renews)
@@ -146,7 +149,17 @@ class Gateway:
         kept = self._reserved if renews and not self._reserved else self._idle
         if connection.is_reusable and len(kept) < MAX_SHORT_REQUESTS:
             kept.append(connection)
-        return status, parsed(content)
+        response, has_version = parsed(content), VERSION_HEADER in connection.headers
+        if path.startswith("v1/") and not has_version and may_be_too_old(status, response):
+            reject_old_gateway(self.name, response, (yield from self._read_openapi()))
+        return status, response
+
+    def _read_openapi(self) -> Steps[JsonObject]:
+        timeout = max(CONNECT_TIMEOUT, self.response_timeout)
+        try:
+            return (yield from self.exchange("openapi.json", None, timeout))[1]
+        except NoAnswer:
+            return {}
 
     def _await_response(
         self, connection: Connection, probe: Probe | None, until: float
@@ -218,7 +231,7 @@ class Gateway:
             self._draining -= 1
         connection.close()
         for release_path, body in release_requests(path, response):
-            with contextlib.suppress(NoAnswer):
+            with contextlib.suppress(NoAnswer, Unsupported):
                 yield from self.exchange(release_path, body, REQUEST_TIMEOUT)
 
 
@@ -335,6 +348,9 @@ class Gateways:
                 status, response = yield from self._exchange(index, queued, *request)
                 if status in (200, 202) and not is_valid_response(path, response):
                     raise NoAnswer(NOT_A_GATEWAY)
+            except Unsupported as error:
+                rejection = error  # the other gateways may have been upgraded
+                continue
             except NoAnswer as error:
                 doubtful = doubtful or not isinstance(error, Unreachable)
                 if doubtful:

@@ -53,7 +53,7 @@ class RateLimiter:
         self._gateways, self._queues = gateways, Queues()
         self._denials: dict[str, JsonObject] = {}  # the last denial for each key with a queue
         self._fail_open_until = 0.0
-        self._polls_until = 0.0  # set if a gateway is too old to wait, or has too many waiters
+        self._polls_until = 0.0  # set if a gateway has too many waiters
         self._refilled_at: dict[tuple[str, str], float] = {}  # when the burst is fully refilled
 
     def take(self, key: str, request: RateRequest, wait: float | None) -> Steps[JsonObject]:
@@ -106,8 +106,7 @@ class RateLimiter:
             except Error as error:
                 if error._is("exceeded") and is_decision(error.answer.get("decision")):
                     return {**error.answer["decision"], "allowed": False}
-                is_full = error.status == 429 or error._is("overloaded")
-                if left and (is_full or "expected one of" in str(error)):
+                if left and (error.status == 429 or error._is("overloaded")):
                     self._polls_until = now() + RATE_POLL
                     continue
                 if error.status not in (None, *OUTAGE_STATUSES) or (

@@ -146,13 +146,7 @@ class Lease:
         left = min(self.deadline - now(), 5.0) if reached_max_hold else self.left()
         timeout, until = min(REQUEST_TIMEOUT, longest), now() + min(left, longest)
         try:
-            try:
-                yield from self._finish_with_retries(body, timeout, until)
-            except Invalid:
-                # A 0.2.0 gateway rejects `reached_max_hold`, and a 0.2.2 one `failure_reason`.
-                if not (body.pop("reached_max_hold", False) or body.pop("failure_reason", None)):
-                    raise
-                yield from self._finish_with_retries(body, timeout, until)
+            yield from self._finish_with_retries(body, timeout, until)
         except Error as error:
             if error.status in FINAL_STATUSES and error.status != 410:
                 raise

@@ -70,8 +70,9 @@ def is_valid_response(path: str, response: JsonObject) -> bool:
     if verb == "unfreeze":
         return has_fields(response, was_frozen=bool)
     if verb == "begin":
-        is_turn = response.get("outcome") == "turn"
-        return is_grant(response.get("turn")) if is_turn else has_fields(response, outcome=str)
+        if response.get("outcome") == "turn":
+            return is_grant(response.get("turn"))
+        return has_fields(response, outcome=str, action=str, reason=str, message=str)
     if verb == "elections":
         return "leader" in response
     if verb in ("release", "resign"):

@@ -293,8 +293,6 @@ class GatewayTransport:
                     polling = self._poll(path, body, until, deadlocks, longest)
                     sent, response = yield from tracker.watch(polling)
                 except Error as error:
-                    if deadlocks.is_unknown(error, body):
-                        continue
                     if error.status == 410 or (now() < until and tracker.is_self_superseded(error)):
                         may_remain = paths is POOL_PATHS or body.get("stored_slots") or is_newest
                         self._leave_later(key, body["place"] if may_remain else [])

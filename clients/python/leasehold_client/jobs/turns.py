@@ -183,14 +183,8 @@ def exit_code_of(error: BaseException) -> int | None:
 
 def without_turn(key: str, response: JsonObject, on_skip: Callable[[Skip], object] | None) -> None:
     """Handles a `begin` that did not start a run, by raising its error or calling `on_skip`."""
-    # A 0.2.0 gateway sends only the outcome.
-    outcome = response["outcome"]
-    message = str(response.get("message") or f"the job {key!r} did not run: {outcome}")
-    usual = "skip" if outcome in ("ran", "running", "too_soon", "paused") else "error"
-    if response.get("action", usual) != "skip":
-        raise ERROR_CLASSES.get(str(response.get("error", f"job-{outcome}")), Error)(
-            message, answer=response
-        )
+    message = response["message"]
+    if response["action"] != "skip":
+        raise ERROR_CLASSES.get(str(response.get("error")), Error)(message, answer=response)
     if on_skip is not None:
-        reason: Any = response.get("reason", "done" if outcome == "ran" else outcome)
-        on_skip(Skip(reason, message))
+        on_skip(Skip(response["reason"], message))
