@@ -29,6 +29,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.CollectionUtils;
 import org.springframework.util.StringUtils;
 
 /** Configures the client and its place in the shutdown order. */
@@ -53,8 +54,7 @@ class ClientConfiguration {
         reportUnbound(environment);
         Address address = address(properties, Binder.get(environment));
         Leasehold.Builder builder = Leasehold.builder().store(address.url());
-        // An unset property reads as false too, but leaves the default of recording job runs.
-        if (properties.history() || Binder.get(environment).bind("leasehold.history", Boolean.class).isBound()) {
+        if (properties.history() != null) {
             builder.history(properties.history());
         }
         // Local stores get no login, because a test inherits its application's. A URL may also already contain
@@ -68,8 +68,8 @@ class ClientConfiguration {
         if (properties.metricKeys() != null) {
             builder.metricKeys(properties.metricKeys().toArray(String[]::new));
         }
-        if (StringUtils.hasText(properties.demand())) {
-            builder.demand(properties.demand());
+        if (!CollectionUtils.isEmpty(properties.demand())) {
+            builder.demand(String.join(",", properties.demand()));
         }
         if (properties.linger() != null) {
             builder.linger(properties.linger());

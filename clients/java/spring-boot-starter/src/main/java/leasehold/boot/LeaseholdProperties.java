@@ -3,7 +3,6 @@ package leasehold.boot;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -29,28 +28,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param tracing Whether to create a span for each wait, if the application has an OpenTelemetry bean.
  */
 @ConfigurationProperties("leasehold")
-public record LeaseholdProperties(String store, String demand, boolean history, Duration linger,
-        Duration responseTimeout, String program, String cacheDir, String registryPrefix, Duration healthTimeout,
-        Duration shutdownTimeout, String storeFrom, String username, String password, List<String> metricKeys,
-        boolean tracing) {
-    /** Creates the properties with default values for the last five. */
-    public LeaseholdProperties(String store, String demand, boolean history, Duration linger, Duration responseTimeout,
-            String program, String cacheDir, String registryPrefix, Duration healthTimeout, Duration shutdownTimeout) {
-        this(store, demand, history, linger, responseTimeout, program, cacheDir, registryPrefix, healthTimeout,
-                shutdownTimeout, null, null, null, null, true);
-    }
-
-    /** Binds {@code demand} as a list, which also accepts a string. A {@code String} would drop a YAML list. */
-    @ConstructorBinding
-    LeaseholdProperties(String store, List<String> demand, boolean history, Duration linger, Duration responseTimeout,
-            String program, String cacheDir, @DefaultValue("") String registryPrefix,
-            @DefaultValue("3s") Duration healthTimeout, @DefaultValue("3s") Duration shutdownTimeout, String storeFrom,
-            String username, String password, List<String> metricKeys, @DefaultValue("true") boolean tracing) {
-        this(store, demand == null ? null : String.join(",", demand), history, linger, responseTimeout, program,
-                cacheDir, registryPrefix, healthTimeout, shutdownTimeout, storeFrom, username, password, metricKeys,
-                tracing);
-    }
-
+public record LeaseholdProperties(String store, List<String> demand, Boolean history, Duration linger,
+        Duration responseTimeout, String program, String cacheDir, @DefaultValue("") String registryPrefix,
+        @DefaultValue("3s") Duration healthTimeout, @DefaultValue("3s") Duration shutdownTimeout, String storeFrom,
+        String username, String password, List<String> metricKeys, @DefaultValue("true") boolean tracing) {
     /** Returns only the class name, to hide the password and the store URL, which may also contain one. */
     @Override
     public String toString() {

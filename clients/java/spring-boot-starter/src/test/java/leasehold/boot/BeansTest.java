@@ -95,7 +95,8 @@ class BeansTest {
     void noFormOfADemandIsDroppedSilently(@TempDir Path folder) throws Exception {
         Path yaml = Files.writeString(folder.resolve("list.yaml"), "leasehold.demand: [line, wakes]");
         assertThat(site.start(List.of(), "spring.config.location=" + yaml, "leasehold.demand=overridden",
-                "leasehold.own-setting=1").getBean(LeaseholdProperties.class).demand()).isEqualTo("line,wakes");
+                "leasehold.own-setting=1").getBean(LeaseholdProperties.class).demand())
+                .containsExactly("line", "wakes");
         assertThatThrownBy(() -> site.start(List.of(), "leasehold.store=memory:", "leasehold.demand[0]=survives-crash"))
                 .hasStackTraceContaining("survives-crash");
         List<String> warnings = site.warnings();
