@@ -70,6 +70,11 @@ public final class IdempotencyKey {
         }
 
         @Override
+        public Object asTrigger(Object schedule) {
+            return ((Schedule) schedule).ofTrigger();
+        }
+
+        @Override
         public Fields fieldsOfId(Object id) {
             return ((IdempotencyKey) id).request;
         }

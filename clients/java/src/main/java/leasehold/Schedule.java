@@ -127,6 +127,10 @@ public final class Schedule {
         return with("migration", true);
     }
 
+    Schedule ofTrigger() {
+        return with("trigger", true);
+    }
+
     Consumer<Skip> onSkip() {
         return onSkip;
     }

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -100,6 +101,15 @@ class AdaptersTest {
         assertThrows(ArithmeticException.class,
                 () -> new DefaultLockingTaskExecutor(provider).executeWithLock(failing, task(ofHours(1), ofHours(1))));
         assertTrue(new LeaseholdLockProvider(site.client()).lock(task(ofHours(1), ofHours(1))).isEmpty());
+    }
+
+    @Test
+    void tooSoonSkipsATriggerButNotAUuidVersion() {
+        provider.lock(task(ofHours(1), ofHours(1))).orElseThrow().unlock();
+        assertTrue(provider.lock(task(ofHours(1), ofHours(1))).isEmpty());
+        Schedule version = Schedule.version(UUID.randomUUID().toString()).atLeast(ofHours(1));
+        assertEquals("job-missed",
+                assertThrows(LeaseholdException.class, () -> client.runJob("task", version, run -> { })).problem());
     }
 
     @Test

@@ -25,6 +25,9 @@ public abstract class Bridge {
 
     public abstract Object withoutMaxHold(Object options);
 
+    /** Returns a copy of a {@code Schedule} whose version only identifies one trigger of a scheduler. */
+    public abstract Object asTrigger(Object schedule);
+
     /** Returns the request fields for an {@code IdempotencyKey}. */
     public abstract Fields fieldsOfId(Object id);
 

@@ -14,6 +14,7 @@ import leasehold.Leasehold;
 import leasehold.LockOptions;
 import leasehold.Run;
 import leasehold.Schedule;
+import leasehold.internal.Bridge;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor.TaskWithResult;
@@ -95,9 +96,10 @@ public final class LeaseholdLockProvider implements LockProvider {
         if (openLocks().stream().anyMatch(lock -> lock.client == client && lock.run.key().equals(task.getName()))) {
             return Optional.empty();
         }
-        // ShedLock does not pass the schedule, and a made-up period would make monitors report the job as overdue. Use
-        // a random UUID as the version, which the child treats as a trigger and skips if it comes too soon.
-        Schedule schedule = Schedule.version(UUID.randomUUID().toString()).atLeast(task.getLockAtLeastFor());
+        // ShedLock does not pass the schedule, and a made-up period would make monitors report the job as overdue.
+        // Each trigger gets its own version instead.
+        Schedule schedule = (Schedule) Bridge.get()
+                .asTrigger(Schedule.version(UUID.randomUUID().toString()).atLeast(task.getLockAtLeastFor()));
         LockOptions options = LockOptions.defaults();
         try {
             return client.begin(task.getName(), schedule, keepsAlive ? options
