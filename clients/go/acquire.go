@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// A grant is the response to a lock request. Instead of holds, it contains an outcome if a job did
+// A grant is the response to a lock request. Instead of holds, it contains an action if a job did
 // not start, or a result if an idempotency key is already done.
 type grant struct {
 	WaitedMs int64 `json:"waited_ms"`
@@ -122,9 +122,6 @@ func (c *Client) requestHold(ctx, parent context.Context, r *request, options []
 		p.mu.Lock()
 		p.releaseAsync(h.numbers)
 		p.mu.Unlock()
-		if r.isNested && errors.Is(err, ErrInProgress) {
-			return nil, fmt.Errorf("%w (%w)", err, ErrNested)
-		}
 		if !errors.Is(err, errGrantExpired) || r.get("wait_ms") != nil || r.get("max_hold_ms") != nil || r.get("token") != nil {
 			return nil, err
 		}
@@ -150,10 +147,10 @@ func (h *Hold) addOuterHolds(ctx context.Context, r *request) error {
 		if own >= 0 && (h.exclusive || outer.exclusive) && r.get("wait_ms") == nil {
 			return fmt.Errorf("%w: this call's context already holds %q. Reuse that hold, or use a different key", ErrNested, h.keys[own])
 		}
-		if own >= 0 && r.isID {
-			return fmt.Errorf("%w: this call's context already holds %q (%w). Use a different id for nested work", ErrNested, h.keys[own], ErrInProgress)
+		if own >= 0 && r.isID && r.get("wait_ms") != int64(0) {
+			return fmt.Errorf("%w: this call's context already holds %q. Use a different id for nested work", ErrNested, h.keys[own])
 		}
-		if own >= 0 && r.op == "idempotent" { // the outer work may not be waiting for this call
+		if own >= 0 && (r.isID || r.op == "idempotent") { // the outer work may not be waiting for this call
 			r.isNested = true
 		} else if outer.pipe == h.pipe {
 			within = append(within, outer.numbers...)
@@ -186,8 +183,8 @@ func (a *pendingHold) acceptGrant(value json.RawMessage) error {
 	if err := json.Unmarshal(value, &g); err != nil {
 		return err
 	}
-	if g.Outcome != "" {
-		return g.notStarted.err(a.hold.keys[0])
+	if g.Action != "" {
+		return g.notStarted.err()
 	}
 	if g.Result != nil {
 		done := &alreadyDone{withoutResult: notStoredError(a.hold.keys[0])}

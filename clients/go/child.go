@@ -13,12 +13,16 @@ import (
 	"reflect"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 )
 
 // exitStatusTimeout is how long to wait for a child's exit status after its stdout closes.
 const exitStatusTimeout = time.Second
+
+// minVersion is the oldest executable that this client accepts.
+const minVersion = "0.3.0"
 
 // A child is a "leasehold pipe" process and the goroutine that forwards its log messages.
 type child struct {
@@ -72,6 +76,27 @@ func (c *child) log(level, text string) {
 
 func (c *child) String() string {
 	return fmt.Sprintf("the child process %q (pid %d)", c.cmd.Args[0], c.cmd.Process.Pid)
+}
+
+// checkVersion rejects a child whose reported version is missing or older than minVersion.
+func (c *child) checkVersion(version string) error {
+	if slices.Compare(parseVersion(version), parseVersion(minVersion)) >= 0 {
+		return nil
+	}
+	if version == "" {
+		version = "unknown"
+	}
+	return programError(c.cmd.Args[0], fmt.Errorf("%w (version %s, but this client needs %s or later)", errTooOld, version, minVersion))
+}
+
+// parseVersion returns a version's three numbers without any pre-release suffix, or nil if it is
+// malformed.
+func parseVersion(version string) []int {
+	var major, minor, patch int
+	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {
+		return nil
+	}
+	return []int{major, minor, patch}
 }
 
 // describeExit describes how the process exited. Call it only after Wait has returned.
@@ -180,17 +205,17 @@ func defaultCommand() []string {
 
 func programError(program string, cause error) error {
 	if embeddedProgram.launch != nil {
-		return fmt.Errorf("%w %q: %w. Point Config.Command or LEASEHOLD_PROGRAM at leasehold 0.2.0 or later, "+
-			"or leave both unset to use the embedded executable", ErrProgram, program, cause)
+		return fmt.Errorf("%w %q: %w. Point Config.Command or LEASEHOLD_PROGRAM at leasehold %s or later, "+
+			"or leave both unset to use the embedded executable", ErrProgram, program, cause, minVersion)
 	}
 	advice := fmt.Sprintf("Add the import _ %q to embed the executable, or", embeddedPath())
 	if embeddedProgram.isImported {
 		advice = fmt.Sprintf("This build of %s has no executable for %s/%s, so", embeddedPath(), runtime.GOOS, runtime.GOARCH)
 	}
-	return fmt.Errorf("%w %q: %w. %s install leasehold 0.2.0 or later (from a checkout: "+
+	return fmt.Errorf("%w %q: %w. %s install leasehold %s or later (from a checkout: "+
 		"cargo install --locked --profile source --path crates/cli) "+
 		"and add it to PATH or set LEASEHOLD_PROGRAM",
-		ErrProgram, program, cause, advice)
+		ErrProgram, program, cause, advice, minVersion)
 }
 
 // embeddedPath derives the embedded package's import path from this package's, keeping any major

@@ -71,6 +71,57 @@ func TestAStoreInMemoryKeepsItsChild(t *testing.T) {
 	want(t, h.Release(), nil)
 }
 
+// impostor returns a command that reports the version in dir/version. It saves its pid in dir/pid,
+// and creates dir/early if a second request arrives before it has responded to "open".
+func impostor(dir string) []string {
+	return []string{"bash", "-c", `cd "$0"; echo $$ >pid; read -r; read -rt 0.3 && touch early
+		echo '{"id":1,"value":{"protocol":1,"store":"memory:","version":"'$(<version)'"}}'
+		while read -r; do :; done`, dir}
+}
+
+func wantTooOld(t *testing.T, err error, dir, version string) {
+	t.Helper()
+	want(t, err, ErrProgram)
+	if !strings.Contains(err.Error(), `"bash": it is too old (version `+version) || !strings.Contains(err.Error(), "needs "+minVersion) {
+		t.Errorf("got %v", err)
+	}
+	want(t, errOf(os.Stat(dir+"/early")), os.ErrNotExist)
+	pid := strings.TrimSpace(string(check(os.ReadFile(dir + "/pid"))))
+	eventually(t, func() bool { return os.IsNotExist(errOf(os.Stat("/proc/" + pid))) })
+}
+
+func TestOpenComparesVersionsNumerically(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	config := Config{Store: "memory:", Command: impostor(dir)}
+	for _, version := range []string{"0.2.4", "0.2.10", "0.2.5-rc.1", "next", ""} {
+		want(t, os.WriteFile(dir+"/version", []byte(version), 0o600), nil)
+		wantTooOld(t, errOf(config.Open(background)), dir, version)
+	}
+	for _, version := range []string{"0.3.0-rc.1", "0.3.1+build", "0.10.0", "1.0.0"} {
+		want(t, os.WriteFile(dir+"/version", []byte(version), 0o600), nil)
+		openWith(t, config).Close()
+	}
+}
+
+func TestAnOldReplacementGetsNoRequestAndNoRetry(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	want(t, os.WriteFile(dir+"/version", []byte(minVersion), 0o600), nil)
+	c := openWith(t, Config{Store: "memory:", Command: impostor(dir), ResponseTimeout: patience})
+	want(t, os.WriteFile(dir+"/version", []byte("0.2.4"), 0o600), nil)
+	first := pipeOf(c)
+	first.cmd.Process.Kill()
+	receive(t, first.exited)
+	for _, call := range []func() error{
+		func() error { return errOf(c.Take(background, "k", "1/s", FailOpen())) },
+		func() error { return c.KeepLeading(background, "k", "", nothing) },
+		func() error { return c.OwnPartitions(background, "k", Numbered(1), nil) },
+	} {
+		wantTooOld(t, receive(t, later(call)), dir, "0.2.4")
+	}
+}
+
 func TestTheDeathOfTheChildNamesItsSignal(t *testing.T) {
 	t.Parallel()
 	var log transcript

@@ -33,7 +33,7 @@
 //   - [ErrInvalid] if a key or an option is invalid.
 //   - [ErrDenied] if the store rejects the login or the request.
 //   - [errors.ErrUnsupported] if the store lacks a required feature.
-//   - [ErrProgram] if the child process cannot be started.
+//   - [ErrProgram] if the child process cannot be started, or its executable is too old.
 //   - [ErrClosed] if the client is closed.
 //   - The context's error if the context is done.
 package leasehold
@@ -309,7 +309,6 @@ func (c *Client) startPipe() (*pipe, error) {
 			open.set(name, text)
 		}
 	}
-	// Omit unset fields, because older executables reject fields that they do not know.
 	for name, d := range map[string]time.Duration{"linger_ms": c.config.Linger, "response_timeout_ms": c.config.ResponseTimeout} {
 		if d != 0 {
 			open.set(name, millis(d))

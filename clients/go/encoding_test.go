@@ -163,15 +163,15 @@ func TestAFieldThatJSONOmitsIsLoggedOnce(t *testing.T) {
 	equal(t, [2]int{log.count("order.cents"), log.count("UTF-8")}, [2]int{2, 1})
 }
 
-func TestANestedIdTimesOutWithBothErrors(t *testing.T) {
+func TestANestedIdTimesOutAsInProgress(t *testing.T) {
 	t.Parallel()
 	c, log := openLogged(t)
 	for warnings, wait := range []time.Duration{0, time.Second} {
 		_, err := Idempotent(background, c, "k", func(ctx context.Context, _ uint64) (int, error) {
 			return Idempotent(ctx, c, "k", returning(1), Wait(wait))
 		}, long)
-		want(t, err, ErrNested)
 		want(t, err, ErrInProgress)
+		equal(t, errors.Is(err, ErrNested), false)
 		equal(t, log.count("own key"), warnings)
 	}
 }

@@ -104,10 +104,13 @@ type TransactionError struct {
 
 func (e *TransactionError) Unwrap() error { return e.error }
 
-// isTransient reports whether err is transient, so that a retry may succeed. ErrProgram is included
-// because the executable has started before, so the system may just be out of memory or processes.
+// errTooOld marks an ErrProgram whose executable is older than minVersion.
+var errTooOld = errors.New("it is too old")
+
+// isTransient reports whether a retry may succeed. That includes a child process that failed to
+// start, because the system may just be out of memory or processes.
 func isTransient(err error) bool {
-	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrLost) || errors.Is(err, ErrProgram)
+	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrLost) || errors.Is(err, ErrProgram) && !errors.Is(err, errTooOld)
 }
 
 // A Problem is an error reported by the child process, for example in a "trouble" [Event].

@@ -219,7 +219,7 @@ func TestTenThousandHoldsNeedNoMoreGoroutines(t *testing.T) {
 	eventually(t, func() bool { return runtime.NumGoroutine() <= before-4 })
 }
 
-func TestAMissingOrOldProgramSaysHowToInstall(t *testing.T) {
+func TestAMissingOrBrokenProgramSaysHowToInstall(t *testing.T) {
 	t.Parallel()
 	for part, command := range map[string][]string{
 		"no such file":            {t.TempDir() + "/leasehold"},

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -204,12 +203,7 @@ func (r *Run) record(ok bool, code any, reason string) error {
 		if reason != "" {
 			result.set("failure_reason", strings.ToValidUTF8(fmt.Sprintf("%.*s", maxReasonLength, reason), "\uFFFD"))
 		}
-		err := r.pipe.callToEnd(result, began, into(new(any)))
-		if reason != "" && errors.Is(err, ErrInvalid) { // a 0.2.2 child rejects the reason, and keeps the hold
-			result.set("failure_reason", nil)
-			err = r.pipe.callToEnd(result, began, into(new(any)))
-		}
-		if err != nil {
+		if err := r.pipe.callToEnd(result, began, into(new(any))); err != nil {
 			return &lostError{r.keys, fmt.Errorf("could not confirm that the job's result was recorded: %w", err)}
 		}
 		return nil
@@ -221,19 +215,9 @@ func (r *Run) record(ok bool, code any, reason string) error {
 }
 
 // notStarted is the part of a response that explains why a job did not start.
-type notStarted struct{ Outcome, Action, Reason, Message, Error string }
+type notStarted struct{ Action, Reason, Message, Error string }
 
-func (n notStarted) err(key string) error {
-	if n.Action == "" { // a 0.2.0 child sends only the outcome
-		n.Reason, n.Error = n.Outcome, "job-"+n.Outcome
-		n.Message = fmt.Sprintf("job %q was not started: %s", key, n.Outcome)
-		if slices.Contains([]string{"ran", "running", "too_soon", "paused"}, n.Outcome) {
-			n.Action = "skip"
-		}
-		if n.Outcome == "ran" {
-			n.Reason = "done"
-		}
-	}
+func (n notStarted) err() error {
 	if n.Action == "skip" {
 		return &Skip{n.Reason, n.Message}
 	}

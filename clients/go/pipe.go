@@ -17,6 +17,9 @@ import (
 
 const protocol = 1
 
+// openID is the id of the "open" request.
+const openID = 1
+
 // readBufferSize is the capacity of a Linux pipe (see pipe(7)), so one read drains all pending
 // responses.
 const readBufferSize = 1 << 16
@@ -77,8 +80,9 @@ type call struct {
 	done         chan struct{} // closed once err is set
 }
 
-// newPipe starts the reader and the writer, and sends the "open" request. Later requests need not
-// wait for its response. If store is not empty, the pipe fails unless the child reports that name.
+// newPipe starts the reader and the writer, and sends the "open" request. Later requests stay
+// queued until it succeeds, so a rejected child never acts on one. If store is not empty, the pipe
+// fails unless the child reports that name.
 func newPipe(c *child, open *request, store string, timeout time.Duration, closing <-chan struct{}) *pipe {
 	p := &pipe{
 		child: c, closing: closing, opened: make(chan struct{}), ended: make(chan struct{}),
@@ -87,9 +91,16 @@ func newPipe(c *child, open *request, store string, timeout time.Duration, closi
 	}
 	p.writable.L = &p.mu
 	p.timer, p.ticker = time.AfterFunc(Forever, p.checkDeadlines), time.AfterFunc(Forever, p.watchdogTick)
-	p.send(open, func(value json.RawMessage, err error) {
-		var response struct{ Store string }
-		if err == nil && json.Unmarshal(value, &response) == nil && store != "" && response.Store != store {
+	p.lastID, p.unackedID = openID, openID
+	p.handlers[openID] = func(value json.RawMessage, err error) {
+		var response struct{ Store, Version string }
+		if err == nil {
+			_ = json.Unmarshal(value, &response) // a malformed response has no version
+			if err = c.checkVersion(response.Version); err != nil {
+				p.kill()
+			}
+		}
+		if err == nil && store != "" && response.Store != store {
 			err = fmt.Errorf("%w: the working directory no longer exists, so the new child process resolved the store to %s instead of %s. "+
 				"Set Config.Store explicitly", ErrInvalid, response.Store, store)
 		}
@@ -98,11 +109,11 @@ func newPipe(c *child, open *request, store string, timeout time.Duration, closi
 		if err != nil {
 			p.shutdown(err)
 		}
-	})
+	}
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		p.write()
+		p.write(open)
 	}()
 	go func() {
 		p.reap(p.read())
@@ -257,8 +268,13 @@ func (p *pipe) discardGrant(value json.RawMessage, _ error) {
 	}
 }
 
-func (p *pipe) write() {
+// write sends the "open" request and, once that has succeeded, all queued requests.
+func (p *pipe) write(open *request) {
 	defer p.input.Close()
+	_, _ = p.input.Write(open.appendLine(nil, openID)) // read reports it if the child has exited
+	if <-p.opened; p.openErr != nil {
+		return
+	}
 	var batch []byte
 	for {
 		p.mu.Lock()

@@ -41,7 +41,7 @@ func openFake(t *testing.T, logger *slog.Logger) *fakeChild {
 	f.socket = check(listener.Accept())
 	f.socket.SetDeadline(time.Now().Add(patience))
 	f.input = bufio.NewReader(f.socket)
-	f.answer(f.expect("open"), `{"protocol":1}`)
+	f.answer(f.expect("open"), `{"protocol":1,"version":"`+minVersion+`"}`)
 	want(t, receive(t, opened), nil)
 	f.pipe = pipeOf(f.client)
 	t.Cleanup(func() {

@@ -69,7 +69,7 @@ func playScene(name string, args []string) (code int) {
 	}
 	if name == "fall silent" { // a child, whose line ends with CRLF
 		bufio.NewReader(os.Stdin).ReadString('\n')
-		fmt.Print(`{"id":1,"value":{"protocol":1,"store":"memory:"}}`, "\r\n")
+		fmt.Print(`{"id":1,"value":{"protocol":1,"store":"memory:","version":"`+minVersion+`"}}`, "\r\n")
 		time.Sleep(2 * patience)
 		return 0
 	}

@@ -212,7 +212,7 @@ func (t *transaction) reserve(ctx context.Context, use func() error) error {
 	// A nested call would commit independently, and could wait forever for the pool's last
 	// connection.
 	if outer, ok := ctx.Value(transactionKey{t.handle}).(*Hold); ok && holdOf(ctx) != nil && outer.Err() == nil {
-		return t.newError("open", "", "", ErrNested)
+		return t.newError("open", "", "", errors.New("this call is nested in a transaction on the same handle"))
 	}
 	if !t.isPool {
 		if _, isTaken := reservedConns.LoadOrStore(t.handle, nil); isTaken {
@@ -256,7 +256,7 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 			own = slices.DeleteFunc(slices.Clone(own), func(o Option) bool { return o.name == "max_hold_ms" })
 		}
 		h, err := c.requestHold(ctx, ctx, r, own)
-		if r.isID && errors.Is(err, ErrNotAcquired) && !errors.Is(err, ErrInProgress) {
+		if r.isID && errors.Is(err, ErrNotAcquired) {
 			err = fmt.Errorf("%w: the work for %q is still running and may fail, so retry later: %w", ErrInProgress, r.key, err)
 		}
 		if err != nil {

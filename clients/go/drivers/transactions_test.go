@@ -278,12 +278,17 @@ func (s scene[Tx]) nestedAndBusy() {
 	check(s.addOnce("a", func(ctx context.Context, _ Tx) error {
 		inner.ctx, inner.key = ctx, "another"
 		s.problem(inner.add(nil), leasehold.ErrTransaction, "open")
+		s.equal(errors.Is(inner.add(nil), leasehold.ErrNested), false)
 		s.want(errOf(rival.addOnce("a", nil, leasehold.Wait(0))), leasehold.ErrInProgress)
 		err := errOf(rival.addOnce("b", nil, leasehold.Wait(0)))
 		s.want(err, leasehold.ErrNotAcquired)
 		s.equal(errors.Is(err, leasehold.ErrInProgress), false)
 		rival.ctx = ctx
-		s.want(errOf(rival.addOnce("a", nil, leasehold.Wait(time.Hour))), leasehold.ErrNested)
+		for wait, isNested := range map[time.Duration]bool{0: false, time.Hour: true} {
+			err = errOf(rival.addOnce("a", nil, leasehold.Wait(wait)))
+			s.equal(errors.Is(err, leasehold.ErrNested), isNested)
+			s.equal(errors.Is(err, leasehold.ErrInProgress), !isNested)
+		}
 		return nil
 	}))
 }

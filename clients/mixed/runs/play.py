@@ -20,8 +20,6 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import older
-
 PROGRAM = os.environ["LEASEHOLD_PROGRAM"]
 PATIENCE = 60.0  # seconds, on a busy machine
 TIED = ["setpriv", "--pdeathsig", "KILL"]
@@ -213,23 +211,6 @@ def history_off(scene, work, expected):
     assert (job["state"], job.get("failure_reason") or "") == ("failed", expected), job
 
 
-def older_engine(scene):
-    """The reason is rejected, and the run must still end as a failure."""
-    assert scene.ask("throws", ["env", "RUN_ERROR=no table"]).answer() == "error work"
-    job = json.loads(scene.leasehold("jobs", "--json").stdout)
-    assert job["state"] == "failed" and "no table" not in str(job), job
-
-
-def older_front_ends(store, gateway):
-    script = older.program(PROGRAM, pathlib.Path("older-pipe"))
-    runners = front_ends(store, older.gateway(gateway))
-    return {
-        front: ["env", f"LEASEHOLD_PROGRAM={script}", *runner]
-        for front, runner in runners.items()
-        if front.endswith(("-http", "java", "go"))
-    }
-
-
 def rows(table):
     """Each case: its name, its call, the front ends that it is limited to, and what it does."""
     section = None
@@ -271,8 +252,6 @@ def main():
         for front, runner in runners.items()
         if not only or front.startswith(tuple(only))
     ]
-    for front, runner in older_front_ends(store, url).items():
-        cases.append((f"{front}: reason, older engine", runner, "version", (older_engine,)))
     cases = [case for case in cases if all(word in case[0] for word in words)]
 
     def passes(case):

@@ -184,7 +184,7 @@ final class Connection {
     Optional<Run> begin(Fields request, String key, Duration wait, Consumer<Skip> onSkip) throws InterruptedException {
         List<Skip> skips = new ArrayList<>();
         List<Run> runs = requestHolds(request, List.of(key), wait, Run::new, Call::get,
-                json -> skips.add(skipOf(key, json)));
+                json -> skips.add(skipOf(json)));
         skips.forEach(onSkip);
         return runs.stream().findAny();
     }
@@ -381,16 +381,11 @@ final class Connection {
     }
 
     /** Returns the skip reason from a {@code begin} response, or throws the error that the response names. */
-    private static Skip skipOf(String key, Map<String, Object> response) {
-        // A 0.2.0 child sends only the outcome.
-        String outcome = String.valueOf(response.get("outcome"));
-        String message = (String) response.getOrDefault("message", "job \"" + key + "\" did not run: " + outcome);
-        String defaultAction = List.of("ran", "running", "too_soon", "paused").contains(outcome) ? "skip" : "error";
-        if (response.getOrDefault("action", defaultAction).equals("skip")) {
-            return new Skip((String) response.getOrDefault("reason", outcome.equals("ran") ? "done" : outcome),
-                    message);
+    private static Skip skipOf(Map<String, Object> response) {
+        String message = (String) response.get("message");
+        if ("skip".equals(response.get("action"))) {
+            return new Skip((String) response.get("reason"), message);
         }
-        String error = List.of("failed", "missed").contains(outcome) ? "job-" + outcome : "program";
-        throw LeaseholdException.of(new Problem((String) response.getOrDefault("error", error), message));
+        throw LeaseholdException.of(new Problem((String) response.get("error"), message));
     }
 }

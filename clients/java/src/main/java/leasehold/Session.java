@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -99,6 +100,7 @@ final class Session {
     static Session start(Settings settings, Telemetry telemetry, ThreadSet threads, Consumer<Hold> onRelease) {
         Session session = new Session(settings, telemetry, threads, onRelease);
         session.pipe.send(Fields.op("open").with("protocol", PROTOCOL).with(settings.open()), session::open);
+        session.pipe.withholdRequests();
         if (settings.credentials() != null) {
             Logins.serve(session.pipe, settings.credentials());
         }
@@ -122,14 +124,25 @@ final class Session {
     }
 
     private void open(Object response) {
-        if (response instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol"))) {
-            store = String.valueOf(opened.get("store"));
+        Problem problem = response instanceof Problem reason ? reason : incompatibility(response);
+        if (problem == null) {
+            store = String.valueOf(Json.object(response).get("store"));
+            pipe.sendWithheldRequests();
         } else if (rejection == null) {
-            rejection = response instanceof Problem reason ? reason
-                    : pipe.unusable("does not support protocol " + PROTOCOL);
-            pipe.abort(rejection);
+            rejection = problem;
+            pipe.abort(problem);
         }
         opening.countDown();
+    }
+
+    /** Returns why the child that sent this response to {@code open} cannot be used, or null if it can. */
+    private Problem incompatibility(Object response) {
+        if (!(response instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol")))) {
+            return pipe.unusable("does not support protocol " + PROTOCOL);
+        }
+        String version = Objects.toString(opened.get("version"), "unknown");
+        return Program.isSupported(version) ? null : pipe.unusable("is too old (version " + version
+                + ", but this client needs " + Program.MIN_VERSION + " or later)");
     }
 
     boolean hasEnded() {
@@ -200,18 +213,9 @@ final class Session {
     /** Sends {@code release}, {@code end} or {@code finish} for a finished lease, even if the client is closed. */
     Call finish(Lease lease, Fields request) {
         Call call = Call.of(pipe, calls, request);
-        Consumer<Object> settle = response -> {
+        pipe.send(request.with("hold", lease.number()), response -> {
             forget(lease);
             call.settle(response);
-        };
-        pipe.send(request.with("hold", lease.number()), response -> {
-            if (request.get("failure_reason") != null && response instanceof Problem problem
-                    && problem.name().equals("invalid")) {
-                // A 0.2.2 child rejects the reason, and keeps the hold.
-                pipe.send(Fields.op("end").with("ok", false).with("hold", lease.number()), settle);
-            } else {
-                settle.accept(response);
-            }
         });
         // Fail now if the child is stalled, so that a series of releases does not wait once per key.
         if (watchdog.isStalled() && call.isPastDeadline(System.nanoTime())) {

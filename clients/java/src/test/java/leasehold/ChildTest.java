@@ -1,19 +1,31 @@
 package leasehold;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import leasehold.internal.Program;
 import leasehold.servers.Relay;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The end of a real child, and its replacement. */
 class ChildTest {
     private static final Duration HASTY = Duration.ofMillis(100);
+    /** Reports the version in a file. It creates "early" if a second request arrives before its response to open. */
+    private static final String IMPOSTOR = """
+            cd "$0"; echo $$ >pid; read -r; read -rt 0.3 && touch early
+            echo '{"id":1,"value":{"protocol":1,"store":"memory:","version":'$(<version)'}}'
+            while read -r; do :; done""";
 
     @AutoClose
     private final Site site = new Site();
@@ -58,6 +70,45 @@ class ChildTest {
         assertThrows(UnavailableException.class, () -> client.runJob("j", Schedule.version("1"), Hold::check));
         assertThrows(UnavailableException.class, () -> client.inspect("k"));
         assertTrue(hold.release());
+    }
+
+    @Test
+    void openComparesVersionsNumerically(@TempDir Path folder) throws Exception {
+        for (String version : List.of("0.2.4", "0.2.10", "0.2.5-rc.1", "next")) {
+            assertTooOld(impostor(folder, version)::open, folder, version);
+        }
+        assertTooOld(impostor(folder, null)::open, folder, "unknown");
+        for (String version : List.of("0.3.0-rc.1", "0.3.1+build", "0.10.0", "1.0.0")) {
+            impostor(folder, version).open().close();
+        }
+    }
+
+    @Test
+    void anOldReplacementGetsNoRequestAndNoRetry(@TempDir Path folder) throws Exception {
+        Leasehold client = site.keep(impostor(folder, Program.MIN_VERSION).open());
+        impostor(folder, "0.2.4");
+        Site.signal("KILL", pidIn(folder));
+        Site.until("the client notices", () -> site.log().toString().contains("signal 9"));
+        assertTooOld(() -> client.tryAcquire("k"), folder, "0.2.4");
+        assertTooOld(() -> client.partitions("k", 1, Site.LONG, partition -> { }), folder, "0.2.4");
+    }
+
+    private Leasehold.Builder impostor(Path folder, String version) throws Exception {
+        Files.writeString(folder.resolve("version"), version == null ? "null" : '"' + version + '"');
+        return site.builder("memory:").program("bash", "-c", IMPOSTOR, folder.toString());
+    }
+
+    private static long pidIn(Path folder) throws Exception {
+        return Long.parseLong(Files.readString(folder.resolve("pid")).strip());
+    }
+
+    private static void assertTooOld(Executable call, Path folder, String version) throws Exception {
+        LeaseholdException error = assertThrows(LeaseholdException.class, call);
+        assertEquals("program", error.problem());
+        assertTrue(error.getMessage().contains("`bash` is too old (version " + version + ", but this client needs "
+                + Program.MIN_VERSION), error.getMessage());
+        assertFalse(Files.exists(folder.resolve("early")));
+        Site.awaitEnd(pidIn(folder));
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import leasehold.internal.Json;
+import leasehold.internal.Program;
 
 /** A child whose lines the test writes, so that it decides their order. The test also moves the wall clock. */
 final class FakeChild {
@@ -40,7 +41,7 @@ final class FakeChild {
             socket.setSoTimeout((int) Site.PATIENCE_MS);
             socket.setTcpNoDelay(true);
             requests = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            answer(expect("open"), "{\"protocol\":1}");
+            answer(expect("open"), "{\"protocol\":1,\"version\":\"" + Program.MIN_VERSION + "\"}");
             client = site.keep(opening.end());
         }
     }

@@ -119,11 +119,11 @@ class FaultsTest {
     }
 
     @Test
-    void aMissingOrOldProgramSaysHowToInstallIt(@TempDir Path folder) {
+    void aMissingOrBrokenProgramSaysHowToInstallIt(@TempDir Path folder) {
         String missing = programError(Leasehold.builder().program(folder.resolve("leasehold").toString()));
         assertTrue(missing.contains("could not start") && missing.contains("leasehold:leasehold"), missing);
-        String old = programError(Leasehold.builder().program("bash", "-c", "exit 64"));
-        assertTrue(old.contains("is too old") && old.contains("leasehold:leasehold"), old);
+        String broken = programError(Leasehold.builder().program("bash", "-c", "exit 64"));
+        assertTrue(broken.contains("exit code 64 at startup") && broken.contains("leasehold:leasehold"), broken);
     }
 
     @Test

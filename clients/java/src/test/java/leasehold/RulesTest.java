@@ -172,13 +172,13 @@ class RulesTest {
     void aRetryThatDoesNotBeginKeepsTheException() throws Exception {
         FakeChild child = new FakeChild(site);
         Schedule schedule = Schedule.version("1").retries(1);
-        for (String outcome : List.of("failed", "missed")) {
+        for (String error : List.of("job-failed", "job-missed")) {
             Background<Boolean> job = site.later(() -> child.client().runJob("k", schedule, hold -> {
                 throw new ArithmeticException();
             }));
             child.grant(child.expect("begin"), 1, ZERO);
             child.answer(child.expect("end"), "null");
-            child.answer(child.expect("begin"), "{\"outcome\":\"" + outcome + "\"}");
+            child.answer(child.expect("begin"), "{\"action\":\"error\",\"error\":\"" + error + "\"}");
             assertThrows(ArithmeticException.class, job::end);
         }
     }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import leasehold.internal.Program;
 import leasehold.internal.Threads;
 
 /** The programs that the tests start: {@code Scenes STORE SCENE KEY CODE}, or a silent child. */
@@ -95,7 +96,8 @@ final class Scenes {
     /** Plays a child that opens its store, and then reads nothing. Its line ends with CRLF. */
     private static void fallSilent() throws Exception {
         if (System.in.read() >= 0) {
-            System.out.print("{\"id\":1,\"value\":{\"protocol\":1,\"store\":\"memory:\"}}\r\n");
+            System.out.print("{\"id\":1,\"value\":{\"protocol\":1,\"store\":\"memory:\",\"version\":\""
+                    + Program.MIN_VERSION + "\"}}\r\n");
             System.out.flush();
         }
         Thread.sleep(Duration.ofMinutes(5).toMillis());

@@ -8,6 +8,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,7 +31,6 @@ public final class Pipe {
     /** More unacknowledged bytes than this, or about five requests, means that many callers are active. */
     private static final int BATCHING_THRESHOLD = 256;
     private static final byte[] END = {};
-    private static final int EXIT_USAGE = 64;
     /** On Unix, the JVM reports death by a signal as this value plus the signal number, like a shell. */
     private static final int EXIT_SIGNAL = 128;
     /** How long to wait for the exit code after stdout closes. */
@@ -43,6 +44,8 @@ public final class Pipe {
     private final BlockingQueue<byte[]> backlog = new LinkedBlockingQueue<>();
     /** The number of lines that are queued or being written. Zero means that everything is flushed. */
     private final AtomicInteger unwritten = new AtomicInteger();
+    /** The lines that {@link #withholdRequests} keeps from the child, or null. Guarded by {@code sendLock}. */
+    private List<byte[]> withheld;
     private long bytesSent;
     /** A lower bound on the bytes that the child has read: it has responded to the request at this offset. */
     private volatile long bytesRead;
@@ -133,6 +136,22 @@ public final class Pipe {
         return id;
     }
 
+    /** Keeps later requests from the child, so that it cannot act on them if it is rejected. Call it before start. */
+    public void withholdRequests() {
+        withheld = new ArrayList<>();
+    }
+
+    public void sendWithheldRequests() {
+        sendLock.lock();
+        try {
+            unwritten.addAndGet(withheld.size());
+            backlog.addAll(withheld);
+            withheld = null;
+        } finally {
+            sendLock.unlock();
+        }
+    }
+
     /** Sends the one request that may stay pending indefinitely. It does not cause an idle child to be probed. */
     public void listen(Fields request, Consumer<Object> answer) {
         listening = send(request, answer);
@@ -184,7 +203,10 @@ public final class Pipe {
         try {
             long unread = bytesSent - bytesRead;
             bytesSent += line.length;
-            if (unwritten.get() == 0 && unread <= BATCHING_THRESHOLD && unread + line.length <= MIN_PIPE_CAPACITY) {
+            if (withheld != null) {
+                withheld.add(line);
+            } else if (unwritten.get() == 0 && unread <= BATCHING_THRESHOLD
+                    && unread + line.length <= MIN_PIPE_CAPACITY) {
                 put(line, true);
             } else if (end == null) {
                 unwritten.incrementAndGet();
@@ -251,7 +273,7 @@ public final class Pipe {
         String how = code < 0 ? "closed its output" : "terminated with exit code " + code
                 + (code > EXIT_SIGNAL && !WINDOWS ? " (signal " + (code - EXIT_SIGNAL) + ")" : "");
         if (bytesRead == 0) {
-            return unusable(code == EXIT_USAGE ? "is too old" : how + " at startup");
+            return unusable(how + " at startup");
         }
         return new Problem("child-away", this + " " + how + (isClosing ? "" : ". The next call restarts it"));
     }

@@ -9,13 +9,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Finds and starts the child's binary, in the order given under "The packaged program" in docs/pipe.md. */
 public final class Program {
+    /** The oldest binary that this client accepts. */
+    public static final String MIN_VERSION = "0.3.0";
     /** This JVM's platform, as it appears in artifact names. */
     public static final String PLATFORM = platform(System.getProperty("os.name", ""),
             System.getProperty("os.arch", ""));
@@ -29,12 +35,13 @@ public final class Program {
     /** The string "leasehold", derived so that package relocation does not rewrite it. */
     static final String NAME = RESOURCE.split("/")[1];
 
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})");
     private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY_DELAY = Duration.ofMillis(20);
     /** Matches ETXTBSY, or ERROR_SHARING_VIOLATION from a virus scanner. The JDK has the code only in the message. */
     private static final String BUSY_ERROR = "(?s).*error(=|: )" + (PLATFORM.startsWith("windows") ? 32 : 26) + "\\b.*";
     private static final String SET_PROGRAM_HINT = "set LEASEHOLD_PROGRAM or `Leasehold.builder().program(...)` to a"
-            + " leasehold binary, version 0.2.0 or later (see docs/install.md)";
+            + " leasehold binary, version " + MIN_VERSION + " or later (see docs/install.md)";
     private static final String NOT_BUNDLED_MESSAGE = "No jar on the class path contains the binary for " + PLATFORM
             + ". Add the dependency `leasehold:leasehold`, which covers Linux, macOS and Windows";
 
@@ -62,9 +69,9 @@ public final class Program {
     public static Program find(List<String> named, Path cacheDir) {
         String variable = System.getenv().getOrDefault("LEASEHOLD_PROGRAM", "");
         if (named != null || !variable.isEmpty()) {
-            return new Program(named != null ? List.copyOf(named) : List.of(variable), null, "Install leasehold 0.2.0"
-                    + " or later at that path (see docs/install.md), or remove LEASEHOLD_PROGRAM and `program(...)` to"
-                    + " use the binary bundled in `leasehold:leasehold`");
+            return new Program(named != null ? List.copyOf(named) : List.of(variable), null, "Install leasehold "
+                    + MIN_VERSION + " or later at that path (see docs/install.md), or remove LEASEHOLD_PROGRAM and"
+                    + " `program(...)` to use the binary bundled in `leasehold:leasehold`");
         }
         if (isPackaged()) {
             return new Program(null, cacheDir, "Set LEASEHOLD_CACHE_DIR or `Leasehold.builder().cacheDir(...)` to a"
@@ -111,6 +118,17 @@ public final class Program {
     public String explain(String why) {
         return (command == null ? "the bundled binary " : "the program `" + command.get(0) + "` ") + why + ". "
                 + hint;
+    }
+
+    /** Whether a version is at least {@link #MIN_VERSION}. A pre-release suffix is ignored. */
+    public static boolean isSupported(String version) {
+        return Arrays.compare(numbersOf(version), numbersOf(MIN_VERSION)) >= 0;
+    }
+
+    private static int[] numbersOf(String version) {
+        Matcher match = VERSION.matcher(version);
+        return match.lookingAt() ? IntStream.of(1, 2, 3).map(i -> Integer.parseInt(match.group(i))).toArray()
+                : new int[0];
     }
 
     /** Returns the platform name for the {@code os.name} and {@code os.arch} property values. */
