@@ -131,6 +131,30 @@ async fn a_running_primary_is_left_when_sentinels_name_another() {
     assert_eq!(servers.servers()[1].cli(&["GET", "job"]), next.id.to_hex());
 }
 
+/// Until the replicas are reconfigured, the sentinel that leads a failover reports the new epoch
+/// with the old address. The old primary is healthy, and would grant the same locks.
+#[tokio::test]
+async fn clients_use_the_new_primary_during_a_planned_failover() {
+    let servers = servers();
+    let connected = Node::new(&servers.url_of_first_sentinel()).await;
+    connected.acquire(&claim("before")).await;
+    let _slow_replica = servers.begin_planned_failover();
+    let is_on_new_primary = async |node: &Node, key: &str| {
+        held_in_the_end(node, &claim(key)).await;
+        !servers.servers()[1].cli(&["KEYS", &format!("*:meta:{key}")]).is_empty()
+    };
+    let new = Node::new(&servers.url_of_first_sentinel()).await;
+    assert!(is_on_new_primary(&new, "new").await);
+    soon(connected.store.disturbed(&connected.session)).await;
+    assert!(is_on_new_primary(&connected, "connected").await);
+
+    // A user who may not ask for the new address must not use the old one.
+    let forbid = ["ACL", "SETUSER", "default", "-sentinel|get-master-addr-by-name"];
+    assert_eq!(servers.sentinel_cli(0, &forbid), "OK");
+    let error = crate::store(&servers.url_of_first_sentinel()).open(&terms(TTL)).await.unwrap_err();
+    assert!(error.is_transient() && error.to_string().contains("failover"), "{error}");
+}
+
 /// A client waits for a key while another server takes over from that of the key. `fail_over` ends
 /// the old server, whose replica has all data.
 pub(super) async fn a_wait_outlasts_a_failover(url: &str, key: &str, fail_over: impl FnOnce()) {

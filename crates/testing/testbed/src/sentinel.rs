@@ -116,6 +116,43 @@ impl RedisSentinel {
         self.set_down_after(FAILURE_TIMEOUT_MS);
     }
 
+    /// Starts a planned failover to the second server, led by the first sentinel, and returns once
+    /// that server is promoted. The failover stays unfinished while the returned replica exists,
+    /// because it ignores the sentinels.
+    #[must_use]
+    pub fn begin_planned_failover(&self) -> Redis {
+        let slow = replicating(self.options.clone())
+            .config("replicaof", &format!("127.0.0.1 {}", self.servers[0].port()))
+            .config("replica-priority", "0")
+            .config("rename-command", "SLAVEOF \"\"")
+            .config("rename-command", "REPLICAOF \"\"")
+            .start();
+        let leader = &self.sentinels[0];
+        let reports = |name, value| has(&leader.cli(&["SENTINEL", "MASTER", GROUP]), name, value);
+        leader.cli(&["SENTINEL", "SET", GROUP, "failover-timeout", FAILURE_TIMEOUT_MS]);
+        leader.cli(&["SENTINEL", "DEBUG", "SLAVE-RECONF-TIMEOUT", FAILURE_TIMEOUT_MS]);
+        self.set_periods("100", "100");
+        until(self, "the leader is connected to both replicas", || {
+            let replicas = leader.cli(&["SENTINEL", "REPLICAS", GROUP]);
+            reports("num-slaves", "2") && !replicas.contains("disconnected")
+        });
+        until(self, "the failover starts", || leader.cli(&["SENTINEL", "FAILOVER", GROUP]) == "OK");
+        until(self, "the promotion", || reports("failover-state", "reconf_slaves"));
+        slow
+    }
+
+    /// The URL with only the first sentinel.
+    #[must_use]
+    pub fn url_of_first_sentinel(&self) -> String {
+        let (credentials, port) = (self.options.credentials(), self.sentinels[0].port.number());
+        format!("redis+sentinel://{credentials}127.0.0.1:{port}/{GROUP}{}", self.options.path())
+    }
+
+    /// Runs a command on a sentinel, and returns the reply as `redis-cli --raw` prints it.
+    pub fn sentinel_cli(&self, index: usize, args: &[&str]) -> String {
+        self.sentinels[index].cli(args)
+    }
+
     fn set_down_after(&self, millis: &str) {
         for sentinel in self.sentinels.iter().filter(|sentinel| sentinel.server.is_running()) {
             let set = ["SENTINEL", "SET", GROUP, "down-after-milliseconds", millis];

@@ -319,7 +319,8 @@ const SERVER_ACL: &str = "+script|load +evalsha +eval +scan +subscribe +unsubscr
      +zadd +zrem +zrange +zrevrange +zrangebyscore +zrank +zscore +zcard";
 const CLUSTER_NODE_ACL: &str =
     "+cluster|slots +cluster|info +ssubscribe +sunsubscribe +spublish +asking";
-const SENTINEL_ACL: &str = "+sentinel|master +subscribe &+switch-master";
+const SENTINEL_ACL: &str = "+sentinel|master +sentinel|get-master-addr-by-name +subscribe \
+     &+switch-master &+promoted-slave";
 const REDLOCK_ACL: &str = "+evalsha +eval +subscribe +unsubscribe +publish +select +get +mget +set \
      +del +exists +pexpire +pttl +time +zadd +zrem +zrank +zpopmin +scan";
 

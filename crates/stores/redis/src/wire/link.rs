@@ -272,9 +272,9 @@ impl Wire {
         Ok(responses.iter().map(|response| *response != Value::Int(0)).collect())
     }
 
-    pub(crate) async fn query_primary(&self, group: &str) -> Result<ReportedPrimary, Failure> {
-        let command = cmd("SENTINEL").arg("MASTER").arg(group).take();
-        let group = group.escape_debug();
+    pub(crate) async fn query_primary(&self, name: &str) -> Result<ReportedPrimary, Failure> {
+        let command = cmd("SENTINEL").arg("MASTER").arg(name).take();
+        let group = name.escape_debug();
         let response = self.driver_send(command).await.map_err(|error| match error.detail() {
             Some(detail) if detail.contains("No such master") => {
                 let detail = format!("the sentinels do not know a group called `{group}`");
@@ -283,12 +283,30 @@ impl Wire {
             _ => self.classify_error(&error),
         })?;
         let number = |name| field(&response, name)?.parse().ok();
-        let reported = || {
-            let port = u16::try_from(number("port")?).ok()?;
-            let server = Member { host: field(&response, "ip")?, port };
-            Some(ReportedPrimary { epoch: number("config-epoch")?, server })
+        let epoch = number("config-epoch").ok_or_else(Failure::strange_answer)?;
+        // From the promotion until the other replicas are reconfigured, the sentinel that leads a
+        // failover reports the new epoch with the old address.
+        let state = field(&response, "failover-state");
+        let server = if matches!(state.as_deref(), Some("reconf_slaves" | "update_config")) {
+            self.promoted_server(name).await?
+        } else {
+            let port = number("port").and_then(|port| u16::try_from(port).ok());
+            let (host, port) =
+                field(&response, "ip").zip(port).ok_or_else(Failure::strange_answer)?;
+            Member { host, port }
         };
-        reported().ok_or_else(Failure::strange_answer)
+        Ok(ReportedPrimary { epoch, server })
+    }
+
+    async fn promoted_server(&self, group: &str) -> Result<Member, Failure> {
+        let command = cmd("SENTINEL").arg("GET-MASTER-ADDR-BY-NAME").arg(group).take();
+        let Some(response) = self.send_optional(command).await? else {
+            let detail = "a failover is in progress, and the sentinel user may not request the \
+                          new address. Grant it `+sentinel|get-master-addr-by-name`";
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
+        };
+        let (host, port) = decode(response)?;
+        Ok(Member { host, port })
     }
 
     /// Waits for `replicas` replicas to acknowledge this connection's writes. Returns how many did.

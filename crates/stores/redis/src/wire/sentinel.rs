@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::quorum::majority;
 use leasehold_store::error::ErrorKind;
@@ -20,7 +21,9 @@ use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
 use super::link::{PushMessage, ReportedPrimary, Wire};
 
-const FAILOVER_CHANNEL: &str = "+switch-master";
+/// The sentinel that leads a failover announces the promotion on the second channel, and uses the
+/// first only after it has reconfigured all replicas.
+const FAILOVER_CHANNELS: [&str; 2] = ["+switch-master", "+promoted-slave"];
 
 const RETRY_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
@@ -68,9 +71,16 @@ impl SentinelWatch {
                 }
                 Err(_) => backoff.next_wait(),
             };
-            // Let slower sentinels finish connecting, so that their connections are kept too.
+            // Let slower sentinels finish connecting, so that their connections are kept too. One of
+            // them may be the only one that knows about a failover yet.
             let others = async {
-                while queries.next().await.is_some() {}
+                while let Some(response) = queries.next().await {
+                    if let Ok(reported) = response
+                        && epoch.fetch_max(reported.epoch, Ordering::Relaxed) < reported.epoch
+                    {
+                        return;
+                    }
+                }
                 std::future::pending::<()>().await;
             };
             tokio::select! {
@@ -97,8 +107,8 @@ impl SentinelWatch {
                 };
                 let wire = cached.insert(wire);
                 // Subscribing again is harmless, and the query works even if subscribing is denied.
-                let (_, reported) =
-                    futures::join!(wire.subscribe(FAILOVER_CHANNEL), wire.query_primary(group));
+                let subscribing = join_all(FAILOVER_CHANNELS.map(|name| wire.subscribe(name)));
+                let (_, reported) = futures::join!(subscribing, wire.query_primary(group));
                 reported
             })
         });
