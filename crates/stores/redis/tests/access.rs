@@ -22,7 +22,7 @@ fn url_of(server: &Redis, password: &str, rest: &str) -> String {
     format!("redis://locker:{password}@127.0.0.1:{}/{rest}", server.port())
 }
 
-async fn everything(node: &Node) {
+pub(crate) async fn everything(node: &Node) {
     let (held, waiting, tried) = (claim("jobs/1"), claim("jobs/1"), claim("jobs/1"));
     node.acquire(&held).await;
     node.enter(&waiting).await;

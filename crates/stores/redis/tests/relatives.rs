@@ -1,11 +1,14 @@
 //! Other servers and proxies that speak the protocol of Redis. `docs/stores.md` lists them.
 
 use std::net::TcpStream;
+use std::time::Duration;
 
 use leasehold::{Client, Error, ErrorKind, Severity};
 use leasehold_core::{Enter, Left};
 use leasehold_scenes::node::{key, quiet_client};
-use leasehold_scenes::redis::imitation::{INTEGERS, refusing, with_role, with_time, with_version};
+use leasehold_scenes::redis::imitation::{
+    INTEGERS, refusing, with_role, with_time, with_version, without_large_numbers,
+};
 use leasehold_scenes::stalls::patient;
 use leasehold_testbed::{Port, Redis, Server, Spec, require};
 
@@ -56,6 +59,22 @@ async fn the_time_may_be_integers_as_at_dragonfly() {
     // Requests of one moment share a script.
     let many: Vec<_> = (0..20).map(|number| claim(&format!("k{number}"))).collect();
     futures::future::join_all(many.iter().map(|claim| node.acquire(claim))).await;
+}
+
+/// The queue is kept for four TTLs, which is 1e8 milliseconds here.
+#[tokio::test]
+async fn a_waiter_with_a_round_ttl_waits_on_redis_7_2_4() {
+    let server = Redis::options().version_7_2_4().start();
+    let node = Node::with_ttl(&server.url(), Duration::from_secs(25_000)).await;
+    node.acquire(&claim("k")).await;
+    node.waits(&claim("k")).await;
+}
+
+#[tokio::test]
+async fn scripts_format_the_large_numbers_that_they_pass_to_commands() {
+    let server = Redis::start();
+    let url = patient(&server.url_on(without_large_numbers(&server).await));
+    crate::access::everything(&Node::with_ttl(&url, Duration::from_secs(100_000)).await).await;
 }
 
 #[tokio::test]

@@ -60,6 +60,13 @@ impl RedisOptions {
         self
     }
 
+    /// Uses Redis 7.2.4, which passes a script's round numbers to commands as `1e+8`.
+    #[must_use]
+    pub fn version_7_2_4(mut self) -> Self {
+        self.program = Some(conda("redis-server=7.2.4", "redis-server"));
+        self
+    }
+
     /// The default user needs this password. It is part of [`Redis::url`].
     #[must_use]
     pub fn password(mut self, password: &str) -> Self {

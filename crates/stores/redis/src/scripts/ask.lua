@@ -50,7 +50,7 @@ local function ask(claim, ttl, mode, tail, share_units, share_limit, meta)
     if holder == value and (left < 0 or left > holder_ttl) then
       -- The server's clock was set back, or someone removed the TTL. A hold must not outlast its
       -- ttl.
-      redis.call('PEXPIRE', K, holder_ttl)
+      redis.call('PEXPIRE', K, int(holder_ttl))
       left = holder_ttl
     end
   end

@@ -15,8 +15,8 @@
 -- write, and expires with the last of them.
 --
 -- since, ticket and seen are in microseconds, and other times in milliseconds. Always format
--- numbers with whole(), because Lua would turn sixteen digits into 1.7e+15. (Numeric arguments to
--- redis.call keep seventeen digits.)
+-- numbers with whole() or int(). Lua would turn sixteen digits into 1.7e+15, and Redis 7.2.0 to
+-- 7.2.4 pass 100000000 to a command as 1e+8.
 
 local FENCE_MEMORY = 3600000 -- milliseconds, longer than the largest step of the server's clock
 
@@ -37,13 +37,17 @@ local function whole(number)
   return string.format('%016.0f', number)
 end
 
+-- Formats a number as a command's argument. Commands reject whole()'s leading zeros.
+local function int(number)
+  return string.format('%.0f', number)
+end
+
 local function micros()
   local time = redis.call('TIME')
   return time[1] * 1000000 + time[2]
 end
 
--- Converts a value of M to the current format. An older M is only rewritten when necessary, so that
--- queued clients from 2145e984 keep working until then.
+-- Converts a value of M to the current format.
 local function present(meta)
   if meta and string.sub(meta, 1, 2) == '1 ' then return '1+ ' .. string.sub(meta, 3, 18) .. string.sub(meta, 2) end
   return meta
@@ -71,7 +75,7 @@ local function last_fence(meta)
 end
 
 local function keep_memory(fence, ttl)
-  redis.call('PEXPIREAT', M, math.floor(math.max(now, fence) / 1000) + ttl + FENCE_MEMORY)
+  redis.call('PEXPIREAT', M, int(math.floor(math.max(now, fence) / 1000) + ttl + FENCE_MEMORY))
 end
 
 -- Writes a grant to M with the next fencing token. The token follows the clock in case M is lost,
@@ -87,6 +91,6 @@ local function remember(claim, ttl, tail, old)
   if last > fence then greatest = whole(last) else last = fence end
   local line = redis.call('EXISTS', L) == 1 and '1+ ' or '1- '
   redis.call('SET', M, line .. greatest .. ' ' .. text .. ' ' .. since .. ' ' .. ttl .. ' ' .. claim .. ' ' .. tail,
-    'PXAT', math.floor(last / 1000) + ttl + FENCE_MEMORY)
+    'PXAT', int(math.floor(last / 1000) + ttl + FENCE_MEMORY))
   return text
 end

@@ -82,7 +82,7 @@ local function clamp()
     if entry and entry.expiry > ms + entry.ttl then
       entry.expiry = ms + entry.ttl
       write(claim, entry)
-      redis.call('ZADD', H, entry.expiry, claim)
+      redis.call('ZADD', H, int(entry.expiry), claim)
     end
   end
   changed = true
@@ -103,7 +103,7 @@ local function look(found)
   local seen = parse(found)
   if not limit then return end
   if seen > now then clamp() end
-  for _, claim in ipairs(redis.call('ZRANGEBYSCORE', H, '-inf', ms, 'LIMIT', 0, steps)) do
+  for _, claim in ipairs(redis.call('ZRANGEBYSCORE', H, '-inf', int(ms), 'LIMIT', 0, steps)) do
     drop(claim)
     steps = steps - 1
   end
@@ -116,13 +116,13 @@ local function save()
   changed = false
   if limit then
     local expiry = tonumber(redis.call('ZREVRANGE', H, 0, 0, 'WITHSCORES')[2])
-    redis.call('SET', K, 'leasehold:' .. whole(limit) .. ':' .. whole(units) .. ':' .. whole(now), 'PXAT', expiry)
+    redis.call('SET', K, 'leasehold:' .. whole(limit) .. ':' .. whole(units) .. ':' .. whole(now), 'PXAT', int(expiry))
     -- The last hold may expire while this script runs. An expiry in the past would delete H
     -- immediately, and the rest of the script would count holds that it cannot find.
-    redis.call('PEXPIRE', H, math.max(expiry - ms, 0) + 100)
+    redis.call('PEXPIRE', H, int(math.max(expiry - ms, 0) + 100))
     last = last or last_fence(read_meta())
     if last then
-      redis.call('PEXPIREAT', M, math.max(expiry, math.floor(last / 1000)) + FENCE_MEMORY)
+      redis.call('PEXPIREAT', M, int(math.max(expiry, math.floor(last / 1000)) + FENCE_MEMORY))
     end
   elseif not value then
     redis.call('DEL', K)
@@ -148,13 +148,13 @@ local function grant(claim, entry, old)
   if entry.limit == 1 and not entry.is_new then drop(claim, entry) end
   local fence = remember(claim, whole(entry.ttl), entry.tail, old)
   if entry.limit == 1 then
-    redis.call('SET', K, claim, 'PXAT', entry.expiry)
+    redis.call('SET', K, claim, 'PXAT', int(entry.expiry))
     value = claim
     return fence
   end
   entry.fence, entry.since = tonumber(fence), now
   write(claim, entry)
-  redis.call('ZADD', H, entry.expiry, claim)
+  redis.call('ZADD', H, int(entry.expiry), claim)
   value, limit = true, math.min(limit or entry.limit, entry.limit)
   units, held, changed = units + entry.units, held + 1, true
   return fence
@@ -207,11 +207,11 @@ end
 -- Appends a claim to the queue.
 local function join(claim)
   local last_ticket = redis.call('ZREVRANGE', L, 0, 0, 'WITHSCORES')[2] or 0
-  redis.call('ZADD', L, math.max(last_ticket + 1, now), claim)
+  redis.call('ZADD', L, int(math.max(last_ticket + 1, now)), claim)
 end
 
 local function keep_line(ttl)
-  local keep = math.max(4 * ttl, redis.call('PTTL', L))
+  local keep = int(math.max(4 * ttl, redis.call('PTTL', L)))
   redis.call('PEXPIRE', L, keep)
   redis.call('PEXPIRE', W, keep)
 end
@@ -221,7 +221,7 @@ local function refresh(claim, entry, ttl)
   entry.expiry, entry.ttl = ms + ttl, tonumber(ttl)
   write(claim, entry)
   if entry.fence > 0 then
-    redis.call('ZADD', H, entry.expiry, claim)
+    redis.call('ZADD', H, int(entry.expiry), claim)
     changed = true
   end
   keep_line(ttl)

@@ -22,7 +22,7 @@ end
 if value == claim or known and known.fence > 0 then
   -- Stale data may still have the claim's short lease as a waiter.
   if ms < tonumber(ARGV[4]) then
-    if known then refresh(claim, known, ttl) else redis.call('PEXPIRE', K, ttl) end
+    if known then refresh(claim, known, ttl) else redis.call('PEXPIRE', K, ARGV[2]) end
     save()
   end
   return 1
@@ -59,7 +59,7 @@ last = math.max(last, tonumber(ARGV[4]) * 1000)
 if entry.limit > 1 then
   -- Holders precede the waiters.
   local first = redis.call('ZRANGE', L, 0, 0, 'WITHSCORES')[2] or now
-  redis.call('ZADD', L, first - 1, claim)
+  redis.call('ZADD', L, int(first - 1), claim)
 end
 grant(claim, entry, ours)
 if limit then keep_line(ttl) end

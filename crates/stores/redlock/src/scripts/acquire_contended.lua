@@ -37,14 +37,14 @@ local longest = kept and KEPT_FOR or value and holder == value and holder_ttl
 if longest and (left < 0 or left > longest) then
   -- The server's clock was set back, or someone removed the TTL. Neither a hold nor a reservation
   -- may outlast its ttl.
-  redis.call('PEXPIRE', K, longest)
+  redis.call('PEXPIRE', K, int(longest))
   left = longest
 end
 local before = 0
 if ticket ~= '' then
   -- Cap the ticket by this server's clock, or a client with a fast clock would wait behind all
   -- later claims. LT keeps the same ticket on a retry.
-  local place = math.min(ticket, now + AHEAD)
+  local place = int(math.min(ticket, now + AHEAD))
   if redis.call('ZADD', W, 'LT', place, me) == 1 then redis.call('PEXPIRE', W, COUNTER_MEMORY) end
   before = redis.call('ZRANK', W, me)
   if record and string.sub(record, 19, 19) == '-' then

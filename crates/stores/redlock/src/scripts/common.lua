@@ -14,13 +14,19 @@
 -- are sixteen-digit microseconds, and ttl is in milliseconds. Clients generate the tickets, so that
 -- all servers notify the same waiter first.
 --
--- Always format numbers with whole(), because Lua would turn sixteen digits into 1.7e+15.
+-- Always format numbers with whole() or int(). Lua would turn sixteen digits into 1.7e+15, and
+-- Redis 7.2.0 to 7.2.4 pass 100000000 to a command as 1e+8.
 
 local COUNTER_MEMORY = 3600000 -- milliseconds, longer than the largest step of the server's clock
 local KEPT, KEPT_FOR = 'leasehold:next ', 100
 
 local function whole(number)
   return string.format('%016.0f', number)
+end
+
+-- Formats a number as a command's argument. Commands reject whole()'s leading zeros.
+local function int(number)
+  return string.format('%.0f', number)
 end
 
 local function micros()
@@ -69,18 +75,17 @@ local function value_of(K)
   return type(value) == 'table' or value and not is_kept(value) and value
 end
 
--- Returns a claim's current tenure: its record, `last`, its counter, its ttl, and the raw V.
+-- Returns a claim's current tenure: its record, `last`, its counter and its ttl.
 -- Returns nothing if the claim does not have the vote or V is unreadable.
 local function tenure_of(claim, K, V)
-  local stored = redis.call('GET', V)
-  local record = present(stored)
+  local record = present(redis.call('GET', V))
   local holder, ttl = holder_in(record)
   local last, counter = numbers_in(record)
-  if value_of(K) == claim and holder == claim and last then return record, last, counter, ttl, stored end
+  if value_of(K) == claim and holder == claim and last then return record, last, counter, ttl end
 end
 
 local function keep(V, record, now, last, ttl)
-  redis.call('SET', V, record, 'PXAT', math.floor(math.max(now, last) / 1000) + ttl + COUNTER_MEMORY)
+  redis.call('SET', V, record, 'PXAT', int(math.floor(math.max(now, last) / 1000) + ttl + COUNTER_MEMORY))
 end
 
 local function with_numbers(record, last, counter)

@@ -33,7 +33,6 @@ pub async fn the_old_hold_goes_on(url: &str, fence: u64, stored: impl Fn() -> St
     assert!(soon(node.store.renew_hold(&node.session, &held)).await.unwrap());
     let next = claim("held");
     other.waits(&next).await;
-    assert_eq!(stored(), before, "the older version can still read its hold");
     assert_eq!(node.leave(&held).await, Left::Released);
     assert!(other.wait(&next).await.get() > fence);
     assert_ne!(stored(), before);

@@ -50,6 +50,23 @@ pub async fn with_time(server: &Redis, time: &'static str) -> u16 {
 pub const INTEGERS: &str =
     "(function() local t = redis.call('TIME') return {t[1] + 0, t[2] + 0} end)()";
 
+/// The port of a server whose scripts fail if they pass a Lua number of eight or more digits to a
+/// command. Redis 7.2.0 to 7.2.4 turn such a number into `1e+8` if it happens to be round.
+pub async fn without_large_numbers(server: &Redis) -> u16 {
+    const STRICT: &str = "local function strict(call) return function(...) \
+        for _, arg in ipairs({...}) do \
+          if type(arg) == 'number' and math.abs(arg) >= 1e7 then error('unformatted ' .. arg) end \
+        end return call(...) end end \
+        local redis = {call = strict(redis.call), pcall = strict(redis.pcall), \
+          error_reply = redis.error_reply} ";
+    let prepend = |words: &mut Vec<String>| {
+        for script in words.iter_mut().filter(|word| word.contains("redis.call(")) {
+            script.insert_str(0, STRICT);
+        }
+    };
+    listen(server, PRIMARY, Arc::new(prepend)).await
+}
+
 async fn listen(server: &Redis, field: Field, change: Change) -> u16 {
     let (listener, behind) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), server.port());
     let port = listener.local_addr().unwrap().port();

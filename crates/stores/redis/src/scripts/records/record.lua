@@ -7,6 +7,6 @@ local function put(R, V, bytes, keep)
     return redis.error_reply('CORRUPT version')
   end
   local version = math.max(before + 1, now)
-  redis.call('SET', R, whole(version) .. bytes, 'PX', keep)
-  redis.call('SET', V, whole(version), 'PXAT', math.floor(version / 1000) + keep + FENCE_MEMORY)
+  redis.call('SET', R, whole(version) .. bytes, 'PX', int(keep))
+  redis.call('SET', V, whole(version), 'PXAT', int(math.floor(version / 1000) + keep + FENCE_MEMORY))
 end

@@ -51,10 +51,6 @@ local function pick(permits)
   return 0
 end
 
-local function plain(number)
-  return string.format('%.0f', number)
-end
-
 now = micros()
 local at, owed, rest, found, set_back = now, 0, 0, -1, false
 local bytes = string.sub(redis.call('GET', KEYS[1]) or '', 17)
@@ -78,8 +74,8 @@ if taken > 0 then
   if rest >= PER then owed, rest = owed + 1, rest - PER end
 end
 if taken > 0 or set_back then
-  local text = '"burst":' .. plain(BURST) .. ',"at_us":' .. plain(at) .. ',"owed_us":' .. plain(owed)
-    .. ',"rest":' .. plain(rest) .. '}'
+  local text = '"burst":' .. int(BURST) .. ',"at_us":' .. int(at) .. ',"owed_us":' .. int(owed)
+    .. ',"rest":' .. int(rest) .. '}'
   -- Keep the record past the time when the debt is paid off, in case the clocks drift.
   local keep = math.ceil((owed + 1) * 1.1 / 1000) + 1001
   local trouble = put(KEYS[1], KEYS[2], HEAD .. text, keep)
