@@ -81,7 +81,7 @@ PEERS = {
     "flock": (None, 0, lambda at, ttl, home: [*TOIL, "loop", "flock", f"{home}/lock", *UNDER_LOCK]),
     "filelock": (None, 0, toil("filelock", "{home}/lock")),
     "leasehold-redis": ("redis", 1, leasehold("redis://{at}")),
-    "leasehold-redis-grace": ("redis", 1, leasehold("redis://{at}?grace={ttl}s")),
+    "leasehold-redis-grace": ("redis", 1, leasehold("redis://{at}?quarantine={ttl}s")),
     "leasehold-redlock": ("redis", 3, leasehold("redlock://{at}")),
     "leasehold-postgres": ("postgres", 1, leasehold("postgres://postgres@{at}/postgres")),
     "leasehold-etcd": ("etcd", 1, leasehold("etcd://{at}")),

@@ -20,12 +20,16 @@ pub use shard::Shards;
 
 /// Re-exports each store crate as a module, and lists the descriptors. The user-facing feature has
 /// the module's name. Extra schemes are listed here, because builds without the store need them.
+/// `in MODULE` re-exports only that module of the crate.
 macro_rules! built_in {
-    ($($feature:literal $(| $scheme:literal)*: $module:ident = $source:ident::$store:ident;)+) => {
+    ($(
+        $feature:literal $(| $scheme:literal)*:
+        $module:ident = $source:ident::$store:ident $(in $api:ident)?;
+    )+) => {
         $(
             #[cfg(feature = $feature)]
             #[doc(inline)]
-            pub use $source::{self as $module, $store};
+            pub use $source$(::$api)?::{self as $module, $store};
         )+
         const BUILT_IN: &[Descriptor] =
             &[memory::DESCRIPTOR, $(#[cfg(feature = $feature)] $source::DESCRIPTOR),+];
@@ -37,7 +41,7 @@ macro_rules! built_in {
 
 built_in! {
     "sqlite": sqlite = leasehold_sqlite::Sqlite;
-    "redis" | "valkey": redis = leasehold_redis::Redis;
+    "redis" | "valkey": redis = leasehold_redis::Redis in api;
     "redlock": redlock = leasehold_redlock::Redlock;
     "postgres" | "postgresql" | "postgis" | "pgsql": postgres = leasehold_postgres::Postgres;
     "etcd": etcd = leasehold_etcd::Etcd;

@@ -60,8 +60,6 @@ const SENTINEL_OPTIONS: &[&str] = &[
     "sentinel_password",
     "sentinel_password_file",
 ];
-/// The former name of `quarantine`, which earlier releases still use.
-pub const FORMER: &[&str] = &["grace"];
 
 /// redis-py options that do not apply here. The store has its own timeouts, and always verifies the
 /// certificate's host name.
@@ -161,13 +159,8 @@ impl Config {
     }
 
     fn of_server(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let mut servers = Self::each(
-            url,
-            PORT,
-            &url.path,
-            &mut read_options(url, SERVER_OPTIONS, FORMER)?,
-            provider,
-        )?;
+        let mut servers =
+            Self::each(url, PORT, &url.path, &mut read_options(url, SERVER_OPTIONS)?, provider)?;
         match (servers.pop(), servers.is_empty()) {
             (Some(server), true) => Ok(server),
             _ => Err(invalid(
@@ -189,7 +182,7 @@ impl Config {
                 "the URL has no socket path. Use a URL such as redis+unix:///run/redis.sock",
             ));
         }
-        let mut options = read_options(url, SOCKET_OPTIONS, FORMER)?;
+        let mut options = read_options(url, SOCKET_OPTIONS)?;
         let login = login(&mut options, "user", "password");
         let database = options.number("db", 0..=u32::MAX)?.unwrap_or(0);
         leasehold_system::net::check_unix_sockets().map_err(invalid)?;
@@ -199,7 +192,7 @@ impl Config {
 
     /// Parses `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
     fn of_sentinels(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
-        let mut options = read_options(url, SENTINEL_OPTIONS, FORMER)?;
+        let mut options = read_options(url, SENTINEL_OPTIONS)?;
         let path = url.path.trim_start_matches('/');
         let (group, database) = path.split_once('/').unwrap_or((path, ""));
         if group.is_empty() {
@@ -230,7 +223,7 @@ impl Config {
     /// Parses a cluster's seed nodes, `HOST:PORT,HOST:PORT`.
     fn of_cluster(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let common =
-            Self::common(url, &url.path, &mut read_options(url, CLUSTER_OPTIONS, &[])?, provider)?;
+            Self::common(url, &url.path, &mut read_options(url, CLUSTER_OPTIONS)?, provider)?;
         if common.database != 0 {
             return Err(invalid("a cluster only has database 0"));
         }
@@ -292,7 +285,7 @@ impl Config {
         }
         let timeout = options.duration("timeout", TIMEOUT_RANGE)?.unwrap_or(DEFAULT_TIMEOUT);
         let replicas = options.number("replicas", 0..=MAX_REPLICAS)?.unwrap_or(0);
-        let quarantine = quarantine(options)?;
+        let quarantine = options.duration("quarantine", QUARANTINE_RANGE)?;
         let scheme = url.scheme.to_owned();
         let secure = url.secure;
         let warned_of_eviction = Arc::default();
@@ -348,14 +341,10 @@ impl Config {
 }
 
 /// Also accepts the redis-py options that an application's URL may contain.
-fn read_options(
-    url: &StoreUrl<'_>,
-    known: &[&'static str],
-    former: &[&'static str],
-) -> Result<Options> {
+fn read_options(url: &StoreUrl<'_>, known: &[&'static str]) -> Result<Options> {
     let files = TLS_FILES.iter().filter(|(_, ours)| known.contains(ours));
     let others = files.map(|(theirs, _)| theirs).chain(IGNORED_OPTIONS).chain(&["ssl_cert_reqs"]);
-    let unlisted: Vec<_> = others.chain(former).copied().collect();
+    let unlisted: Vec<_> = others.copied().collect();
     let mut options = url.options_or_former(known, &unlisted)?;
     for (theirs, ours) in TLS_FILES {
         if let Some(file) = options.text(theirs)? {
@@ -368,14 +357,6 @@ fn read_options(
         matches!(text, "required" | "CERT_REQUIRED").then_some(())
     })?;
     Ok(options)
-}
-
-fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
-    if options.has("quarantine") && options.has("grace") {
-        return Err(invalid("`grace` is the former name of `quarantine`. Set only `quarantine`"));
-    }
-    let name = if options.has("grace") { "grace" } else { "quarantine" };
-    options.duration(name, QUARANTINE_RANGE)
 }
 
 /// A `nopass` user has an empty password.
@@ -443,21 +424,16 @@ impl fmt::Debug for Config {
 mod tests {
     use super::*;
 
-    /// The shard list contains the displayed URL, so it must be identical under both option names.
+    /// The shard list contains the displayed URL, so it must not depend on the option.
     #[test]
-    fn grace_is_the_former_name_of_quarantine() {
+    fn the_quarantine_has_one_name_and_is_not_displayed() {
         for url in ["redis://h", "redis+unix:///r.sock", "redis+sentinel://h/group"] {
             let with = |options: &str| Config::parse(&format!("{url}?{options}"));
-            for option in ["quarantine=45s", "grace=45s"] {
-                let config = with(option).unwrap();
-                assert_eq!(config.quarantine, Some(Duration::from_secs(45)), "{url}?{option}");
-                assert_eq!(config.to_string(), with("").unwrap().to_string());
-            }
-            let refusal = |options| with(options).unwrap_err().to_string();
-            assert!(refusal("grace=45s&quarantine=45s").contains("Set only `quarantine`"));
-            assert!(refusal("grace=soon").contains("`grace` must be a duration"));
-            assert!(!refusal("other=1").contains("grace"));
+            let config = with("quarantine=45s").unwrap();
+            assert_eq!(config.quarantine, Some(Duration::from_secs(45)), "{url}");
+            assert_eq!(config.to_string(), with("").unwrap().to_string());
+            let rejection = with("grace=45s").unwrap_err().to_string();
+            assert!(rejection.contains("unknown") && rejection.contains("quarantine"), "{url}");
         }
-        assert!(Config::parse("redis+cluster://h?grace=45s").is_err());
     }
 }

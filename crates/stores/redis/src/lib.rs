@@ -1,35 +1,34 @@
 #![doc = include_str!("../README.md")]
-// The hidden modules are public only for `leasehold-redlock`, which also talks to Redis servers.
+// Users see only `api`. The other modules are public for `leasehold-redlock`.
 #![allow(
+    missing_docs,
     missing_debug_implementations,
     clippy::missing_panics_doc,
     clippy::must_use_candidate,
     clippy::return_self_not_must_use,
-    reason = "the hidden modules are no API"
+    reason = "the crate is internal"
 )]
 
 mod arg_buffer;
 mod batches;
 mod cluster;
-#[doc(hidden)]
 pub mod config;
-#[doc(hidden)]
 pub mod enter;
-#[doc(hidden)]
 pub mod examine;
-#[doc(hidden)]
 pub mod inbox;
-#[doc(hidden)]
 pub mod keys;
-#[doc(hidden)]
 pub mod late;
 mod requests;
 mod servers;
-#[doc(hidden)]
 pub mod session;
 mod store;
-#[doc(hidden)]
 pub mod wire;
+
+// `leasehold` exports this module as `leasehold::stores::redis`.
+#[doc = include_str!("../README.md")]
+pub mod api {
+    pub use crate::{DESCRIPTOR, Redis};
+}
 
 use std::fmt;
 use std::sync::Arc;

@@ -59,16 +59,6 @@ async fn a_hold_of_2145e984_can_be_revoked() {
 }
 
 #[tokio::test]
-async fn the_access_list_of_2145e984_is_enough_to_release() {
-    let rules =
-        format!("~* &* {}", super::access::COMMANDS.replace("+mget ", "").replace("+type ", ""));
-    let server = Redis::options().user("old", "secret", &rules).start();
-    let (node, held) = (Node::new(&server.url_as("old", "secret")).await, claim("job"));
-    node.acquire(&held).await;
-    assert_eq!(node.leave(&held).await, Left::Released);
-}
-
-#[tokio::test]
 async fn a_newer_format_is_told_from_damage() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use leasehold_redis::config::{Address, Config as Server, FORMER, Location};
+use leasehold_redis::config::{Address, Config as Server, Location};
 use leasehold_store::credentials::CredentialsProvider;
 use leasehold_store::error::Result;
 use leasehold_store::url::{self, StoreUrl, invalid};
@@ -37,7 +37,7 @@ impl Config {
                  for TLS",
             ));
         }
-        let mut options = url.options_or_former(OPTIONS, FORMER)?;
+        let mut options = url.options(OPTIONS)?;
         let servers = Server::each(&url, PORT, &url.path, &mut options, provider)?;
         check(&servers)?;
         if servers[0].quarantine.is_some_and(|time| time < MIN_QUARANTINE) {
@@ -145,8 +145,7 @@ mod tests {
             ("redlock://a,b,", "has no host name"),
             ("redlock://a,b,c?timeout=0s", "`timeout` must be a duration from 1ms"),
             ("redlock://a,b,c?quarantine=5s", "at least 20s"),
-            ("redlock://a,b,c?grace=5s", "at least 20s"),
-            ("redlock://a,b,c?grace=30s&quarantine=30s", "Set only `quarantine`"),
+            ("redlock://a,b,c?grace=30s", "unknown. This store supports: timeout, quarantine"),
             ("redlock://a,b,c?ca=/ca.pem", "require the TLS scheme"),
             ("redlock://a,b,c/x", "database in the URL must be a number"),
             ("redis://a,b,c", "redlock://HOST,HOST,HOST"),

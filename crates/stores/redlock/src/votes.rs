@@ -31,7 +31,7 @@ pub enum Vote {
 pub struct Votes(Vec<(String, Vote)>);
 
 impl Votes {
-    #[doc(hidden)]
+    /// Collects each server's address and vote.
     pub fn new(each: impl IntoIterator<Item = (String, Vote)>) -> Self {
         Self(each.into_iter().collect())
     }
@@ -49,7 +49,6 @@ impl Votes {
     }
 
     /// Whether votes are missing, and only because of quarantines.
-    #[doc(hidden)]
     #[must_use]
     pub fn wait_for_quarantine(&self) -> bool {
         let quarantined = self.each().filter(|(_, vote)| matches!(vote, Vote::Quarantined(_)));

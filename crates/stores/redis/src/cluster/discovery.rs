@@ -10,9 +10,6 @@ use leasehold_store::url::Member;
 use super::super::wire::{Failure, FailureExt as _, Listener as _, Topology};
 use super::{BackgroundTaskGuard, Cluster, Purpose, RESUBSCRIBE_BACKOFF};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_redis::cluster::look";
-
 impl Cluster {
     /// Refreshes the topology, or joins a refresh in progress. The refresh outlives a caller that
     /// gives up, whose deadline may be shorter than the timeout for an unreachable node.
@@ -113,7 +110,6 @@ impl Cluster {
         tokio::spawn(async move {
             if let Err(failure) = cluster.refresh().await {
                 tracing::debug!(
-                    target: LOG_TARGET,
                     ?failure,
                     store = %cluster.config,
                     "the slot map is unknown"

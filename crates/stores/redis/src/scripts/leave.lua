@@ -1,8 +1,6 @@
 -- KEYS: K M L W H.  ARGV: claim.
 -- Returns 'released', 'withdrawn' or 'gone', wrapped by settled().
-local there = redis.pcall('MGET', KEYS[1], KEYS[2])
--- The ACL that 2145e984 required lacks MGET, and its users must still be able to release locks.
-if there.err then there = {redis.pcall('GET', KEYS[1]), redis.call('GET', KEYS[2])} end
+local there = redis.call('MGET', KEYS[1], KEYS[2])
 local released = there[1] == ARGV[1]
 if released then
   redis.call('DEL', KEYS[1])
