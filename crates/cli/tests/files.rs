@@ -30,6 +30,8 @@ fn a_password_file_works_or_the_refusal_says_why() {
             let done = ls(&server, &saved);
             assert_eq!(done.code, Some(0), "{done:?}");
         }
+        let done = ls(&server, b"s\0e\0s\0a\0m\0e\0");
+        assert!(done.code == Some(64) && done.stderr.contains("byte order mark"), "{done:?}");
         for (saved, says) in [
             ("sesame  \n", "whitespace"),
             ("# main\nsesame\n", "several lines"),

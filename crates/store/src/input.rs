@@ -2,8 +2,8 @@
 //!
 //! The CLI and gateway also use this module. It is not part of the library's API.
 //!
-//! Editors and shells save text in different forms, so the reader strips byte order marks, decodes
-//! UTF-16 (which `>` writes in Windows PowerShell) and normalizes line endings to `\n`. Errors
+//! Editors and shells save text in different forms, so [`decode`] follows a byte order mark (`>` in
+//! Windows PowerShell writes UTF-16 with one) and normalizes line endings to `\n`. Errors
 //! describe the problem without including the contents, and the caller adds the file name.
 
 use std::fs::File;
@@ -31,49 +31,45 @@ pub fn read_file(path: &Path) -> io::Result<String> {
 ///
 /// Fails like [`read_file`].
 pub fn read_text(from: impl Read) -> io::Result<String> {
-    String::from_utf8(read_bytes(from)?).map_err(|error| {
-        let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let line = before.split(|byte| *byte == b'\n').count();
-        invalid(format!("line {line} is not valid UTF-8. Save the file as UTF-8"))
-    })
+    decode(&read_limited(from)?)
 }
 
-/// Like [`read_text`], but without UTF-8 validation, for formats that allow any encoding in
-/// comments.
+/// Like [`read_text`], for formats that are defined on bytes, such as PEM and `.pgpass`. Content
+/// that is not Unicode text is returned unchanged.
 pub fn read_bytes(from: impl Read) -> io::Result<Vec<u8>> {
+    let bytes = read_limited(from)?;
+    Ok(decode(&bytes).map_or(bytes, String::into_bytes))
+}
+
+/// Decodes UTF-8, or UTF-16 with a byte order mark, and normalizes line endings.
+///
+/// # Errors
+///
+/// Returns [`io::ErrorKind::InvalidData`] if the text is malformed or contains a NUL character.
+pub fn decode(bytes: &[u8]) -> io::Result<String> {
+    let (text, encoding, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let line_of = |c| Some(text.lines().position(|line| line.contains(c))? + 1);
+    let problem = if let Some(line) = line_of('\0') {
+        format!(
+            "line {line} has a NUL character, as in UTF-32, or UTF-16 without a byte order mark"
+        )
+    } else if is_malformed {
+        let line = line_of(char::REPLACEMENT_CHARACTER).unwrap_or(1);
+        format!("line {line} is not valid {}", encoding.name())
+    } else {
+        return Ok(text);
+    };
+    Err(invalid(format!("{problem}. Save the file as UTF-8")))
+}
+
+fn read_limited(from: impl Read) -> io::Result<Vec<u8>> {
     let (mut bytes, max_bytes) = (Vec::new(), MAX_MIB << 20);
     from.take(max_bytes as u64 + 1).read_to_end(&mut bytes)?;
     if bytes.len() > max_bytes {
         return Err(invalid(format!("it exceeds the limit of {MAX_MIB} MiB")));
     }
-    // Without a byte order mark, detect UTF-16 by the zero bytes in the first two characters.
-    let bytes = match bytes[..] {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-            return Err(invalid("it is encoded as UTF-32. Save it as UTF-8".into()));
-        }
-        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => from_utf16(&bytes, u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => from_utf16(&bytes, u16::from_be_bytes)?,
-        _ => bytes,
-    };
-    let mut rest = &bytes[..];
-    while let Some(unmarked) = rest.strip_prefix("\u{feff}".as_bytes()) {
-        rest = unmarked;
-    }
-    let lines = rest.iter().enumerate().filter_map(|(at, byte)| match byte {
-        b'\r' if rest.get(at + 1) == Some(&b'\n') => None,
-        b'\r' => Some(b'\n'),
-        byte => Some(*byte),
-    });
-    Ok(lines.collect())
-}
-
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<Vec<u8>> {
-    let (pairs, odd) = bytes.as_chunks();
-    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    let text = text.ok().filter(|_| odd.is_empty()).map(String::into_bytes);
-    text.ok_or_else(|| {
-        invalid("it starts as UTF-16, but is not valid UTF-16. Save it as UTF-8".into())
-    })
+    Ok(bytes)
 }
 
 fn invalid(why: String) -> io::Error {
@@ -135,14 +131,13 @@ mod tests {
     #[test]
     fn each_form_of_a_saved_text_reads_the_same() {
         let text = "ab ü🔑\n\nc\n";
-        for mark in ["", "\u{feff}"] {
-            for end in ["\n", "\r\n", "\r"] {
-                let saved = format!("{mark}{}", text.replace('\n', end));
-                let little: Vec<_> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
-                let big: Vec<_> = saved.encode_utf16().flat_map(u16::to_be_bytes).collect();
-                for bytes in [saved.as_bytes(), &little, &big] {
-                    assert_eq!(read_text(bytes).unwrap(), text, "{bytes:?}");
-                }
+        for end in ["\n", "\r\n", "\r"] {
+            let plain = text.replace('\n', end);
+            let marked = format!("\u{feff}{plain}");
+            let little: Vec<_> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big: Vec<_> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [plain.as_bytes(), marked.as_bytes(), &little, &big] {
+                assert_eq!(read_text(bytes).unwrap(), text, "{bytes:?}");
             }
         }
     }
@@ -151,9 +146,10 @@ mod tests {
     fn a_refusal_names_its_cause() {
         for (bytes, says) in [
             (&b"a\r\nZ\xfcrich"[..], "line 2 is not valid UTF-8"),
-            (b"\xff\xfe\0\0a\0\0\0", "it is encoded as UTF-32"),
-            (b"\xff\xfea\0\n", "starts as UTF-16"),
-            (b"\xff\xfe\0\xd8", "starts as UTF-16"),
+            (b"\xff\xfe\0\0a\0\0\0", "line 1 has a NUL character"),
+            (b"a\0b\0", "without a byte order mark"),
+            (b"\xff\xfea\0\n", "line 1 is not valid UTF-16LE"),
+            (b"\xff\xfe\0\xd8", "line 1 is not valid UTF-16LE"),
         ] {
             let said = read_text(bytes).unwrap_err().to_string();
             assert!(said.contains(says), "{said}");

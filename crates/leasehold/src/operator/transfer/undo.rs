@@ -68,8 +68,7 @@ pub(super) fn text(store: &str, steps: &[Step]) -> Option<String> {
 
 impl Undo {
     pub(super) fn parse(text: &str) -> Result<Self> {
-        let bytes = text.trim_start_matches('\u{feff}').as_bytes();
-        match records::parse(bytes, KIND) {
+        match records::parse(text.as_bytes(), KIND) {
             Ok(Some(undo)) => Ok(undo),
             Err((ErrorKind::Corrupt, detail)) => Err(corrupt_error(detail)),
             _ => Err(corrupt_error(

@@ -86,7 +86,7 @@ fn find(text: &[u8], host: &Host, database: &str, user: &str) -> Option<Passfile
     };
     let port = port.to_string();
     text.split(|byte| *byte == b'\n').filter(|line| !line.starts_with(b"#")).find_map(|line| {
-        let fields = fields(line);
+        let fields = fields(line.strip_suffix(b"\r").unwrap_or(line));
         let [of_host, of_port, of_database, of_user, password, ..] = &fields[..] else {
             return None;
         };
@@ -152,6 +152,7 @@ mod tests {
             (&b"*:*:*:u:sesame:old\n"[..], &b"sesame"[..]),
             (b"# Z\xfcrich\n*:*:*:u:sesame\n", b"sesame"),
             (b"*:*:*:u:s\xe9same\n", b"s\xe9same"),
+            (b"*:*:*:u:s\xe9same\r\n", b"s\xe9same"),
             (b"*:*:*:u:sesame\\\n", b"sesame\\"),
             (b"*:*:*:u:sesame \n", b"sesame "),
             (b"\xef\xbb\xbf*:*:*:u:sesame\r\n", b"sesame"),
