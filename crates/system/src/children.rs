@@ -30,7 +30,11 @@ pub(crate) fn try_wait() -> io::Result<Child> {
 /// harmless, because its closed socket shows that it has died.
 pub(crate) fn reap() {
     // Reap only this thread's children (`__WNOTHREAD` in wait(2)), because another thread may be
-    // waiting for a kubeconfig's login plugin.
+    // waiting for a kubeconfig's login plugin or an AWS `credential_process`. Other systems lack
+    // that option, but there only PID 1 inherits orphans.
+    if !cfg!(linux) && !rustix::process::getpid().is_init() {
+        return;
+    }
     let of_this_thread = if cfg!(linux) { 0x2000_0000 } else { 0 };
     let options = WaitOptions::NOHANG | WaitOptions::from_bits_retain(of_this_thread);
     while let Ok(Some((pid, status))) = rustix::process::wait(options) {
