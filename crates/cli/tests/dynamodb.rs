@@ -63,13 +63,18 @@ fn the_subcommands_work_with_keys_in_the_environment() {
     assert!(missing.stdout.is_empty() && missing.stderr.contains("create-table"), "{missing:?}");
 }
 
+/// `run` reaps its children, which must not take the exit status of a `credential_process`.
 #[test]
-fn an_ignored_default_profile_is_reported_once() {
+fn run_logs_in_with_a_credential_process() {
     let server = Dynalite::start();
     let lab = Lab::at(server.url());
-    let mut command = lab.leasehold(&["run", "k", "--", "true"]);
-    as_user(&mut command, &lab, &server).env("AWS_DEFAULT_PROFILE", "other");
+    let output = format!(r#"{{"Version":1,"AccessKeyId":"a","SecretAccessKey":"{PASSWORD}"}}"#);
+    let profile = format!("[default]\ncredential_process = echo '{output}'");
+    std::fs::write(lab.path("aws"), profile).unwrap();
+    let mut command = lab.leasehold(&["run", "k", "-vvv", "--", "echo", "ran"]);
+    as_user(&mut command, &lab, &server).env("AWS_CONFIG_FILE", lab.path("aws"));
+    command.env_remove("AWS_ACCESS_KEY_ID").env_remove("AWS_SECRET_ACCESS_KEY");
     let done = Process::of(&mut command).finish_slowly();
-    let warnings = done.stderr.matches("AWS_DEFAULT_PROFILE is ignored").count();
-    assert_eq!((done.code, warnings), (Some(0), 1), "{done:?}");
+    assert_eq!((done.code, &*done.stdout), (Some(0), "ran\n"), "{done:?}");
+    assert!(!done.stderr.contains(PASSWORD), "{done:?}");
 }

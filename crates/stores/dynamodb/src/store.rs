@@ -54,7 +54,8 @@ impl Table {
     }
 
     /// Like [`Table::new`], but reads these variables instead of the environment. Use it in a
-    /// program that works with several AWS accounts.
+    /// program that works with several AWS accounts. The limits of
+    /// [`Bucket::with_variables`](leasehold_s3::Bucket::with_variables) apply.
     ///
     /// # Errors
     ///

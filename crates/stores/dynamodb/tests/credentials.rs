@@ -1,10 +1,9 @@
-//! The sources of credentials, the region and the endpoint. The relay plays each credential service.
+//! The sources of credentials, the region and the endpoint. The relay also plays STS.
 
 use std::fs;
 
 use leasehold::{ErrorKind, Key};
 use leasehold_register::Register as _;
-use serde_json::json;
 
 use crate::relay::{Fault, Relay, Request, SECRET, error, table};
 
@@ -32,14 +31,6 @@ fn assert_signed(request: &Request, key: &str, region: &str, token: Option<&str>
     assert_eq!(request.http.headers.get("x-amz-security-token").map(String::as_str), token);
 }
 
-fn role(key: &str) -> Fault {
-    let expiration = "2200-01-01T00:00:00Z";
-    let keys = json!({
-        "AccessKeyId": key, "SecretAccessKey": SECRET, "Token": TOKEN, "Expiration": expiration,
-    });
-    Fault::Reply(200, keys.to_string())
-}
-
 #[tokio::test]
 async fn the_environment_of_lambda_signs_requests() {
     let relay = Relay::start().await;
@@ -60,43 +51,6 @@ async fn the_environment_of_lambda_signs_requests() {
     assert!(said.contains("invalid or expired. To log in, set AWS_ACCESS_KEY_ID"), "{said}");
 }
 
-#[tokio::test]
-async fn a_role_comes_from_the_container_or_the_instance() {
-    let (relay, file) = (Relay::start().await, tempfile::NamedTempFile::new().unwrap());
-    fs::write(&file, "from-file").unwrap();
-    relay.script(|request| match request.http.path.as_str() {
-        "/" => None,
-        "/container" => {
-            Some(role(request.http.headers.get("authorization").map_or("bare", |it| it)))
-        }
-        path if path.ends_with("/instance") => Some(role("instance")),
-        _ => Some(Fault::Reply(200, "instance".to_owned())),
-    });
-    let (endpoint, uri) = (relay.endpoint(), format!("{}/container", relay.endpoint()));
-    // Each source takes precedence over those before it.
-    let variables = [
-        ("AWS_ENDPOINT_URL", &*endpoint),
-        ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &endpoint),
-        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &uri),
-        ("AWS_CONTAINER_AUTHORIZATION_TOKEN", "snap-start"),
-        ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", file.path().to_str().unwrap()),
-    ];
-    for (count, key) in (2..).zip(["instance", "bare", "snap-start", "from-file"]) {
-        let request = read(&relay, &variables[..count]).await.unwrap();
-        assert_signed(&request, key, "us-east-1", Some(TOKEN));
-    }
-    for (reply, says) in
-        [(403, "returned no credentials: it returned 403"), (200, "no credentials")]
-    {
-        relay.script(move |_| Some(Fault::Reply(reply, SECRET.to_owned())));
-        let said = read(&relay, &variables[..4]).await.unwrap_err();
-        assert!(said.contains(says), "{said}");
-    }
-    relay.take_log();
-    let said = read(&relay, &[variables[0], variables[1], NO_METADATA]).await.unwrap_err();
-    assert!(said.contains("no credentials were found") && relay.take_log().is_empty(), "{said}");
-}
-
 /// The credentials of a process can expire while it is frozen.
 #[tokio::test]
 async fn expired_credentials_are_replaced_without_an_error() {
@@ -106,13 +60,27 @@ async fn expired_credentials_are_replaced_without_an_error() {
         _ if request.access_key() == "old" => Some(error(400, "ExpiredTokenException", "")),
         _ => None,
     });
-    let (endpoint, uri) = (relay.endpoint(), format!("{}/container", relay.endpoint()));
+    let (endpoint, token) = (relay.endpoint(), tempfile::NamedTempFile::new().unwrap());
+    fs::write(&token, SECRET).unwrap();
     let variables = [
         ("AWS_ENDPOINT_URL", &*endpoint),
-        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &uri),
+        ("AWS_ENDPOINT_URL_STS", &format!("{endpoint}/sts")),
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", token.path().to_str().unwrap()),
+        ("AWS_ROLE_ARN", "arn:aws:iam::1:role/locks"),
         NO_METADATA,
     ];
     assert_signed(&read(&relay, &variables).await.unwrap(), "new", "us-east-1", Some(TOKEN));
+}
+
+fn role(key: &str) -> Fault {
+    const ACTION: &str = "AssumeRoleWithWebIdentity";
+    let body = format!(
+        "<{ACTION}Response><{ACTION}Result><Credentials><AccessKeyId>{key}</AccessKeyId>\
+         <SecretAccessKey>{SECRET}</SecretAccessKey><SessionToken>{TOKEN}</SessionToken>\
+         <Expiration>2200-01-01T00:00:00Z</Expiration></Credentials></{ACTION}Result>\
+         </{ACTION}Response>"
+    );
+    Fault::Reply(200, body)
 }
 
 #[tokio::test]

@@ -17,11 +17,9 @@ use leasehold_store::error::Result;
 use leasehold_store::property::{Properties, Property};
 
 use self::conditions::Conditions;
-// The hidden items let the DynamoDB store share the AWS authentication code.
-#[doc(hidden)]
+// `Access` and the exports of `wire` are for the DynamoDB store.
 pub use self::config::Access;
 use self::config::Config;
-#[doc(hidden)]
 pub use self::wire::{Answer, AwsClient, environment};
 use self::wire::{Variables, Wire};
 
@@ -66,6 +64,10 @@ impl Bucket {
 
     /// Like [`Bucket::new`], but reads `variables` instead of the environment. Use it in a program
     /// that works with several accounts.
+    ///
+    /// Container credentials, and profiles with SSO, `role_arn` or `credential_process`, also
+    /// depend on the process's environment. Requests fail if the `AWS_CONTAINER_` variables or the
+    /// endpoints for such a source differ between the two.
     ///
     /// # Errors
     ///

@@ -6,11 +6,14 @@ mod aws;
 mod client;
 mod connection_cache;
 mod connector;
-mod container;
 mod credential_cache;
 mod failure;
 mod hosts;
+mod identity;
 mod login;
+mod profile;
+mod refresh;
+mod sdk;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,6 +35,7 @@ use self::connection_cache::ConnectionCache;
 pub(crate) use self::login::Variables;
 pub use self::login::environment;
 use self::login::{Connection, Driver};
+use self::refresh::Cache;
 use crate::config::{Cloud, Config};
 use crate::endpoint::Endpoint;
 
@@ -42,6 +46,7 @@ pub(crate) struct Wire {
     pub(crate) config: Config,
     variables: Variables,
     connections: ConnectionCache<dyn Driver>,
+    aws_credentials: Cache,
     /// Some services reject checksums, so they are only sent once the bucket has required one.
     sends_checksums: AtomicBool,
 }
@@ -49,7 +54,8 @@ pub(crate) struct Wire {
 impl Wire {
     pub(crate) fn new(config: Config, variables: Variables) -> Self {
         let connections = ConnectionCache::new(config.cloud, config.timeout);
-        Self { config, variables, connections, sends_checksums: AtomicBool::new(false) }
+        let (aws_credentials, sends_checksums) = Default::default();
+        Self { config, variables, connections, aws_credentials, sends_checksums }
     }
 
     pub(crate) fn sends_checksums(&self) -> bool {
@@ -195,14 +201,22 @@ impl Wire {
         F: Future<Output = object_store::Result<T>>,
     {
         let connection = self.connection()?;
-        let (outcome, answer) = self.connections.send(&connection, request).await?;
+        let (outcome, answer) =
+            self.connections.send(&connection, request, || self.connect()).await?;
         let wants_checksum = self.config.cloud == Cloud::Aws && answer.wants_checksum();
         self.sends_checksums.fetch_or(wants_checksum, Ordering::Relaxed);
         let should_retry = wants_checksum || answer.has_bad_credentials();
         if should_retry || answer.status == 403 {
-            let next = self.connections.reconnect(&connection, wants_checksum, || self.connect());
+            let next = self.connections.reconnect(&connection, wants_checksum, || {
+                if answer.has_bad_credentials() {
+                    self.aws_credentials.discard();
+                } else if !wants_checksum {
+                    self.aws_credentials.note_denial();
+                }
+                self.connect()
+            });
             if let Some(next) = next.filter(|_| should_retry) {
-                return self.connections.send(&next, request).await;
+                return self.connections.send_once(&next, request).await;
             }
         }
         Ok((outcome, answer))
@@ -218,7 +232,12 @@ impl Wire {
 
     fn connect(&self) -> Result<Arc<Connection>, Failure> {
         match self.config.cloud {
-            Cloud::Aws => aws::connect(&self.config, &self.variables, self.sends_checksums()),
+            Cloud::Aws => aws::connect(
+                &self.config,
+                &self.variables,
+                &self.aws_credentials,
+                self.sends_checksums(),
+            ),
             Cloud::Google => login::google(&self.config, &self.variables),
             Cloud::Azure => login::azure(&self.config, &self.variables),
         }

@@ -1,7 +1,6 @@
-//! The sources of credentials. The mock plays each service that gives them.
+//! Keys from variables and files. Temporary AWS credentials are tested in `roles.rs`.
 
 use std::fs;
-use std::time::Duration;
 
 use leasehold::{ErrorKind, Key};
 use leasehold_register::Register as _;
@@ -30,13 +29,13 @@ fn is_signed(request: &Request, key: &str, region: &str) -> bool {
 async fn variables_go_before_a_profile() {
     let (mock, home) = (Mock::start().await, tempfile::tempdir().unwrap());
     fs::create_dir(home.path().join(".aws")).unwrap();
-    let config = "[default]\nregion = eu-west-1\n[profile sso]\nsso_session = x\n";
+    let config = "[default]\nregion = eu-west-1\n";
     let keys = "[default]\naws_access_key_id=usual\naws_secret_access_key= HUSH42\n\
                 [ci]\n# a comment\naws_access_key_id = ci\naws_secret_access_key = HUSH42\n\
                 aws_session_token = HUSH42==\n";
     fs::write(home.path().join(".aws/config"), config).unwrap();
     fs::write(home.path().join(".aws/credentials"), keys).unwrap();
-    let home = [("HOME", home.path().to_str().unwrap())];
+    let home = [("HOME", home.path().to_str().unwrap()), ("AWS_EC2_METADATA_DISABLED", "true")];
     let with = async |more: &[(&str, &str)]| read(&mock, "s3", &[&home, more].concat()).await;
     assert!(is_signed(&with(&[]).await.unwrap(), "usual", "eu-west-1"));
     assert!(is_signed(&with(AWS).await.unwrap(), "dummy", "eu-west-1"));
@@ -44,8 +43,7 @@ async fn variables_go_before_a_profile() {
     assert!(is_signed(&request, "ci", "auto"));
     assert_eq!(request.header("x-amz-security-token"), Some("HUSH42=="));
     for (variables, says) in [
-        (&[("AWS_PROFILE", "sso")][..], "aws configure export-credentials"),
-        (&[("AWS_PROFILE", "nosuch")], "AWS_PROFILE does not match any profile"),
+        (&[("AWS_PROFILE", "nosuch")][..], "AWS_PROFILE does not match any profile"),
         (&AWS[1..], "set both"),
         (&[AWS[0], AWS[1], ("AWS_SESSION_TOKEN", "HUSH42\nx")], "line break"),
     ] {
@@ -53,37 +51,6 @@ async fn variables_go_before_a_profile() {
         assert!(said.contains(says), "{said}");
     }
     assert!(mock.requests().is_empty());
-}
-
-#[tokio::test]
-async fn a_role_comes_from_its_service_unless_that_is_disabled() {
-    let (mock, token) = (Mock::start().await, tempfile::NamedTempFile::new().unwrap());
-    fs::write(&token, SECRET).unwrap();
-    mock.script(|request| {
-        let keys = r#"{"AccessKeyId": "role", "SecretAccessKey": "HUSH42", "Token": "HUSH42",
-                       "Expiration": "2200-01-01T00:00:00Z"}"#;
-        let body = if request.path.ends_with("/role") { keys } else { "role" };
-        (!request.path.starts_with("/b/")).then(|| (200, String::new(), body.to_owned()))
-    });
-    let instance = ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &*mock.endpoint);
-    let said = read(&mock, "s3", &[instance, ("AWS_EC2_METADATA_DISABLED", "True")]).await;
-    assert!(said.unwrap_err().contains("AWS_EC2_METADATA_DISABLED rules out"));
-    assert!(mock.requests().is_empty());
-
-    let address = format!("{}/role", mock.endpoint);
-    let pod = [
-        instance,
-        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &address),
-        ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", token.path().to_str().unwrap()),
-    ];
-    for variables in [&pod[..], &pod[..1]] {
-        assert!(is_signed(&read(&mock, "s3", variables).await.unwrap(), "role", "us-east-1"));
-    }
-    mock.script(|_| Some((403, String::new(), SECRET.to_owned())));
-    for (variables, says) in [(&pod[..], "returned 403"), (&pod[..1], "set AWS_ACCESS_KEY_ID")] {
-        let said = read(&mock, "s3", variables).await.unwrap_err();
-        assert!(said.contains(says), "{said}");
-    }
 }
 
 #[tokio::test]
@@ -110,31 +77,6 @@ async fn a_handle_takes_new_keys_and_never_a_new_endpoint() {
     bucket.read(&key).await.unwrap();
 }
 
-/// The driver asks for new credentials in their last five minutes, at most each 100 ms.
-#[tokio::test]
-async fn a_role_serves_while_its_service_is_down() {
-    let (mock, key) = (Mock::start().await, Key::new("k").unwrap());
-    let expiry = jiff::Timestamp::now() + Duration::from_secs(290);
-    let mut keys = Some(format!(
-        r#"{{"AccessKeyId": "a", "SecretAccessKey": "b", "Token": "c", "Expiration": "{expiry}"}}"#
-    ));
-    mock.script(move |request| {
-        let mut answer = || keys.take().map_or(error(500, ""), |keys| (200, String::new(), keys));
-        (request.path == "/role").then(&mut answer)
-    });
-    let (address, token) =
-        (format!("{}/role", mock.endpoint), tempfile::NamedTempFile::new().unwrap());
-    fs::write(&token, SECRET).unwrap();
-    let pod = [
-        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &*address),
-        ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", token.path().to_str().unwrap()),
-    ];
-    let bucket = mock.bucket("s3", &pod);
-    while mock.state().requests.iter().filter(|request| request.path == "/role").count() < 3 {
-        bucket.read(&key).await.unwrap();
-    }
-}
-
 #[tokio::test]
 async fn a_refusal_names_the_right_and_no_secret() {
     let mock = Mock::start().await;
@@ -157,23 +99,4 @@ async fn a_refusal_names_the_right_and_no_secret() {
         assert!(said.contains(says), "{said}");
     }
     assert!(mock.requests().pop().unwrap().path.contains("sig=HUSH42"));
-}
-
-#[tokio::test]
-async fn a_busy_credential_service_is_no_denial() {
-    let mock = Mock::start().await;
-    let address = format!("{}/role", mock.endpoint);
-    let variables = [("AWS_CONTAINER_CREDENTIALS_FULL_URI", &*address)];
-    // These are the errors of STS, whose responses are classified in the same place.
-    for (code, kind) in [
-        ("Throttling", ErrorKind::Unavailable),
-        ("IDPCommunicationError", ErrorKind::Unavailable),
-        ("InvalidIdentityToken", ErrorKind::Denied),
-    ] {
-        let body = format!("<ErrorResponse><Error><Code>{code}</Code></Error></ErrorResponse>");
-        mock.script(move |_| Some((400, String::new(), body.clone())));
-        let failure =
-            mock.bucket("s3", &variables).read(&Key::new("k").unwrap()).await.unwrap_err();
-        assert_eq!(failure.kind, kind, "{failure}");
-    }
 }

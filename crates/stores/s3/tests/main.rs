@@ -11,6 +11,8 @@ mod contract;
 mod credentials;
 mod faults;
 mod mock;
+mod regions;
+mod roles;
 
 leasehold_contract::suite!(seaweed, contract::start);
 leasehold_contract::worker!(azurite::connect);

@@ -28,7 +28,7 @@ pub(crate) struct Request {
     /// With its query, and decoded once.
     pub(crate) path: String,
     headers: BTreeMap<String, String>,
-    body: String,
+    pub(crate) body: String,
 }
 
 impl Request {

@@ -18,6 +18,7 @@ use super::connection_cache::ConnectionCache;
 use super::connector::Connector;
 use super::credential_cache::driver_error;
 use super::login::{Connection, Variables};
+use super::refresh::Cache;
 use crate::config::{Access, Cloud};
 
 /// A client for a service that uses AWS's JSON protocol.
@@ -26,6 +27,7 @@ pub struct AwsClient {
     access: Access,
     variables: Variables,
     connections: ConnectionCache<Signer>,
+    credentials: Cache,
 }
 
 struct Signer {
@@ -44,7 +46,7 @@ impl AwsClient {
     ) -> Self {
         let (variables, connections) =
             (Variables::new(variables), ConnectionCache::new(Cloud::Aws, timeout));
-        Self { service, access, variables, connections }
+        Self { service, access, variables, connections, credentials: Cache::default() }
     }
 
     /// The region that requests are signed for.
@@ -65,11 +67,16 @@ impl AwsClient {
     pub async fn call(&self, target: &str, body: &str) -> Result<(Vec<u8>, Answer), Failure> {
         let request = |connection, extensions| self.post(connection, extensions, target, body);
         let connection = self.connection()?;
-        let (mut reply, mut answer) = self.connections.send(&connection, &request).await?;
+        let (mut reply, mut answer) =
+            self.connections.send(&connection, &request, || self.connect()).await?;
+        let log_in_again = || {
+            self.credentials.discard();
+            self.connect()
+        };
         if answer.login_advice(Cloud::Aws).is_some()
-            && let Some(next) = self.connections.reconnect(&connection, false, || self.connect())
+            && let Some(next) = self.connections.reconnect(&connection, false, log_in_again)
         {
-            (reply, answer) = self.connections.send(&next, &request).await?;
+            (reply, answer) = self.connections.send_once(&next, &request).await?;
         }
         match answer.login_advice(Cloud::Aws) {
             Some(advice) => {
@@ -106,9 +113,12 @@ impl AwsClient {
     fn connect(&self) -> Result<Arc<Connection<Signer>>, Failure> {
         let settings = Settings::find(self.service, None, &self.access, &self.variables)?;
         let (endpoint, region) = (settings.endpoint.clone(), settings.region.clone());
-        settings.connect(endpoint, "the AWS settings are invalid", |credentials, connector, _| {
-            Ok(Signer { credentials, connector, region })
-        })
+        settings.connect(
+            endpoint,
+            &self.credentials,
+            "the AWS settings are invalid",
+            |credentials, connector, _| Ok(Signer { credentials, connector, region }),
+        )
     }
 }
 

@@ -71,9 +71,37 @@ impl<D: ?Sized> ConnectionCache<D> {
         cached.clone()
     }
 
+    /// Like [`Self::send_once`], but reloads the configuration files if their source of credentials
+    /// refuses to issue any. If it has worked before, the request is then sent with the new files,
+    /// because the keys that assume a role may have been rotated.
+    pub(super) async fn send<T, F>(
+        &self,
+        connection: &Arc<Connection<D>>,
+        request: &impl Fn(Arc<Connection<D>>, Extensions) -> F,
+        connect: impl FnOnce() -> Result<Arc<Connection<D>>, Failure>,
+    ) -> Result<(Option<T>, Answer), Failure>
+    where
+        F: Future<Output = object_store::Result<T>>,
+    {
+        match self.send_once(connection, request).await {
+            Err(failure)
+                if failure.kind == ErrorKind::Denied
+                    && (self.cloud, connection.source) == (Cloud::Aws, Source::Service) =>
+            {
+                match self.reconnect(connection, false, connect) {
+                    Some(next) if self.has_had_credentials.load(Ordering::Relaxed) => {
+                        self.send_once(&next, request).await
+                    }
+                    _ => Err(self.explain(failure)),
+                }
+            }
+            outcome => outcome,
+        }
+    }
+
     /// Sends a request once. Driver errors are discarded, because they may contain a signed URL or
     /// a token echoed by the server. Errors are derived from the response instead.
-    pub(super) async fn send<T, F>(
+    pub(super) async fn send_once<T, F>(
         &self,
         connection: &Arc<Connection<D>>,
         request: &impl Fn(Arc<Connection<D>>, Extensions) -> F,

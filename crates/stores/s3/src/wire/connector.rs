@@ -121,6 +121,25 @@ impl Connector {
         })
     }
 
+    /// Sends a request to a credential service. An error never quotes the response's message.
+    pub(super) async fn request_credentials(
+        &self,
+        request: HttpRequest,
+    ) -> Result<HttpResponse, Failure> {
+        let host = host_of(&request);
+        let mut failure = match self.send(request).await {
+            Ok((_, response)) if response.status().is_success() => return Ok(response),
+            Ok((Answer { status, code, .. }, _)) => {
+                let is_busy = status == 429 || status >= 500 || STS_RETRYABLE.contains(&&*code);
+                let kind = if is_busy { ErrorKind::Unavailable } else { ErrorKind::Denied };
+                Failure::new(kind, format!("it returned {status} {code}").trim_end())
+            }
+            Err(failure) => failure,
+        };
+        failure.detail = format!("{host} returned no credentials: {}", failure.detail);
+        Err(failure)
+    }
+
     /// Sends a read that may finish after its caller gives up. Aborting a read closes its
     /// connection, and makes `SeaweedFS` block writes to other objects for many seconds.
     async fn read(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
@@ -199,18 +218,9 @@ impl HttpConnector for Connector {
 impl HttpService for Connector {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let Some(Exchange(progress)) = request.extensions().get().cloned() else {
-            let host = host_of(&request);
-            let mut failure = match self.send(request).await {
-                Ok((_, response)) if response.status().is_success() => return Ok(response),
-                Ok((Answer { status, code, .. }, _)) => {
-                    let is_busy = status == 429 || status >= 500 || STS_RETRYABLE.contains(&&*code);
-                    let kind = if is_busy { ErrorKind::Unavailable } else { ErrorKind::Denied };
-                    Failure::new(kind, format!("it returned {status} {code}").trim_end())
-                }
-                Err(failure) => failure,
-            };
-            failure.detail = format!("{host} returned no credentials: {}", failure.detail);
-            return Err(HttpError::new(HttpErrorKind::Unknown, NoCredentials(failure)));
+            let response = self.request_credentials(request).await;
+            return response
+                .map_err(|it| HttpError::new(HttpErrorKind::Unknown, NoCredentials(it)));
         };
         *progress.lock() = Progress::Sent;
         let is_read = request.method() == http::Method::GET;

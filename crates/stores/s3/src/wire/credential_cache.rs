@@ -1,5 +1,5 @@
-//! Caches temporary credentials, so that lease renewals do not depend on the service that issues
-//! them.
+//! Caches temporary Google and Azure credentials, so that lease renewals do not depend on the
+//! service that issues them.
 //!
 //! Shortly before credentials expire, the driver (`object_store`) refreshes them on every request,
 //! and fails if that service is down.

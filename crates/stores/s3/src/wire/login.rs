@@ -1,5 +1,5 @@
-//! Finds each cloud's credentials. The source is chosen here, because the driver (`object_store`)
-//! would fall back to the instance metadata whenever a variable is missing.
+//! Finds Google and Azure credentials. The source is chosen here, because the driver
+//! (`object_store`) would fall back to the instance metadata whenever a variable is missing.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
