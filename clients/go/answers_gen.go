@@ -28,9 +28,6 @@ type Party struct {
 	Limit int64 `json:"limit"`
 	// Its note. Empty if the note only identifies a trace span.
 	Note string `json:"note"`
-	// An alternative token that the holder may be using instead of Fence. Only set for holds that an
-	// earlier release took in etcd or "ZooKeeper".
-	OtherFence uint64 `json:"other_fence"`
 	// Its name, or an empty string if unknown.
 	Owner string `json:"owner"`
 	// How many units it holds or is requesting.

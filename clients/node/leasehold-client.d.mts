@@ -731,11 +731,6 @@ export interface Party {
   limit: number;
   /** Its note. Empty if the note only identifies a trace span. */
   note: string;
-  /**
-   * An alternative token that the holder may be using instead of `fence`. Only set for holds that
-   * an earlier release took in etcd or `ZooKeeper`.
-   */
-  other_fence?: number | null;
   /** Its name, or an empty string if unknown. */
   owner: string;
   /** How many units it holds or is requesting. */

@@ -36,9 +36,6 @@ class Party(PartyHead, total=False):
     #: The time until it expires unless renewed. `null` if the store does not report it, or if it
     #: never expires.
     left_ms: int | None
-    #: An alternative token that the holder may be using instead of `fence`. Only set for holds that
-    #: an earlier release took in etcd or `ZooKeeper`.
-    other_fence: int | None
 
 
 class LineHead(TypedDict):

@@ -122,9 +122,6 @@ pub struct Party {
     pub note: Note,
     /// A holder's fencing token, if the store keeps it.
     pub fence: Option<Fence>,
-    /// A token that the holder may have instead of `fence`. Releases 2145e984 and 22aa289d compute
-    /// tokens differently on etcd and ZooKeeper, and their holds look identical in the store.
-    pub other_fence: Option<Fence>,
     /// How long the claim has been holding or waiting. For display only, because a store may
     /// compute it from two machines' clocks.
     pub age: Option<Duration>,
@@ -156,11 +153,6 @@ impl Party {
     pub fn is_freeze(&self) -> bool {
         self.owner.as_str().starts_with(Self::FREEZE_OWNER)
             && self.note.as_str().starts_with(Self::FREEZE_NOTE)
-    }
-
-    /// Returns the holder's possible fencing tokens: `fence` and `other_fence`.
-    pub fn fences(&self) -> impl Iterator<Item = Fence> + use<> {
-        self.fence.into_iter().chain(self.other_fence)
     }
 
     /// Returns a placeholder for holders that a store may have forgotten in a crash. `left` is the
@@ -246,12 +238,5 @@ mod tests {
         let namesake = Party { is_forgotten: false, ..server.clone() };
         assert_eq!(Ahead::new(None, Some(namesake), false).quarantine(), None);
         assert_eq!(Ahead::new(None, Some(server), false).quarantine(), Some(left));
-    }
-
-    #[test]
-    fn a_holder_of_a_release_may_have_two_fences() {
-        let [one, other] = [7, 7 * 256].map(Fence::new);
-        let party = Party { fence: Some(one), other_fence: Some(other), ..Party::default() };
-        assert!(party.fences().eq([one, other]));
     }
 }

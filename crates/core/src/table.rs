@@ -456,7 +456,6 @@ impl Table {
             owner: session.map(|session| session.terms.owner.clone()).unwrap_or_default(),
             note: entry.claim.note.clone(),
             fence: entry.grant.map(|grant| grant.fence),
-            other_fence: None,
             age: Some(now.since(entry.grant.map_or(entry.entered, |grant| grant.at))),
             left: session.map(|session| session.expires.since(now)),
             units: entry.claim.units(),

@@ -109,8 +109,8 @@ impl Client {
         let mut holders = head.line.holders.into_iter();
         let ours = holders.find(|holder| holder.claim == Some(grant.claim.id));
         let left = |left: Duration| grant.trusted(left).saturating_sub(slack);
-        let standing = ours
-            .map(|holder| Standing { fence: grant.fence_of(&holder), left: holder.left.map(left) });
+        let standing =
+            ours.map(|holder| Standing { fence: holder.fence, left: holder.left.map(left) });
         Ok(standing.filter(|standing| standing.left != Some(Duration::ZERO)))
     }
 

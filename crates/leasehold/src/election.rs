@@ -201,12 +201,7 @@ impl Election {
     pub async fn leader(&self) -> Result<Option<Leadership>> {
         let holder = self.lock.handle().holder(self.lock.key()).await?;
         let Some(party) = holder.filter(is_leader) else { return Ok(None) };
-        let mut term = party.fence;
-        if party.other_fence.is_some() {
-            let recorded = self.history().await?.and_then(|history| history.last_term());
-            term = party.fences().find(|fence| Some(*fence) == recorded).or(term);
-        }
-        Ok(Some(Leadership { term, owner: party.owner, note: party.note }))
+        Ok(Some(Leadership { term: party.fence, owner: party.owner, note: party.note }))
     }
 
     /// Streams the current leader, followed by each change of leader or note in order. It polls

@@ -4,9 +4,7 @@
 use std::time::Duration;
 
 use leasehold_core::shard::hash;
-use leasehold_core::{
-    Claim, ClaimId, Fence, Key, Moment, Note, Party, Provided, SessionId, Timing,
-};
+use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Note, Provided, SessionId, Timing};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 /// Stops another process from mistaking a queue position for a hold.
@@ -75,12 +73,6 @@ impl Grant {
             is_former: false,
             is_timed: true,
         }
-    }
-
-    /// Returns this hold's fencing token. A store that cannot tell which release created `holder`
-    /// reports two, and release 0.0.1 uses the lower one.
-    pub(crate) fn fence_of(&self, holder: &Party) -> Option<Fence> {
-        if self.is_former { holder.fences().min() } else { holder.fences().max() }
     }
 
     pub(crate) const fn provided_held(&self) -> Provided<'_> {

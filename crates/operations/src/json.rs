@@ -33,10 +33,6 @@ pub struct Party {
     note: String,
     /// The fencing token of a holder, if the store keeps it.
     fence: Option<u64>,
-    /// An alternative token that the holder may be using instead of `fence`. Only set for holds
-    /// that an earlier release took in etcd or `ZooKeeper`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    other_fence: Option<u64>,
     /// How long it has been holding or waiting.
     age_ms: Option<u64>,
     /// The time until it expires unless renewed. `null` if the store does not report it, or if it
@@ -77,7 +73,6 @@ impl Party {
             owner: party.owner.as_str().to_owned(),
             note,
             fence: party.fence.map(Fence::get),
-            other_fence: party.other_fence.map(Fence::get),
             age_ms: party.age.map(millis),
             left_ms: party.left.map(millis),
             lease_ms: None,
@@ -101,8 +96,7 @@ impl Party {
         party.claim = (!self.foreign).then(|| ClaimId::from_random([0; 16]));
         [party.owner, party.note] =
             [self.owner, self.note].map(|it| Note::new(&it).unwrap_or_default());
-        [party.fence, party.other_fence] =
-            [self.fence, self.other_fence].map(|it| it.map(Fence::new));
+        party.fence = self.fence.map(Fence::new);
         (party.age, party.left) = (self.age_ms.map(Duration::from_millis), left);
         party
     }

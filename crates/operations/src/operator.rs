@@ -126,7 +126,7 @@ impl BreakRequest {
         line: &'a Line,
     ) -> std::result::Result<Vec<&'a leasehold::Party>, ForeignHolder<'a>> {
         let chosen = line.holders.iter().filter(|holder| {
-            self.fence.is_none_or(|fence| holder.fences().any(|it| it.get() == fence))
+            self.fence.is_none_or(|fence| holder.fence.is_some_and(|it| it.get() == fence))
         });
         chosen
             .map(|holder| holder.claim.map(|_| holder).ok_or(ForeignHolder { key, holder }))

@@ -26,12 +26,6 @@ pub fn first(commit: i64) -> Fence {
     Fence::new((number - after) * u64::from(EACH) + after)
 }
 
-/// Returns the token that release 2145e984 used for the same grant: the commit number itself.
-#[must_use]
-pub fn plain(commit: i64) -> Fence {
-    Fence::new(commit.unsigned_abs())
-}
-
 /// Returns the same commit's tokens after `fence`, for tasks that receive the hold later.
 pub fn spare(fence: Fence) -> Option<Fences> {
     let next = fence.get().saturating_add(1);

@@ -144,9 +144,6 @@ pub(crate) fn party_details(party: &Party, verb: &str) -> String {
         None => {}
     }
     details.extend(party.fence.map(|fence| format!("fence {fence}")));
-    details.extend(
-        party.other_fence.map(|fence| format!("or {fence}, depending on its leasehold version")),
-    );
     details.extend(share(party.units, party.limit));
     if details.is_empty() {
         return String::new();

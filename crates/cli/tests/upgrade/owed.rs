@@ -79,6 +79,12 @@ pub(crate) fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
     }
 }
 
+/// On etcd and ZooKeeper, 0.0.1 used the commit number, which is now shown times 256.
+fn has_fence_of(shown: &Value, grant: &Value) -> bool {
+    let granted = grant["fence"].as_u64().unwrap();
+    shown["fence"] == granted || (granted < 256 && shown["fence"] == granted * 256)
+}
+
 fn check_hold(lab: &Lab, grant: &Value, hold: Hold) {
     let with_token =
         |verb| format!("{verb} held --json --token {}", grant["token"].as_str().unwrap());
@@ -87,16 +93,12 @@ fn check_hold(lab: &Lab, grant: &Value, hold: Hold) {
         let holder = &lab.inspect("held")["holders"][0];
         assert_eq!(holder["note"], "nightly", "{holder}");
         assert!(holder["owner"].as_str().unwrap().contains(':'), "{holder}");
-        // In etcd and ZooKeeper, the holds of the releases look the same. The smaller fence of
-        // 2145e984 must come first.
-        let is_open = grant["fence"].as_u64() > holder["fence"].as_u64();
-        let shown = &holder[if is_open { "other_fence" } else { "fence" }];
-        assert!(hold != Hold::Lasts || *shown == grant["fence"], "{holder}: {grant}");
+        assert!(hold != Hold::Lasts || has_fence_of(holder, grant), "{holder}: {grant}");
     }
     if hold == Hold::Lasts {
         for verb in ["check", "renew"] {
             let said = exits(0, lab, &with_token(verb), None).json();
-            assert_eq!(said["fence"], grant["fence"], "{verb}: {said}");
+            assert!(has_fence_of(&said, grant), "{verb}: {said}");
             assert!(said["left_ms"].as_u64() <= Some(45_000), "{verb}: {said}");
         }
         exits(0, lab, &with_token("release"), None);

@@ -30,7 +30,7 @@ impl Election {
         let holder = handle.holder(key).await?;
         let ours = holder.filter(|holder| holder.claim == Some(grant.claim.id));
         let Some(ours) = ours else { return Ok(false) };
-        let term = grant.fence_of(&ours).or(grant.fence()).unwrap_or(Fence::new(0));
+        let term = ours.fence.or(grant.fence()).unwrap_or(Fence::new(0));
         if !resigns {
             metrics::leads(&handle.settings().groups, key, term);
         }

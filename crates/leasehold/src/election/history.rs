@@ -117,10 +117,6 @@ impl History {
         (missed, self.changes.iter().skip(leader.map_or(skipped, |leader| leader.min(skipped))))
     }
 
-    pub(super) fn last_term(&self) -> Option<Fence> {
-        self.changes.back().map(|last| Fence::new(last.term))
-    }
-
     /// A leader that has resigned still holds the lock until its release arrives.
     pub(super) fn has_resigned(&self, leader: &Leadership) -> bool {
         let last = self.changes.back();

@@ -87,7 +87,5 @@ async fn read_without_pause(handle: &Handle, key: &Key) -> Result<(Option<JobSna
 async fn is_still_running(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
     let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
     // Some stores do not expose fencing tokens, so any holder is assumed to be the runner.
-    Ok(holder.is_some_and(|holder| {
-        holder.fence.is_none() || holder.fences().any(|it| Some(it) == fence)
-    }))
+    Ok(holder.is_some_and(|holder| holder.fence.is_none() || holder.fence == fence))
 }

@@ -65,7 +65,7 @@ impl NamedHold {
     pub(super) fn is_of(&self, holder: &Party) -> bool {
         match self.claim {
             Some(claim) => holder.claim.map(digest) == Some(claim),
-            None => holder.fences().any(|fence| fence.get() == self.fence),
+            None => holder.fence.is_some_and(|fence| fence.get() == self.fence),
         }
     }
 }

@@ -16,12 +16,9 @@
 //! Session and record keys contain no slash, so they are never contenders. In a record key, slashes
 //! are encoded as `%2F` and percent signs as `%25`.
 
-use std::time::Duration;
-
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId, Fence, Key, Note, Party, SessionId};
 use leasehold_store::block;
-use leasehold_store::clock;
 use serde::{Deserialize, Serialize};
 
 use super::fence::FenceMark;
@@ -43,19 +40,6 @@ impl LeaseId {
 
     pub(super) fn session(self) -> SessionId {
         SessionId::new(&format!("{:x}", self.0))
-    }
-
-    /// Guesses whether the server chose this id, which identifies a hold from release 2145e984.
-    ///
-    /// Later releases choose random ids. The share of those that is mistaken for server-chosen
-    /// grows by 3% a year from 2026.
-    ///
-    /// Five bytes of a server's id are its start time in milliseconds (etcd's `pkg/idutil`). A
-    /// start time in or after that release's year is considered plausible.
-    fn may_be_server_chosen(self, now: Duration) -> bool {
-        const YEAR_2026: u128 = 1_767_225_600_000;
-        let started = u128::from(self.0.unsigned_abs() >> 8).wrapping_sub(YEAR_2026) % (1 << 40);
-        YEAR_2026 + started <= (now + Duration::from_hours(24)).as_millis()
     }
 
     /// The key that exists for as long as the session does.
@@ -142,8 +126,8 @@ pub(super) struct Label {
     /// Absent while the claim is waiting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     granted: Option<FenceMark>,
-    /// The number of fencing tokens per revision. Releases 2145e984 (which uses one) and 22aa289d
-    /// (256) neither write nor read this field.
+    /// The number of fencing tokens per revision. It is only informational, and 0.0.1 and 0.0.2
+    /// omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fences: Option<u32>,
 }
@@ -239,20 +223,9 @@ impl Contender {
         self.label.as_ref().map_or("", |label| label.owner.as_str())
     }
 
-    /// The fencing token in this version's numbering, if the value has one.
+    /// The fencing token, if the value has one.
     pub(super) fn fence(&self) -> Option<Fence> {
         Some(self.label.as_ref()?.granted?.read(self.changed))
-    }
-
-    /// The hold's fencing token, and a less likely alternative. Earlier releases derive tokens from
-    /// revisions in different ways, and their values do not say which.
-    pub(super) fn fences(&self) -> (Option<Fence>, Option<Fence>) {
-        let is_open = |it: &Label| it.granted == Some(FenceMark::Here) && it.fences.is_none();
-        let plain = self.label.as_ref().is_some_and(is_open).then(|| block::plain(self.changed));
-        if plain.is_some() && self.lease.may_be_server_chosen(clock::wall()) {
-            return (plain, self.fence());
-        }
-        (self.fence(), plain)
     }
 
     /// Whether the contender was certainly the only holder, at the front of the queue.
@@ -270,7 +243,7 @@ impl Contender {
         party.claim = self.claim;
         party.owner = label.map(|label| text(&label.owner)).unwrap_or_default();
         party.note = label.map_or_else(|| self.proposal.clone(), |label| text(&label.note));
-        (party.fence, party.other_fence) = self.fences();
+        party.fence = self.fence();
         party
     }
 }
@@ -341,16 +314,6 @@ mod tests {
         let foreign = br#"{"leasehold":1,"owner":"","note":"","units":1,"limit":9}"#;
         let foreign = contender("k", "k/694d", foreign).unwrap();
         assert_eq!(foreign.share(), Share { units: 1, limit: 1 });
-    }
-
-    #[test]
-    fn the_id_of_a_lease_tells_whether_a_server_chose_it() {
-        let now = Duration::from_secs(1_798_238_011);
-        // The first id came from a server that had just started.
-        let chosen = LeaseId(0x48f6_a2af_5679_415d);
-        assert!(chosen.may_be_server_chosen(now));
-        assert!(chosen.may_be_server_chosen(now + Duration::from_hours(24 * 3000)));
-        assert!(!LeaseId(0x3bf5_4686_a95c_0b73).may_be_server_chosen(now));
     }
 
     #[test]

@@ -44,10 +44,7 @@ impl Etcd {
 }
 
 fn fences_of<'a>(parties: impl IntoIterator<Item = &'a mut Party>) -> Vec<&'a mut Fence> {
-    parties
-        .into_iter()
-        .flat_map(|party| party.fence.iter_mut().chain(&mut party.other_fence))
-        .collect()
+    parties.into_iter().filter_map(|party| party.fence.as_mut()).collect()
 }
 
 /// `take` keeps its default implementation, because etcd transactions cannot do arithmetic.

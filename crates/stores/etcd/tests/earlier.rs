@@ -20,31 +20,29 @@ fn hold(etcd: &Etcd, value: &str) -> (Node, Claim) {
     (Node { store: store(&etcd.url()), session: SessionId::new(lease) }, claim)
 }
 
-async fn fences(node: &Node) -> Vec<u64> {
-    node.store.inspect(&key("k")).await.unwrap().holders[0].fences().map(Fence::get).collect()
+async fn shown_fence(node: &Node) -> u64 {
+    node.store.inspect(&key("k")).await.unwrap().holders[0].fence.unwrap().get()
 }
 
-/// Once, `inspect` showed 256 times the fence that the holder had.
 #[tokio::test]
 async fn an_earlier_hold_excludes_and_shows_its_fence() {
     let etcd = Etcd::start();
     let (old, held) = hold(&etcd, HELD);
     let revision = etcd.revision();
     let (new, next) = (Node::new(&etcd.url()).await, claim("k"));
-    assert_eq!(fences(&new).await, [revision, revision * 256]);
+    assert_eq!(shown_fence(&new).await, revision * 256);
     assert!(matches!(new.attempt(&next).await, Place::Refused(_)));
-    // The token tells which release made the hold.
     let client = Client::builder().url(&etcd.url()).build().unwrap();
-    let (session, id) = (old.session.as_str(), held.id.to_hex());
-    for (timing, fence) in [("", revision), (".50000.5000.1646a86a", revision * 256)] {
-        let grant = Grant::from_token(key("k"), &format!("{session}{timing}.{id}")).unwrap();
-        assert_eq!(client.check(&grant).await.unwrap().unwrap().fence, Some(Fence::new(fence)));
-    }
+    let token = format!("{}.50000.5000.1646a86a.{}", old.session.as_str(), held.id.to_hex());
+    let standing = client.check(&Grant::from_token(key("k"), &token).unwrap()).await.unwrap();
+    assert_eq!(standing.unwrap().fence, Some(Fence::new(revision * 256)));
+    let leader = client.election("k").unwrap().leader().await.unwrap();
+    assert_eq!(leader.unwrap().term, Some(Fence::new(revision * 256)));
     assert!(old.extends(&held).await);
     assert_eq!(old.leave(&held).await, Left::Released);
     let fence = new.acquire(&next).await.get();
     assert!(fence > revision * 256);
-    assert_eq!(fences(&new).await, [fence]);
+    assert_eq!(shown_fence(&new).await, fence);
 }
 
 #[tokio::test]

@@ -1,10 +1,8 @@
 //! Encodes the data in a holder's or waiter's node. `inspect` shows it, and it is readable with
 //! `zkCli get`: `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
 //!
-//! `leasehold=2` is the format version. Format 1 has the same fields but leaves the fencing token
-//! ambiguous, because releases 2145e984 and 22aa289d derive it differently. Both can read format 2.
-//! A claim with a newer or corrupt format is assumed to have all the units in its node's name, and
-//! its token is unknown.
+//! `leasehold=2` is the format version, and format 1 has the same fields. A claim with a newer or
+//! corrupt format is assumed to have all the units in its node's name, and its token is unknown.
 
 use std::time::Duration;
 
@@ -16,10 +14,6 @@ use super::names::Contender;
 use super::wire::Stat;
 
 const FORMAT: u32 = 2;
-
-/// Release 22aa289d starts the default note of `leasehold acquire` with this, and 2145e984 does
-/// not, so it shows which of them wrote a format 1 node.
-const ACQUIRE_NOTE_PREFIX: &str = "acquire for process ";
 
 pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     let mut label = form_urlencoded::Serializer::new(String::new());
@@ -84,15 +78,8 @@ pub(super) fn format_error(data: &[u8]) -> Option<&'static str> {
 
 pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = party(contender, data, stat);
-    let (fence, plain) = (Some(block::first(stat.created)), Some(block::plain(stat.created)));
-    (party.fence, party.other_fence) = match format_of(data) {
-        Some(1) if party.note.as_str().starts_with(ACQUIRE_NOTE_PREFIX) => (fence, plain),
-        // List the lower token first, because it lets no stale writer in.
-        Some(1) => (plain, fence),
-        Some(FORMAT) => (fence, None),
-        _ if is_ours(data) => (None, None),
-        _ => (fence, None),
-    };
+    let is_readable = !is_ours(data) || format_error(data).is_none();
+    party.fence = is_readable.then(|| block::first(stat.created));
     party
 }
 
@@ -144,16 +131,6 @@ mod tests {
 
     fn contender() -> Contender {
         Contender::parse("0123456789abcdef0123456789abcdef-2of5__lock__0000000001").unwrap()
-    }
-
-    #[test]
-    fn the_default_note_of_acquire_tells_the_release() {
-        let (first, plain) = (block::first(STAT.created), block::plain(STAT.created));
-        for (note, fences) in [("acquire+for+process+7", [first, plain]), ("n", [plain, first])] {
-            let data = format!("leasehold=1&owner=h%3A8&note={note}&ttl=30000");
-            let holder = holder(&contender(), data.as_bytes(), &STAT);
-            assert_eq!(holder.fences().collect::<Vec<_>>(), fences, "{note}");
-        }
     }
 
     #[test]

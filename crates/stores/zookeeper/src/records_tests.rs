@@ -172,9 +172,8 @@ async fn a_newer_record_is_told_from_a_damaged_one() {
     assert_eq!(records.value(&key).await.unwrap().0, "done");
 }
 
-/// The two releases' claims look the same, but their fencing tokens differ.
 #[tokio::test]
-async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
+async fn a_holder_shows_its_fence_unless_its_format_is_newer() {
     let server = ZooKeeper::start();
     let (store, session) = session(&server.url()).await;
     let hold = claim(1);
@@ -188,22 +187,12 @@ async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
                 .unwrap();
         }
         let holder = store.inspect(&hold.key).await.unwrap().holders.remove(0);
-        holder.fences().map(Fence::get).collect::<Vec<_>>()
+        holder.fence.map(Fence::get)
     };
     let commit = session.link.request(Request::exists(path.clone())).await.unwrap().created;
-    let (plain, today) = (commit.unsigned_abs(), commit.unsigned_abs() * 256);
-    assert_eq!(shown(None).await, [today]);
-    assert!(shown(Some("leasehold=3&units=1")).await.is_empty());
+    let fence = Some(commit.unsigned_abs() * 256);
+    assert_eq!(shown(None).await, fence);
+    assert_eq!(shown(Some("leasehold=3&units=1")).await, None);
     assert_eq!(session.amend(&hold).await.unwrap_err().kind, ErrorKind::Corrupt);
-    assert_eq!(shown(Some("leasehold=1&owner=writer&ttl=50000")).await, [plain, today]);
-
-    let client = leasehold::Client::builder().store(store.clone()).build().unwrap();
-    for term in [plain, today] {
-        let change = format!(r#"{{"term":{term},"owner":"","note":""}}"#);
-        let history = format!(r#"{{"leasehold":"election/1","last":1,"changes":[{change}]}}"#);
-        let records = store.records(&session.link);
-        assert!(session.write_under_hold(&records, &hold, &record(&history, LONG)).await.unwrap());
-        let leader = client.election("k").unwrap().leader().await.unwrap().unwrap();
-        assert_eq!(leader.term, Some(Fence::new(term)));
-    }
+    assert_eq!(shown(Some("leasehold=1&owner=writer&ttl=50000")).await, fence);
 }

@@ -343,20 +343,16 @@ async fn a_quota_that_is_used_up_refuses_until_it_is_raised() {
 }
 
 #[tokio::test]
-async fn an_earlier_hold_excludes_and_shows_its_likelier_fence() {
+async fn a_hold_in_format_1_excludes_and_shows_its_fence() {
     let server = ZooKeeper::start();
     let node = Node::new(&server.url()).await;
-    let holds = [("first", "nightly", 1), ("second", "acquire+for+process+6", 256)];
-    let create = holds.map(|(key, note, _)| {
-        let name = "_c_2cc636ef-9a03-bf8c-2a84-23212f4cd7d9-lock-0000000000";
-        format!("create /{key}\ncreate /{key}/{name} leasehold=1&owner=h%3A7&note={note}&ttl=50000")
-    });
-    let _output = server.cli(&create.each_ref().map(String::as_str));
-    for (key, _, factor) in holds {
-        let Place::Refused(ahead) = node.attempt(&claim(key)).await else { panic!("it is held") };
-        let holder = ahead.holder.unwrap();
-        let commit = holder.fences().min().unwrap().get();
-        assert_eq!(holder.fences().max().unwrap().get(), commit * 256);
-        assert_eq!(holder.fence.unwrap().get(), commit * factor);
-    }
+    let before = node.acquire(&claim("before")).await;
+    let name = "_c_2cc636ef-9a03-bf8c-2a84-23212f4cd7d9-lock-0000000000";
+    let create = format!("create /k/{name} leasehold=1&owner=h%3A7&note=nightly&ttl=50000");
+    let _output = server.cli(&["create /k", &create]);
+    let Place::Refused(ahead) = node.attempt(&claim("k")).await else { panic!("it is held") };
+    let holder = ahead.holder.unwrap();
+    assert_eq!((holder.owner.as_str(), holder.note.as_str()), ("h:7", "nightly"));
+    let (shown, after) = (holder.fence.unwrap(), node.acquire(&claim("after")).await);
+    assert!(before < shown && shown < after, "{before} {shown} {after}");
 }

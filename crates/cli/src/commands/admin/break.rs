@@ -70,9 +70,7 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
 
 async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: Output) -> bool {
     let is_ours = |hold: &leasehold::PastHold| {
-        let is_holder = |it: &leasehold::Party| {
-            it.fence.is_none() || it.fences().any(|fence| Some(fence) == hold.fence)
-        };
+        let is_holder = |it: &leasehold::Party| it.fence.is_none() || it.fence == hold.fence;
         hold.state == HoldState::Broken && line.holders.iter().any(is_holder)
     };
     let why = match backend.history(&args.key).await {

@@ -97,7 +97,7 @@ impl EtcdCluster {
             return Ok(None);
         };
         let known_fence = self.claims.fence(claim.id, contender.created);
-        if let Some(fence) = known_fence.or(contender.fences().0) {
+        if let Some(fence) = known_fence.or(contender.fence()) {
             return Ok(Some(ProvenHold { contender, granted: FenceMark::At(fence.get()) }));
         }
         // The claim may fit by now, although no request has noticed.

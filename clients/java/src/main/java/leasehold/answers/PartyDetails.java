@@ -59,14 +59,6 @@ public final class PartyDetails extends Answer {
         return required("note", String.class::cast);
     }
 
-    /**
-     * An alternative token that the holder may be using instead of {@code fence}. Only set for holds that an earlier
-     * release took in etcd or {@code ZooKeeper}.
-     */
-    public Optional<Long> otherFence() {
-        return optional("other_fence", Long.class::cast);
-    }
-
     /** Its name, or an empty string if unknown. */
     public String owner() {
         return required("owner", String.class::cast);
