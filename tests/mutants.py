@@ -96,7 +96,7 @@ NOTICING = {
     r"revoke": r"revok|behind_our_back|break|disturb",
     r"inspect|line\(\)|keys": r"line|inspect|seen|list|counts|told|examination|random",
     r"read|write|record|records|sweep": r"record|job|office|observer|slots|experience|version|limiter",
-    r"enter_each|leave_each": r"batch",
+    r"enter_each|leave_each|enter_group|leave_group": r"batch|group",
     r"enter_all|lock_keys": r"many|one_step|same_keys|random",
 }
 # These tests cannot notice the other mutants. They are about servers, connections, files and rates.

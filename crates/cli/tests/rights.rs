@@ -164,7 +164,7 @@ fn the_listed_rights_of_postgresql_suffice_for_every_verb() {
     let server = Postgres::options().durable().start();
     // The role of the tests owns the database, so another role is needed.
     server.psql("CREATE ROLE guest LOGIN PASSWORD 'secret'");
-    server.psql(leasehold::stores::postgres::SCHEMA_SQL);
+    server.psql(&leasehold::stores::postgres::setup_sql("leasehold", &[""; 0]).unwrap());
     let page = include_str!("../../stores/postgres/README.md");
     for command in commands(page, "$ psql -qc ") {
         server.psql(&words(command)[0].replace(" TO app", " TO guest"));

@@ -20,12 +20,6 @@ BEGIN
         PERFORM leasehold.begin_life();
         -- A renewal that is waiting for this commit runs the old function, which skips this table.
         UPDATE leasehold.kept_sessions SET expires = clock_timestamp() + ttl;
-        -- Let version 3 holders finish their work.
-        CREATE OR REPLACE FUNCTION leasehold.renew(
-            the_session uuid, roll uuid[], OUT alive boolean, OUT lost uuid[]
-        ) LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
-            SELECT * FROM leasehold.renew(the_session, roll, NULL, NULL)
-        $$;
     ELSIF older = '1' AND (SELECT is_called FROM leasehold.fences)
         AND EXISTS (SELECT FROM leasehold.life WHERE born = xmin::text::bigint)
     THEN
@@ -49,14 +43,21 @@ BEGIN
                 AND a.privilege_type IN ('SELECT', 'INSERT', 'UPDATE', 'DELETE')
         )
         SELECT format('GRANT %s ON leasehold.%I TO %I', what, added, whose)
-            FROM rights, unnest(CASE older WHEN '1' THEN ARRAY['life_began'] ELSE ARRAY[
+            FROM rights, unnest(CASE older WHEN '1' THEN ARRAY['life_began'] WHEN '3' THEN ARRAY[
                 'life_began', 'life', 'locks', 'ended', 'kept_sessions', 'kept_claims', 'lines'
             ] END) AS added
         UNION ALL
-        -- In some databases, new functions are not executable by default.
+        -- In some databases, new functions are not executable by default. Grant them to each role
+        -- that can add or release a claim.
         SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', p.oid::regprocedure, whose)
-            FROM rights, pg_proc p
-            WHERE what = 'INSERT' AND p.pronamespace = 'leasehold'::regnamespace
+            FROM pg_proc p, (
+                SELECT whose FROM rights WHERE what = 'INSERT'
+                UNION SELECT CASE a.grantee WHEN 0 THEN 'public' ELSE pg_get_userbyid(a.grantee) END
+                    FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
+                    WHERE oid = 'leasehold.leave'::regproc
+            ) callers
+            WHERE p.pronamespace = 'leasehold'::regnamespace
+                AND p.oid <> ALL (current_setting('lh.functions')::oid[])
                 AND NOT has_function_privilege(whose, p.oid, 'EXECUTE')
     LOOP
         EXECUTE command;

@@ -23,16 +23,19 @@ END $$;
 -- Decides whether an apparently expired session is dead. A renewal may be committing concurrently,
 -- so this writes the `dead` flag, which the renewal will see. Only one transaction at a time may do
 -- this, because two that check many sessions could deadlock.
-CREATE OR REPLACE FUNCTION leasehold.condemn(the_session uuid) RETURNS boolean
+--
+-- Do not rename the parameter to `the_session`, its name before version 7. CREATE OR REPLACE cannot
+-- rename a parameter, which makes every earlier release fail if it tries to install its functions.
+CREATE OR REPLACE FUNCTION leasehold.condemn(suspect uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
     PERFORM FROM leasehold.locks WHERE id = -1 FOR UPDATE;
     UPDATE leasehold.sessions SET dead = true
-        WHERE id = the_session AND NOT dead AND expires <= clock_timestamp();
+        WHERE id = suspect AND NOT dead AND expires <= clock_timestamp();
     IF FOUND THEN
         RETURN true;
     END IF;
-    RETURN NOT EXISTS (SELECT FROM leasehold.sessions WHERE id = the_session AND NOT dead);
+    RETURN NOT EXISTS (SELECT FROM leasehold.sessions WHERE id = suspect AND NOT dead);
 END $$;
 
 -- Deletes dead claims at the head of the queue, grants the claims that fit, and notifies their

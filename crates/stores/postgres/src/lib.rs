@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 
 use self::config::Config;
 use self::holds::Holds;
-pub use self::schema::{SCHEMA_SQL, schema_sql, setup_sql};
+pub use self::schema::setup_sql;
 use self::wire::{ClaimBatches, RecordBatches, Wire};
 
 /// The README lists the conditions for these properties, and the unsupported ones.

@@ -110,8 +110,6 @@ END $$;
 CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
-    -- These functions are revision 7. A client reads this line, and replaces earlier functions.
-    --
     -- In other isolation levels the whole transaction has one snapshot. This snapshot would be
     -- older than the wait for the lock of the key, and would miss the claims that were granted
     -- meanwhile.
@@ -212,7 +210,7 @@ BEGIN
         -- The table is new or was emptied. If no token was ever drawn, there was never a hold.
         -- Otherwise there may be holds of up to a minute.
         INSERT INTO leasehold.state (version, fence_base, longest)
-            SELECT 6, 0, CASE WHEN is_called THEN interval '1 minute' ELSE interval '0' END
+            SELECT 7, 0, CASE WHEN is_called THEN interval '1 minute' ELSE interval '0' END
             FROM leasehold.fences ON CONFLICT (one) DO NOTHING;
         PERFORM leasehold.raise_fences();
         SELECT longest INTO pause FROM leasehold.state FOR UPDATE;

@@ -1,5 +1,4 @@
--- Revokes a claim only if it is waiting, and notifies its owner. This is a plain statement so that
--- it works with every revision of the functions.
+-- Revokes a claim only if it is waiting, and notifies its owner.
 --
 -- The snapshot predates the key lock, but DELETE checks the latest version of its row, so it cannot
 -- miss a grant. leasehold.revoke then finds no row, and settles the queue.

@@ -4,52 +4,39 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 
 use super::config::{self, SCHEMA_NAME_RULES};
 
-macro_rules! functions {
-    () => {
-        concat!(
-            include_str!("life.sql"),
-            "\n",
-            include_str!("functions.sql"),
-            "\n",
-            include_str!("batches.sql"),
-            "\n",
-            include_str!("doorbell.sql"),
-            "\n",
-            include_str!("records.sql"),
-        )
-    };
-}
-
 /// SQL that creates the tables and functions in the `leasehold` schema, or upgrades them from an
 /// earlier release.
 ///
 /// It is a single atomic statement, and is safe to run again.
-pub const SCHEMA_SQL: &str = concat!(
+const SCHEMA_SQL: &str = concat!(
     "DO $schema$ BEGIN\n\n",
     include_str!("upgrade.sql"),
     "\n",
     include_str!("tables.sql"),
     "\n",
-    functions!(),
+    include_str!("life.sql"),
+    "\n",
+    include_str!("functions.sql"),
+    "\n",
+    include_str!("batches.sql"),
+    "\n",
+    include_str!("doorbell.sql"),
+    "\n",
+    include_str!("records.sql"),
     "\n",
     include_str!("carry.sql"),
     "\nEND $schema$;\n"
 );
 
-/// Returns SQL that replaces a schema's functions. It preserves their owners and privileges, and
-/// does not block clients.
-pub(super) fn functions_sql(schema: &str) -> String {
-    functions!().replace("leasehold", &config::quoted(schema))
-}
-
 /// Returns [`SCHEMA_SQL`] for a different schema name, as selected by `?schema=`.
-#[must_use]
-pub fn schema_sql(schema: &str) -> String {
+pub(super) fn schema_sql(schema: &str) -> String {
     SCHEMA_SQL.replace("leasehold", &config::quoted(schema))
 }
 
-/// Returns a transaction that runs [`schema_sql`] and grants `roles` the privileges to use locks.
-/// `leasehold schema` prints it.
+/// Returns a transaction that creates or upgrades the tables and functions in `schema`, and grants
+/// `roles` the privileges to use locks.
+///
+/// It is safe to run again. `leasehold schema` prints it.
 ///
 /// # Errors
 ///

@@ -1,5 +1,4 @@
 -- Sets the lease of a durable waiter to $3 microseconds. A session with a hold is only extended.
--- This is a plain statement so that it works with every revision of the functions.
 --
 -- The snapshot may miss a concurrent grant, but the client renews the session before using a grant.
 -- If that renewal comes first, `expires` differs from the snapshot, and nothing changes.

@@ -1,4 +1,4 @@
--- The tables and functions for version 6. Safe to run again: existing rows and privileges are kept.
+-- The tables and functions for version 7. Safe to run again: existing rows and privileges are kept.
 --
 -- Run this in the database from the store URL, as the role that will own the tables and functions.
 -- Then grant these privileges to each role that uses locks:
@@ -20,7 +20,7 @@ BEGIN
     END IF;
     -- These functions do not work with tables from another version.
     IF to_regclass('leasehold.state') IS NOT NULL THEN
-        PERFORM FROM leasehold.state WHERE version <> 6;
+        PERFORM FROM leasehold.state WHERE version <> 7;
         IF FOUND THEN
             RAISE EXCEPTION 'the tables in the schema leasehold are of another version';
         END IF;

@@ -1,7 +1,8 @@
 -- The first step of an upgrade, which alters older tables to match the files that follow. carry.sql
 -- is the last step, and all steps run in one transaction.
 --
--- Releases have used versions 3 and 1, in that order. Numbers up to 6 are taken.
+-- Releases have used versions 3, 1 and 6, in that order. Numbers up to 7 are taken. Version 7 has
+-- the same tables as 6, so running this again only repairs the functions.
 DO $$
 DECLARE
     older integer;
@@ -13,15 +14,16 @@ BEGIN
     LOCK TABLE leasehold.state IN SHARE UPDATE EXCLUSIVE MODE;
     SELECT version INTO older FROM leasehold.state;
     IF NOT FOUND THEN
-        -- The table was emptied. Only version 3 has no `life` table.
-        older := CASE WHEN to_regclass('leasehold.life') IS NULL THEN 3 ELSE 1 END;
+        -- The table was emptied, so the other tables must show the version.
+        older := CASE WHEN to_regclass('leasehold.life') IS NULL THEN 3
+            WHEN to_regclass('leasehold.life_began') IS NULL THEN 1 ELSE 6 END;
     END IF;
-    -- tables.sql rejects any other version except its own.
-    IF older NOT IN (1, 3) THEN
+    -- tables.sql rejects any other version.
+    IF older NOT IN (3, 1, 6, 7) THEN
         RETURN;
     END IF;
     -- An older snapshot would miss holds granted while waiting for the table locks.
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
+    IF older IN (3, 1) AND current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION USING ERRCODE = '25001', MESSAGE =
             'an upgrade must run in a transaction at the isolation level READ COMMITTED';
     END IF;
@@ -58,6 +60,21 @@ BEGIN
             leasehold.enter_all(uuid, uuid[], text[], bigint[], bigint[], text[]),
             leasehold.inspect(text), leasehold.other_limit(text, bigint), leasehold.reap();
     END IF;
-    ALTER TABLE leasehold.state ADD IF NOT EXISTS began timestamptz, ADD IF NOT EXISTS server text;
-    UPDATE leasehold.state SET version = 6;
+    IF older IN (3, 1) THEN
+        ALTER TABLE leasehold.state
+            ADD IF NOT EXISTS began timestamptz, ADD IF NOT EXISTS server text;
+    END IF;
+    DROP FUNCTION IF EXISTS leasehold.renew(uuid, uuid[]),
+        leasehold.enter_each(uuid[], uuid[], text[], bigint[], bigint[], text[]),
+        leasehold.leave_each(uuid[], uuid[], text[]);
+    -- Check the function itself, because a subscriber gets its version from the publisher.
+    IF EXISTS (SELECT FROM pg_proc
+        WHERE oid = to_regproc('leasehold.condemn') AND proargnames = '{the_session}')
+    THEN
+        DROP FUNCTION leasehold.condemn;
+    END IF;
+    -- These functions keep their privileges, and carry.sql sets them for the others.
+    PERFORM set_config('lh.functions',
+        ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = 'leasehold'::regnamespace)::text, true);
+    UPDATE leasehold.state SET version = 7 WHERE version <> 7;
 END $$;

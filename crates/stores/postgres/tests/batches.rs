@@ -95,40 +95,17 @@ async fn a_batch_grants_unused_keys_and_those_of_durable_holds() {
     assert_eq!(server.psql(in_rows), "unused used");
 }
 
-/// A role that does not own the functions cannot revise them. Here, a false label has that effect.
-#[tokio::test]
-async fn batches_also_work_with_the_functions_of_0_2_2() {
-    let server = Server::start();
-    super::upgrade::WITH_GROUPS.restore(&server).await;
-    server.psql(
-        "DO $$ BEGIN EXECUTE replace(pg_get_functiondef('leasehold.ready'::regproc), \
-         'are revision 5', 'are revision 1000'); END $$",
-    );
-    let (node, last) = Node::after_using(&server.url(), &["a", "b"]).await;
-    let claims = [claim("a"), claim("b"), claim("unused")];
-    for place in node.enter_among_many(claims.each_ref(), Enter::Try).await {
-        assert!(fence(&place.unwrap()) > last);
-    }
-    let in_rows = "SELECT count(*) FROM leasehold.locks \
-                   WHERE key IN ('a', 'b', 'unused') AND session IS NOT NULL AND NOT vacant";
-    assert_eq!(server.psql(in_rows), "3");
-    let rival = Node::with_ttl(&server.url(), BATCHED).await;
-    let [place] = rival.enter_among_many([&claim("a")], Enter::Try).await;
-    assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
-    assert_eq!(node.leave_among_many(claims.each_ref()).await, [Left::Released; 3]);
-    let label = "SELECT prosrc LIKE '%revision 1000%' FROM pg_proc WHERE proname = 'ready'";
-    assert_eq!(server.psql(label), "t", "the functions were replaced");
-}
-
-/// This goes through the functions that clients up to 0.2.2 call.
 #[tokio::test]
 async fn only_a_batch_of_durable_holds_waits_for_the_disk() {
     let server = Server::start();
     for (ttl, is_durable) in [(BATCHED, false), (TTL, true)] {
         let (node, db) = (Node::with_ttl(&server.url(), ttl).await, raw(&server).await);
         let ids = format!("'{{{}}}', '{{{}}}'", node.session.as_str(), claim("k").id.to_hex());
-        let enter = format!("enter_each({ids}, '{{k}}', '{{1}}', '{{1}}', '{{note}}')");
-        let leave = format!("leave_each({ids}, '{{k}}') served");
+        let enter = format!(
+            "enter_group({ids}, '{{k}}', '{{1}}', '{{1}}', '{{note}}', '{{f,t}}', '{{0}}', '{{}}', \
+             '', false)"
+        );
+        let leave = format!("leave_group({ids}, '{{k}}', '{{f}}', '{{}}', '{{0}}') served");
         db.batch_execute("SET synchronous_commit = off").await.unwrap();
         for (call, copies) in [(enter, u8::from(is_durable)), (leave, 0)] {
             let sql = format!(

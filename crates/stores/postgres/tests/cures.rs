@@ -1,7 +1,6 @@
 //! Errors that say what to do. Each test does it, word for word.
 
 use leasehold::ErrorKind;
-use leasehold::stores::postgres::{SCHEMA_SQL, setup_sql};
 
 use super::access::refusal;
 use super::*;
@@ -27,13 +26,13 @@ async fn one_message_has_all_that_a_role_without_rights_needs() {
     for (exists, says) in [(false, "?owner=ITS_NAME"), (true, "?owner=app")] {
         server.psql("DROP SCHEMA IF EXISTS leasehold CASCADE");
         if exists {
-            owner.batch_execute(SCHEMA_SQL).await.unwrap();
+            owner.batch_execute(&schema_sql()).await.unwrap();
         }
         let text = refusal(&url).await.to_string();
         assert!(text.ends_with(says) && !text.contains("?schema="), "{text}");
         if !exists {
             assert!(text.contains("`leasehold schema | psql`"), "{text}");
-            owner.batch_execute(&setup_sql("leasehold", &[""; 0]).unwrap()).await.unwrap();
+            owner.batch_execute(&schema_sql()).await.unwrap();
         }
         owner.batch_execute(&statements(&text, "GRANT ")).await.unwrap();
         Node::new(&format!("{url}?owner=app")).await.acquire(&claim("k")).await;

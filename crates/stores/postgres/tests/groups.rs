@@ -75,7 +75,7 @@ async fn the_requests_of_a_moment_share_a_commit() {
     let server = Server::start();
     let pooler = PgBouncer::before(&server, "transaction");
     let sql = raw(&server).await;
-    sql.batch_execute(leasehold::stores::postgres::SCHEMA_SQL).await.unwrap();
+    sql.batch_execute(&schema_sql()).await.unwrap();
     let log = "CREATE TABLE leasehold.commits (id bigint); \
         CREATE FUNCTION leasehold.log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \
             INSERT INTO leasehold.commits SELECT txid_current() \
@@ -138,36 +138,31 @@ async fn records_share_a_commit_and_keep_their_conditions() {
     assert_eq!(server.psql("SELECT count(*) FROM leasehold.records WHERE value = '2'"), "64");
 }
 
-/// Without the functions of revision 5, only the end of a detached session takes another request.
 #[tokio::test]
 async fn a_new_id_takes_two_round_trips_and_a_known_id_one() {
     let server = Server::start();
     let (port, requests) = cost::counting(&server).await;
-    for has_groups in [true, false] {
-        let client = leasehold_scenes::node::quiet_client(&patient(&server.url_on(port)));
-        let _session =
-            client.mutex(format!("{has_groups}").as_str()).unwrap().lock().await.unwrap();
-        // A stall adds requests, so the least count is the true one.
-        let mut counts = Vec::new();
-        for turn in 0..3 {
-            let id = |kind| client.idempotency_key(format!("{has_groups}/{turn}/{kind}").as_str());
-            let (own, detached) = (id("own").unwrap(), id("detached").unwrap());
-            let sent = || requests.swap(0, Ordering::SeqCst);
-            sent();
-            let Ok(Delivery::First(work)) = own.attempt().await else { panic!("it is new") };
-            work.finish(Some("x")).await.unwrap();
-            let new = sent();
-            let claimed = client.try_claim(&detached.detached_lock()).await;
-            let Ok(Claimed::Held(grant, _)) = claimed else { panic!("it is new") };
-            detached.finish_detached(&grant, grant.fence().unwrap(), Some("x")).await.unwrap();
-            client.end(&grant).await.unwrap();
-            let new_detached = sent();
-            assert!(matches!(detached.attempt().await, Ok(Delivery::Done(Some(_)))));
-            counts.push([new, new_detached, sent()]);
-        }
-        assert_eq!(counts.iter().min(), Some(&[2, if has_groups { 2 } else { 3 }, 1]));
-        server.psql("DROP FUNCTION IF EXISTS leasehold.enter_group, leasehold.leave_group");
+    let client = leasehold_scenes::node::quiet_client(&patient(&server.url_on(port)));
+    let _session = client.mutex("k").unwrap().lock().await.unwrap();
+    // A stall adds requests, so the least count is the true one.
+    let mut counts = Vec::new();
+    for turn in 0..3 {
+        let id = |kind| client.idempotency_key(format!("{turn}/{kind}").as_str());
+        let (own, detached) = (id("own").unwrap(), id("detached").unwrap());
+        let sent = || requests.swap(0, Ordering::SeqCst);
+        sent();
+        let Ok(Delivery::First(work)) = own.attempt().await else { panic!("it is new") };
+        work.finish(Some("x")).await.unwrap();
+        let new = sent();
+        let claimed = client.try_claim(&detached.detached_lock()).await;
+        let Ok(Claimed::Held(grant, _)) = claimed else { panic!("it is new") };
+        detached.finish_detached(&grant, grant.fence().unwrap(), Some("x")).await.unwrap();
+        client.end(&grant).await.unwrap();
+        let new_detached = sent();
+        assert!(matches!(detached.attempt().await, Ok(Delivery::Done(Some(_)))));
+        counts.push([new, new_detached, sent()]);
     }
+    assert_eq!(counts.iter().min(), Some(&[2, 2, 1]));
 }
 
 #[tokio::test]

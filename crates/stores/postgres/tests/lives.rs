@@ -1,6 +1,5 @@
 //! When a life of the server has ended, and from when its quarantine counts.
 
-use leasehold::stores::postgres::SCHEMA_SQL;
 use leasehold::{ErrorKind, Severity};
 
 use super::quarantine::LEASE;
@@ -175,7 +174,7 @@ async fn subscribers_are_upgraded_before_their_publisher() {
     assert_eq!(error.kind(), ErrorKind::Unsupported, "{error:?}");
     assert!(error.to_string().contains("on each subscriber and then here"), "{error}");
     for server in [&subscriber, &publisher] {
-        raw(server).await.batch_execute(SCHEMA_SQL).await.unwrap();
+        raw(server).await.batch_execute(&schema_sql()).await.unwrap();
     }
     Node::with_ttl(&publisher.url(), LEASE).await.acquire(&claim("k")).await;
     refresh(&publisher, &subscriber).await;

@@ -38,6 +38,7 @@ use std::time::Duration;
 use leasehold::Client;
 use leasehold::store::Store;
 use leasehold::stores::Postgres;
+use leasehold::stores::postgres::setup_sql;
 use leasehold_core::{
     Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms, Together, Waiting,
 };
@@ -60,6 +61,11 @@ fn client(url: &str) -> Client {
         .ttl(Duration::from_secs(30))
         .build()
         .unwrap()
+}
+
+/// The transaction that `leasehold schema` prints.
+fn schema_sql() -> String {
+    setup_sql("leasehold", &[""; 0]).unwrap()
 }
 
 /// A connection of the test itself.

@@ -1,7 +1,6 @@
 //! The store makes the tables by itself, once or not at all.
 
 use leasehold::ErrorKind;
-use leasehold::stores::postgres::{SCHEMA_SQL, schema_sql};
 use leasehold_core::{Provided, Record};
 
 use super::*;
@@ -35,11 +34,11 @@ async fn a_role_without_rights_is_told_which_sql_to_run() {
         let error = store.open(&terms(TTL)).await.expect_err("no rights");
         assert_eq!(error.kind(), ErrorKind::Denied, "{error:?}");
         let text = error.to_string();
-        assert!(text.contains("SCHEMA_SQL") && text.contains("GRANT USAGE ON SCHEMA"), "{text}");
+        assert!(text.contains("setup_sql") && text.contains("GRANT USAGE ON SCHEMA"), "{text}");
         text
     };
     refused().await;
-    server.psql(SCHEMA_SQL);
+    server.psql(&schema_sql());
     let text = refused().await;
     // The grants are taken word for word from the message.
     for grant in text.split("GRANT ").skip(1) {
@@ -71,7 +70,7 @@ async fn schemas_of_other_names_are_other_services() {
     let two = Node::new(&format!("{}?schema=other", server.url())).await;
     one.acquire(&claim("k")).await;
     two.acquire(&claim("k")).await;
-    assert!(!schema_sql("other").contains("leasehold"));
+    assert!(!setup_sql("other", &["app"]).unwrap().contains("leasehold"));
 }
 
 /// In a URL of Prisma, `schema` names the schema of the application. An application that makes its
@@ -161,7 +160,7 @@ async fn a_dropped_function_is_restored_by_the_schema_command() {
     server.psql("DROP FUNCTION leasehold.open");
     let error = Postgres::new(&server.url()).unwrap().open(&terms(TTL)).await.unwrap_err();
     assert!(error.to_string().contains("run `leasehold schema | psql`"), "{error}");
-    server.psql(leasehold::stores::postgres::SCHEMA_SQL);
+    server.psql(&schema_sql());
     Node::new(&server.url()).await;
 }
 

@@ -1,9 +1,9 @@
 //! The tables of earlier releases, with the functions that their clients call.
 
 use leasehold::ErrorKind;
-use leasehold::stores::postgres::{SCHEMA_SQL, setup_sql};
 use leasehold_core::Fence;
 use leasehold_scenes::node::key;
+use tokio_postgres::error::SqlState;
 
 use super::access::refusal;
 use super::*;
@@ -42,13 +42,20 @@ pub(super) const SIXTH: Release = Release {
     ..FIRST
 };
 
-/// Version 6 with revision 5 of the functions.
-pub(super) const WITH_GROUPS: Release =
-    Release { dump: include_str!("../../../../tests/formats/b815a4a6/postgres.sql"), ..SIXTH };
-
-/// Version 6 with revision 6 of the functions.
-const REVISION_6: Release =
-    Release { dump: include_str!("../../../../tests/formats/4b559112/postgres.sql"), ..SIXTH };
+/// Every release with a saved dump. Those with version 6 differ in their functions.
+fn releases() -> Vec<Release> {
+    let formats = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/formats");
+    let dumps =
+        std::fs::read_dir(formats).unwrap().map(|it| it.unwrap().path().join("postgres.sql"));
+    let sixth: Vec<_> = dumps
+        .filter(|path| path.exists())
+        .map(|path| std::fs::read_to_string(path).unwrap())
+        .filter(|dump| dump.contains("INSERT INTO leasehold.state VALUES (true, 6,"))
+        .map(|dump| Release { dump: dump.leak(), ..SIXTH })
+        .collect();
+    assert!(sixth.len() >= 5, "the dumps of version 6 were not found");
+    [THIRD, FIRST].into_iter().chain(sixth).collect()
+}
 
 /// A client of a release, with a hold.
 struct OldHolder {
@@ -90,6 +97,15 @@ impl Release {
         OldHolder { connection, session, held, fence }
     }
 
+    /// The statements with which the release installs its functions.
+    fn functions(&self) -> String {
+        let each = self.dump.split("\nCREATE FUNCTION ").skip(1);
+        let each = each.map(|rest| rest.split("\n--\n-- Name: ").next().unwrap());
+        each.map(|function| format!("CREATE OR REPLACE FUNCTION {function}"))
+            .collect::<Vec<_>>()
+            .concat()
+    }
+
     async fn renews(&self, old: &OldHolder) -> bool {
         let (session, id, keys) = (old.session.as_str(), old.held.id.to_hex(), self.keys);
         let sql = format!(
@@ -112,13 +128,13 @@ impl OldHolder {
     }
 }
 
-/// The tables, columns, indexes and functions. The function for old holders is left out.
+/// The tables, columns, indexes and functions.
 const SHAPE: &str = "SELECT c.relname || c.relpersistence::text || ' ' || \
          string_agg(a.attname || ' ' || a.atttypid::regtype, ',' ORDER BY a.attnum) \
      FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 \
      WHERE c.relnamespace = 'leasehold'::regnamespace GROUP BY c.relname, c.relpersistence \
      UNION SELECT oid::regprocedure || md5(pg_get_functiondef(oid)) FROM pg_proc \
-     WHERE pronamespace = 'leasehold'::regnamespace AND (proname, pronargs) <> ('renew', 2) \
+     WHERE pronamespace = 'leasehold'::regnamespace \
      UNION SELECT increment_by::text FROM pg_sequences ORDER BY 1";
 
 #[tokio::test]
@@ -126,16 +142,64 @@ async fn holds_records_and_fences_go_on_after_an_upgrade() {
     let server = Server::start();
     Node::new(&server.url()).await;
     let fresh = server.psql(SHAPE);
-    for release in [THIRD, FIRST] {
+    for release in releases() {
         let old = release.with_hold(&server).await;
         let records = "SELECT * FROM leasehold.records WHERE key <> 'api' ORDER BY key";
-        let before = server.psql(records);
+        let expiry = "SELECT expires FROM leasehold.sessions WHERE owner = 'old'";
+        let (before, deadline) = (server.psql(records), server.psql(expiry));
         let node = Node::new(&server.url()).await;
-        assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("6".to_owned(), fresh.clone()));
-        assert!(before.lines().count() > 4 && server.psql(records).contains(&before));
-        assert!(release.renews(&old).await, "a process that still runs keeps its hold");
-        node.acquire(&claim("there is no quarantine")).await;
+        assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("7".to_owned(), fresh.clone()));
+        let after = server.psql(records);
+        // A new session sweeps expired records, so only those of jobs are certain to stay.
+        let jobs: Vec<_> = before.lines().filter(|row| row.starts_with("job/")).collect();
+        assert!(jobs.len() > 2 && jobs.iter().all(|row| after.contains(row)), "{after}");
+        assert!(server.psql(expiry) >= deadline, "the hold lasts until its holder's deadline");
+        assert!(release.version == "3" || release.renews(&old).await, "a connected client renews");
+        let held = claim("there is no quarantine");
+        assert!(node.acquire(&held).await > old.fence);
+        let rival = release.enter(&old.session, &claim(held.key.as_str()));
+        match old.connection.query_one(&rival, &[]).await {
+            Ok(row) => assert_eq!(row.get::<_, Option<i64>>(0), None, "it is excluded"),
+            Err(error) => assert_eq!(release.version, "3", "{error:?}"),
+        }
         old.is_carried_over(&node).await;
+    }
+}
+
+/// A release tries this if `state` was emptied, or if it read the version just before the upgrade.
+#[tokio::test]
+async fn no_release_can_reinstall_its_functions() {
+    let server = Server::start();
+    for release in releases() {
+        release.restore(&server).await;
+        let (old, reinstall) = (raw(&server).await, release.functions());
+        old.batch_execute("SET check_function_bodies = off").await.unwrap();
+        old.batch_execute(&reinstall).await.expect("it works before the upgrade");
+        Node::new(&server.url()).await;
+        let upgraded = server.psql(SHAPE);
+        let error = old.batch_execute(&reinstall).await.expect_err("it fails afterward");
+        assert_eq!(error.code(), Some(&SqlState::INVALID_FUNCTION_DEFINITION), "{error:?}");
+        assert_eq!(server.psql(SHAPE), upgraded);
+    }
+}
+
+/// A subscriber gets the new version from its publisher, and a test suite may empty `state`.
+#[tokio::test]
+async fn old_functions_are_replaced_whatever_the_version_row_says() {
+    let server = Server::start();
+    Node::new(&server.url()).await;
+    let fresh = server.psql(SHAPE);
+    for change in ["UPDATE leasehold.state SET version = 7", "DELETE FROM leasehold.state"] {
+        for by_script in [false, true] {
+            SIXTH.restore(&server).await;
+            server.psql(change);
+            if by_script {
+                server.psql(&schema_sql());
+            } else {
+                Node::new(&server.url()).await;
+            }
+            assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("7".to_owned(), fresh.clone()));
+        }
     }
 }
 
@@ -171,7 +235,7 @@ async fn an_old_request_that_waits_for_the_upgrade_grants_nothing() {
     let server = Server::start();
     let old = THIRD.with_hold(&server).await;
     let upgrading = raw(&server).await;
-    upgrading.batch_execute(&format!("BEGIN; {SCHEMA_SQL}")).await.unwrap();
+    upgrading.batch_execute(schema_sql().strip_suffix("COMMIT;\n").unwrap()).await.unwrap();
     let enter = THIRD.enter(&old.session, &claim("another"));
     let entering = old.connection.batch_execute(&enter);
     while_blocked(&server, entering, commit(&upgrading)).await.expect_err("it began before");
@@ -185,7 +249,7 @@ async fn a_client_that_comes_during_an_upgrade_waits_for_it() {
     let server = Server::start();
     THIRD.with_hold(&server).await;
     let upgrading = raw(&server).await;
-    upgrading.batch_execute(&format!("BEGIN; {SCHEMA_SQL}")).await.unwrap();
+    upgrading.batch_execute(schema_sql().strip_suffix("COMMIT;\n").unwrap()).await.unwrap();
     let store = Postgres::new(&format!("{}?timeout=3600", server.url())).unwrap();
     let slowly = async { upgrading.batch_execute("SELECT pg_sleep(0.3); COMMIT").await.unwrap() };
     assert_eq!(while_blocked(&server, store.keys("k"), slowly).await.unwrap(), [key("k")]);
@@ -204,7 +268,7 @@ fn after_each(server: &Server, command: &str, statement: &str) {
 #[tokio::test]
 async fn a_crash_during_or_after_an_upgrade_loses_nothing() {
     let server = Server::start();
-    for release in [THIRD, FIRST] {
+    for release in [THIRD, FIRST, SIXTH] {
         let old = release.with_hold(&server).await;
         // The upgrade stands still after it has changed the tables.
         old.connection.batch_execute("SELECT pg_advisory_lock(7)").await.unwrap();
@@ -232,7 +296,7 @@ async fn eight_that_come_at_once_upgrade_once() {
     let server = Server::start();
     let pooler = leasehold_testbed::PgBouncer::with(&server, "transaction", "");
     let urls = [server.url(), server.url_on(pooler.port())].map(|url| url + "?timeout=3600");
-    for release in [THIRD, FIRST] {
+    for release in [THIRD, FIRST, SIXTH] {
         server.psql("ALTER ROLE app SET default_transaction_isolation = 'read committed'");
         let old = release.with_hold(&server).await;
         server.psql("ALTER ROLE app SET default_transaction_isolation = 'serializable'");
@@ -254,7 +318,7 @@ async fn a_role_that_may_not_upgrade_is_told_who_runs_what() {
     );
     let url = server.url_as("guest", "hush-4712", &format!("127.0.0.1:{}", server.port()), "locks");
     let url = format!("{url}?owner=app");
-    for release in [THIRD, FIRST] {
+    for release in releases() {
         let old = release.with_hold(&server).await;
         server.psql(
             "GRANT USAGE ON SCHEMA leasehold TO guest; \
@@ -271,8 +335,10 @@ async fn a_role_that_may_not_upgrade_is_told_who_runs_what() {
         assert_eq!(server.psql(VERSION), release.version);
         // A superuser runs it twice. Both roles can lock afterwards, and nobody has granted
         // anything.
-        let sql = setup_sql("leasehold", &[""; 0]).unwrap();
-        (0..2).for_each(|_| drop(server.psql(&sql)));
+        (0..2).for_each(|_| drop(server.psql(&schema_sql())));
+        let lacking = "SELECT count(*) FROM pg_proc WHERE pronamespace = 'leasehold'::regnamespace \
+            AND (proowner <> 'app'::regrole OR NOT has_function_privilege('guest', oid, 'EXECUTE'))";
+        assert_eq!(server.psql(lacking), "0");
         old.is_carried_over(&Node::new(&url).await).await;
         Node::new(&server.url()).await.acquire(&claim("the owner's")).await;
     }
@@ -286,7 +352,7 @@ async fn the_owner_of_the_tables_keeps_its_rights_beside_others() {
     server.psql("ALTER FUNCTION leasehold.ready OWNER TO postgres");
     let error = refusal(&server.url()).await;
     assert!(error.to_string().contains("Have a superuser run `leasehold schema"), "{error}");
-    server.psql(SCHEMA_SQL);
+    server.psql(&schema_sql());
     old.is_carried_over(&Node::new(&server.url()).await).await;
 }
 
@@ -317,61 +383,30 @@ async fn an_upgrade_that_a_dump_blocks_leaves_the_old_tables() {
     old.is_carried_over(&Node::new(&server.url()).await).await;
 }
 
-/// The tables of 0.1.0 are current, and only its functions differ.
+/// `caller` has no grant on a table, and `limited` may not break locks.
 #[tokio::test]
-async fn the_functions_of_an_earlier_revision_are_replaced() {
+async fn an_upgrade_keeps_the_grants_on_functions() {
     let server = Server::start();
-    Node::new(&server.url()).await;
-    let fresh = server.psql(SHAPE);
-    server.psql("CREATE ROLE guest LOGIN PASSWORD 'hush-4712'");
-    let url = server.url_as("guest", "hush-4712", &format!("127.0.0.1:{}", server.port()), "locks");
-    let old = SIXTH.with_hold(&server).await;
-    let released = server.psql(SHAPE);
-    assert_ne!(released, fresh);
     server.psql(
-        "GRANT USAGE ON SCHEMA leasehold TO guest; \
-         GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA leasehold TO guest; \
-         GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA leasehold TO guest",
+        "CREATE ROLE caller IN ROLE pg_read_all_data, pg_write_all_data; CREATE ROLE limited; \
+         ALTER DEFAULT PRIVILEGES FOR ROLE app REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC",
     );
-    Node::new(&format!("{url}?owner=app")).await.acquire(&claim("guest")).await;
-    assert_eq!(server.psql(SHAPE), released, "a role that does not own them goes on with them");
-
-    // The replacement does not wait for a transaction that has a claim.
-    let slow = raw(&server).await;
-    slow.batch_execute(&format!("BEGIN; {}", SIXTH.enter(&old.session, &claim("slow"))))
-        .await
-        .unwrap();
-    let nodes =
-        futures::future::join_all((0..4).map(|_| async { Node::new(&server.url()).await })).await;
-    commit(&slow).await;
-    assert_eq!((server.psql(VERSION), server.psql(SHAPE)), ("6".to_owned(), fresh));
-    assert!(SIXTH.renews(&old).await, "a process that still runs keeps its hold");
-    old.is_carried_over(&nodes[0]).await;
-}
-
-/// Revision 6 is only slower, so a role that cannot replace it needs no warning or extra requests.
-#[tokio::test]
-async fn only_their_owner_minds_the_functions_of_0_2_3() {
-    // Each request that checks a connection sets the search path.
-    const CHECKS: &str = "SELECT sum(calls) FROM pg_stat_statements \
-         WHERE userid = 'guest'::regrole AND query LIKE 'SET LOCAL search_path%'";
-    let server = Server::options().config("shared_preload_libraries", "pg_stat_statements").start();
+    SIXTH.restore(&server).await;
+    server.psql(
+        "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA leasehold TO caller, limited; \
+         GRANT INSERT ON leasehold.claims TO limited; \
+         REVOKE EXECUTE ON FUNCTION leasehold.revoke FROM limited",
+    );
     Node::new(&server.url()).await;
-    let fresh = server.psql(SHAPE);
-    let old = REVISION_6.with_hold(&server).await;
-    server.psql("CREATE ROLE guest LOGIN PASSWORD 'hush-4712' IN ROLE pg_read_all_data");
-    server.psql("GRANT pg_write_all_data TO guest");
-    server.psql("CREATE EXTENSION pg_stat_statements");
-    let url = server.url_as("guest", "hush-4712", &format!("127.0.0.1:{}", server.port()), "locks");
-    let guest = Postgres::new(&format!("{url}?owner=app&timeout=3600")).unwrap();
-    guest.read(&key("k")).await.unwrap();
-    assert_eq!(server.psql(CHECKS), "1", "the connection was checked in one request");
-    assert_ne!(server.psql(SHAPE), fresh);
-
-    let owner = Node::new(&server.url()).await;
-    assert_eq!(server.psql(SHAPE), fresh);
-    assert!(REVISION_6.renews(&old).await, "a running process keeps its hold");
-    old.is_carried_over(&owner).await;
+    let denied = |role: &str| {
+        server.psql(&format!(
+            "SELECT string_agg(proname, ' ') FROM pg_proc \
+             WHERE pronamespace = 'leasehold'::regnamespace \
+                 AND NOT has_function_privilege('{role}', oid, 'EXECUTE')"
+        ))
+    };
+    assert_eq!([denied("caller"), denied("limited")], ["", "revoke"]);
+    assert!(denied("public").contains("condemn"));
 }
 
 #[tokio::test]
@@ -379,7 +414,7 @@ async fn newer_tables_are_told_from_damaged_ones() {
     let server = Server::start();
     Node::new(&server.url()).await;
     for (change, says) in [
-        ("UPDATE leasehold.state SET version = 7", "than this leasehold supports"),
+        ("UPDATE leasehold.state SET version = 8", "than this leasehold supports"),
         ("UPDATE leasehold.state SET version = 0", "are corrupt"),
         ("UPDATE leasehold.state SET version = 5", "are corrupt"),
         ("ALTER TABLE leasehold.state RENAME fence_base TO other", "are corrupt"),
@@ -390,7 +425,7 @@ async fn newer_tables_are_told_from_damaged_ones() {
         assert_eq!(error.kind(), ErrorKind::Corrupt, "{error:?}");
         let text = error.to_string();
         assert!(text.contains(says) && !text.contains("?schema="), "{text}");
-        let refused = raw(&server).await.batch_execute(SCHEMA_SQL).await.expect_err(change);
+        let refused = raw(&server).await.batch_execute(&schema_sql()).await.expect_err(change);
         assert!(
             refused.as_db_error().unwrap().message().contains("another version"),
             "{refused:?}"

@@ -204,7 +204,7 @@ async fn postgres() {
     let command =
         [psql.to_str().unwrap(), "-h", &host, "-p", &port, "-U", "postgres", "-d", database];
     shell.tool("psql", &words(command));
-    server.psql(leasehold::stores::postgres::SCHEMA_SQL);
+    server.psql(&leasehold::stores::postgres::setup_sql("leasehold", &[""; 0]).unwrap());
     shell.follow(&page("postgres"), "Permissions");
     look(&shell, "postgres", &server.url()).await;
 }

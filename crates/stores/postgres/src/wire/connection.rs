@@ -50,8 +50,6 @@ pub(super) struct Connection {
     /// Whether the connection may go through a pooler. Its backends then vary and are shared, so it
     /// must leave no settings behind, and must send one request at a time (`serial.rs`).
     pub(super) pooled: bool,
-    /// Whether the role can call the group commit functions, which earlier revisions lack.
-    pub(super) has_groups: bool,
     pub(super) user: Option<String>,
     pub(super) role: Option<String>,
     client: Arc<Client>,
@@ -159,7 +157,6 @@ impl Dialer {
         Ok(Connection {
             config: Arc::clone(config),
             pooled,
-            has_groups: false,
             user: account.user,
             role: None,
             client: Arc::new(client),

@@ -342,7 +342,7 @@ fn schema_denied_message(config: &Config) -> String {
     format!(
         "the role lacks a privilege on the schema {schema}. With the CREATE privilege on the \
          database, it creates the schema itself. Otherwise, have a role that can create schemas \
-         run `{command} | psql` once (leasehold::stores::postgres::SCHEMA_SQL in Rust), and then: \
+         run `{command} | psql` once (leasehold::stores::postgres::setup_sql in Rust), and then: \
          {grants}; unless that role is a superuser, also add it to the URL: ?owner=ITS_NAME"
     )
 }

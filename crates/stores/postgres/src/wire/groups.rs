@@ -120,7 +120,7 @@ impl ClaimBatches {
         entry: BatchedClaim,
         is_among_many: bool,
     ) -> Result<Option<BatchOutcome>, Failure> {
-        if !(is_among_many || entry.checks_record) || !wire.link().await?.control.has_groups {
+        if !(is_among_many || entry.checks_record) {
             return Ok(None);
         }
         let own = Arc::clone(wire);
@@ -140,7 +140,7 @@ impl ClaimBatches {
         exit: BatchedRelease,
         is_among_many: bool,
     ) -> Result<bool, Failure> {
-        if !(is_among_many || exit.record.is_some()) || !wire.link().await?.control.has_groups {
+        if !(is_among_many || exit.record.is_some()) {
             return Ok(false);
         }
         let own = Arc::clone(wire);

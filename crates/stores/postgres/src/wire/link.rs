@@ -217,7 +217,6 @@ impl ServerLink {
         let (dialer, pooled, life) =
             (Arc::clone(&self.dialer), self.is_pooled(), self.life.clone());
         let (user, role) = (self.control.user.clone(), self.control.role.clone());
-        let has_groups = self.control.has_groups;
         let _runtime = self.runtime.enter();
         flight::begin(async move {
             let dialing = async {
@@ -232,7 +231,6 @@ impl ServerLink {
                     return Err(Failure::new(ErrorKind::Unavailable, "the user has changed"));
                 }
                 conn.act_as(role).await?;
-                conn.has_groups = has_groups;
                 if pooled {
                     dialer.adopt(&conn);
                     return Ok(Arc::new(conn));

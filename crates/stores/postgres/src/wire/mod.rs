@@ -190,7 +190,7 @@ impl Wire {
     }
 
     /// Runs `call`, which submits a claim, unless the key has a record. Returns `None` if the call
-    /// returns NULL. Works with every revision of the functions.
+    /// returns NULL.
     async fn unless_recorded(
         &self,
         claim: &Claim,

@@ -46,7 +46,7 @@ impl Wire {
         get(&self.query_row(key.as_str(), sql, &params).await?, 0)
     }
 
-    /// Writes a record and releases its hold. Works with every revision of the functions.
+    /// Writes a record and releases its hold.
     pub(in super::super) async fn seal(
         &self,
         session: SessionUuid,

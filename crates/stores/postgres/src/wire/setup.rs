@@ -33,14 +33,13 @@ pub(super) async fn establish(
         first => first?,
     };
     if let Some(reading) = in_one_request(&control, &dialer.inbox.channel).await? {
-        control.has_groups = true;
         // Do not wait for the prepared statements, which a session's first request does not need.
-        control.prepare_later(statements::of(&control.config.schema, true));
+        control.prepare_later(statements::of(&control.config.schema));
         return Ok((control, reading));
     }
     control.pooled = !check_server(&control).await?;
     let service = roles::join_service(&mut control).await?;
-    control.has_groups = tables::prepare(&control, service.as_deref()).await?;
+    tables::prepare(&control, service.as_deref()).await?;
     let Dialer { config, inbox, .. } = dialer;
     if control.pooled {
         tracing::warn!(
@@ -87,9 +86,7 @@ pub(super) async fn prepare(conn: &Connection) -> Result<(), Failure> {
     if conn.pooled {
         return Ok(());
     }
-    let each = statements::of(&conn.config.schema, conn.has_groups)
-        .into_iter()
-        .map(|spec| conn.prepare(spec));
+    let each = statements::of(&conn.config.schema).into_iter().map(|spec| conn.prepare(spec));
     futures::future::try_join_all(each).await.map(drop)
 }
 

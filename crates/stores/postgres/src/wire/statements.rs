@@ -39,7 +39,7 @@ pub(super) struct StatementSpec {
     pub(super) types: Vec<Type>,
 }
 
-pub(super) fn of(schema: &str, has_groups: bool) -> Vec<StatementSpec> {
+pub(super) fn of(schema: &str) -> Vec<StatementSpec> {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];
     let terms = [Type::INT8, Type::TEXT, Type::TEXT];
@@ -47,12 +47,6 @@ pub(super) fn of(schema: &str, has_groups: bool) -> Vec<StatementSpec> {
     let shares = [Type::INT8_ARRAY, Type::INT8_ARRAY, Type::TEXT_ARRAY, Type::BOOL_ARRAY];
     let sessions = [Type::INT8_ARRAY, Type::TEXT_ARRAY, Type::TEXT, Type::BOOL];
     let ends = [Type::BOOL_ARRAY, Type::BYTEA_ARRAY, Type::INT8_ARRAY];
-    let groups = [
-        (ENTER_GROUP, ENTER_GROUP, [&claims[..], &shares, &sessions].concat()),
-        (LEAVE_GROUP, LEAVE_GROUP, [&claims[..], &ends].concat()),
-        (ENTER_ID, include_str!("../enter_id.sql"), [&claims[..], &shares, &sessions].concat()),
-        (LEAVE_ID, include_str!("../leave_id.sql"), [claims, ends].concat()),
-    ];
     [
         (ENTER, ENTER, [&claim[..], &share].concat()),
         (ENTER_UNCONTENDED, include_str!("../enter.sql"), [&claim[..], &share].concat()),
@@ -63,9 +57,12 @@ pub(super) fn of(schema: &str, has_groups: bool) -> Vec<StatementSpec> {
         (LEAVE_UNCONTENDED, include_str!("../leave.sql"), claim.to_vec()),
         (ENTER_SOLE, ENTER_SOLE, [&claim[..], &share, &terms].concat()),
         (LEAVE_SOLE, LEAVE_SOLE, claim.to_vec()),
+        (ENTER_GROUP, ENTER_GROUP, [&claims[..], &shares, &sessions].concat()),
+        (LEAVE_GROUP, LEAVE_GROUP, [&claims[..], &ends].concat()),
+        (ENTER_ID, include_str!("../enter_id.sql"), [&claims[..], &shares, &sessions].concat()),
+        (LEAVE_ID, include_str!("../leave_id.sql"), [claims, ends].concat()),
     ]
     .into_iter()
-    .chain(groups.into_iter().filter(|_| has_groups))
     .map(|(call, sql, types)| StatementSpec { call, sql: sql.replace("leasehold", schema), types })
     .collect()
 }

@@ -9,24 +9,15 @@ use leasehold_store::url;
 use tokio_postgres::SimpleQueryRow;
 
 use super::super::config::{SCHEMA_OPTION_HINT, identifier};
-use super::super::schema::{functions_sql, grants, schema_sql};
+use super::super::schema::{grants, schema_sql};
 use super::connection::Connection;
 use super::failure::{Failure, FailureExt as _};
 use super::roles::{COMMON_ROLE_SQL, EQUIVALENT_ROLES_SQL, named_owner};
 
 /// The table version that this build uses. Keep it in sync with the SQL files.
-const VERSION: i32 = 6;
+const VERSION: i32 = 7;
 /// The versions that upgrade.sql can upgrade.
-const EARLIER_VERSIONS: [i32; 2] = [3, 1];
-/// The revision of the functions, as written in the source of `leasehold.ready`. Revisions preserve
-/// every function signature within a version, so all clients interoperate.
-const REVISION: i32 = 7;
-/// The oldest revision that differs from [`REVISION`] only in speed. A role that cannot replace
-/// these functions uses them without a warning.
-const EQUIVALENT_REVISION: i32 = 6;
-/// A function that only this version has. It shows whether the functions exist, since a dump of
-/// individual tables omits them.
-const NEWEST_FUNCTION: &str = "await_turn";
+const EARLIER_VERSIONS: [i32; 3] = [3, 1, 6];
 
 /// How long an upgrade waits for a table lock. This is short because old clients queue behind the
 /// upgrade, but exceeds the second that the server needs to break a deadlock with one of them.
@@ -44,20 +35,16 @@ enum Contents {
     /// The functions or the version row are missing.
     Incomplete,
     Older(i32),
-    /// The tables are current, but the functions are from an earlier revision.
-    OldFunctions,
     Current,
 }
 
 /// Creates or upgrades the tables if necessary. If clients race, only one changes anything. New
 /// tables are owned by `service`, if set.
-///
-/// Returns whether the role can call the group commit functions.
-pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<bool, Failure> {
+pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<(), Failure> {
     let schema = conn.config.schema.as_str();
     let exists = check_owners(conn).await?;
-    let mut found = if exists { contents(conn).await? } else { Contents::Nothing };
-    if !matches!(found, Contents::Current | Contents::OldFunctions) {
+    let found = if exists { contents(conn).await? } else { Contents::Nothing };
+    if found != Contents::Current {
         let (owned, acting) = service
             .map(|role| (format!(" AUTHORIZATION {role}"), format!("SET LOCAL ROLE {role};")))
             .unwrap_or_default();
@@ -73,9 +60,7 @@ pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<
                 check_upgrade(conn, version).await?;
                 unless_done(schema)
             }
-            Contents::Incomplete | Contents::OldFunctions | Contents::Current => {
-                unless_done(schema) + &acting
-            }
+            Contents::Incomplete | Contents::Current => unless_done(schema) + &acting,
         };
         let wait = UPGRADE_LOCK_TIMEOUT.min(conn.config.request_timeout / 2).as_millis();
         let sql = format!(
@@ -91,69 +76,25 @@ pub(super) async fn prepare(conn: &Connection, service: Option<&str>) -> Result<
             (made, _) => drop(made?),
         }
         check_owners(conn).await?;
-        found = contents(conn).await?;
-    }
-    match found {
-        Contents::Current => {}
-        Contents::OldFunctions => replace_functions(conn).await?,
-        _ => return Err(damaged(conn, "the SQL that creates them left them incomplete")),
+        if contents(conn).await? != Contents::Current {
+            return Err(damaged(conn, "the SQL that creates them left them incomplete"));
+        }
     }
     // Check for data loss and raise the fencing tokens, because this may be a different server that
     // lacks the last commits.
-    let has_groups = has_groups_sql(schema);
-    let sql = format!(
-        "SELECT {schema}.begin_life(); SELECT {schema}.raise_fences(); SELECT {has_groups}"
-    );
-    Ok(query_with_retry(conn, &sql).await?.last().and_then(|row| row.get(0)) == Some("t"))
+    let sql = format!("SELECT {schema}.begin_life(); SELECT {schema}.raise_fences()");
+    query_with_retry(conn, &sql).await.map(drop)
 }
 
-/// An SQL condition: the role can call the group commit functions. NULL if they are missing.
-fn has_groups_sql(schema: &str) -> String {
+/// An SQL condition: this version's functions exist. A dump of individual tables omits them, and a
+/// subscriber gets its version from the publisher but keeps its own functions. Only this version
+/// has that parameter name (`functions.sql`).
+fn has_current_functions_sql(schema: &str) -> String {
     format!(
-        "has_function_privilege(to_regproc('{schema}.enter_group'), 'EXECUTE') \
-             AND has_function_privilege(to_regproc('{schema}.leave_group'), 'EXECUTE')"
-    )
-}
-
-/// Installs the current functions. A role that cannot replace the old ones keeps using them.
-async fn replace_functions(conn: &Connection) -> Result<(), Failure> {
-    let schema = conn.config.schema.as_str();
-    let sql = format!(
-        "SELECT pg_has_role(proowner, 'USAGE') FROM pg_proc WHERE oid = '{schema}.ready'::regproc"
-    );
-    let rows = query_with_retry(conn, &sql).await?;
-    let why = if rows.first().and_then(|row| row.get(0)) == Some("t") {
-        let sql = format!(
-            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
-             LOCK TABLE {schema}.state IN SHARE UPDATE EXCLUSIVE MODE; \
-             DO $$ BEGIN IF {} THEN RAISE duplicate_table; END IF; END $$; {}",
-            is_revised_sql(schema),
-            functions_sql(schema)
-        );
-        match query_with_retry(conn, &sql).await {
-            Err(failure) if conn.is_retired() => return Err(failure),
-            Err(failure) if !failure.already_exists() => failure.in_full(),
-            _ => return Ok(()),
-        }
-    } else {
-        "this role does not own them".to_owned()
-    };
-    tracing::warn!(
-        store = %conn.config,
-        "the functions in the schema {schema} are from an earlier release, and were not replaced \
-         ({why}). Locks still work, but their owner should run `{} | psql` in this database",
-        conn.config.schema_command()
-    );
-    Ok(())
-}
-
-/// An SQL condition: the functions are recent enough for this role. The revision is read from a
-/// function's source, because an earlier release may have reinstalled its own functions.
-fn is_revised_sql(schema: &str) -> String {
-    format!(
-        "EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc('{schema}.ready') \
-             AND substring(prosrc FROM 'are revision ([0-9]+)')::int >= CASE \
-                 WHEN pg_has_role(proowner, 'USAGE') THEN {REVISION} ELSE {EQUIVALENT_REVISION} END)"
+        "to_regproc('{schema}.begin_life') IS NOT NULL \
+             AND to_regproc('{schema}.await_turn') IS NOT NULL \
+             AND EXISTS (SELECT FROM pg_proc \
+                 WHERE oid = to_regproc('{schema}.condemn') AND proargnames = '{{suspect}}')"
     )
 }
 
@@ -164,7 +105,6 @@ fn is_revised_sql(schema: &str) -> String {
 /// its owners are checked.
 pub(super) fn prepare_if_current(conn: &Connection) -> String {
     let (schema, contents) = (&conn.config.schema, contents_sql(conn));
-    let has_groups = has_groups_sql(schema);
     let untrusted = format!("SELECT FROM ({}) o WHERE is_trusted IS NOT TRUE", owners_sql(conn));
     // This query is much cheaper to plan, and usually finds nothing.
     let others = format!(
@@ -174,8 +114,8 @@ pub(super) fn prepare_if_current(conn: &Connection) -> String {
     );
     format!(
         "IF EXISTS ({others}) THEN IF EXISTS ({untrusted}) THEN RETURN; END IF; END IF; \
-         IF NOT EXISTS (SELECT FROM ({contents}) c(has_state, has_functions, is_new, is_revised) \
-             WHERE has_state AND has_functions AND is_new AND is_revised AND {has_groups}) \
+         IF NOT EXISTS (SELECT FROM ({contents}) c(has_state, has_functions, are_current) \
+             WHERE has_state AND are_current) \
          THEN RETURN; END IF; \
          IF (SELECT version FROM {schema}.state) IS DISTINCT FROM {VERSION} THEN RETURN; END IF; \
          PERFORM {schema}.begin_life(); PERFORM {schema}.raise_fences();"
@@ -185,11 +125,10 @@ pub(super) fn prepare_if_current(conn: &Connection) -> String {
 /// SQL that waits for a concurrent upgrade, and raises `duplicate_table` if the tables are then
 /// current.
 fn unless_done(schema: &str) -> String {
+    let has_functions = has_current_functions_sql(schema);
     format!(
         "LOCK TABLE {schema}.state IN SHARE UPDATE EXCLUSIVE MODE; \
-         DO $$ BEGIN IF to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL \
-             AND to_regproc('{schema}.begin_life') IS NOT NULL \
-             AND to_regproc('{schema}.leave_each') IS NOT NULL \
+         DO $$ BEGIN IF {has_functions} \
              AND EXISTS (SELECT FROM {schema}.state WHERE version >= {VERSION}) \
          THEN RAISE duplicate_table; END IF; END $$;"
     )
@@ -228,10 +167,10 @@ async fn check_upgrade(conn: &Connection, older: i32) -> Result<(), Failure> {
     let (outdated, command) = (outdated(conn, older), conn.config.schema_command());
     if let Some(publication) = row.get(2) {
         let detail = format!(
-            "{outdated}. The publication {publication:?} replicates them, and replication stops \
-             on subscribers that lack the new columns. Have the table owner run `{command} | \
-             psql` on each subscriber and then here, and finally run ALTER SUBSCRIPTION … REFRESH \
-             PUBLICATION on each subscriber"
+            "{outdated}. The publication {publication:?} replicates them, and its subscribers \
+             must be upgraded first. Have the table owner run `{command} | psql` on each \
+             subscriber and then here, and finally run ALTER SUBSCRIPTION … REFRESH PUBLICATION on \
+             each subscriber"
         );
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
@@ -240,7 +179,7 @@ async fn check_upgrade(conn: &Connection, older: i32) -> Result<(), Failure> {
         let detail = format!(
             "{outdated}. Only their owner {owner:?} or a superuser can upgrade them. Have one of \
              them run `{command} | psql` in this database \
-             (leasehold::stores::postgres::SCHEMA_SQL in Rust), or connect once as {owner:?}. \
+             (leasehold::stores::postgres::setup_sql in Rust), or connect once as {owner:?}. \
              Holds, records and privileges are preserved"
         );
         return Err(Failure::new(ErrorKind::Denied, detail));
@@ -348,10 +287,9 @@ async fn contents(conn: &Connection) -> Result<Contents, Failure> {
     let schema = conn.config.schema.as_str();
     let rows = query_with_retry(conn, &contents_sql(conn)).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;
-    let [has_state, has_functions, has_newest, is_revised] =
-        [0, 1, 2, 3].map(|at| row.get(at) == Some("t"));
+    let [has_state, has_functions, are_current] = [0, 1, 2].map(|at| row.get(at) == Some("t"));
     if !has_state {
-        let Some(table) = row.get(4) else { return Ok(Contents::Nothing) };
+        let Some(table) = row.get(3) else { return Ok(Contents::Nothing) };
         if has_functions {
             return Err(damaged(conn, "the table `state` is missing or was modified"));
         }
@@ -369,8 +307,7 @@ async fn contents(conn: &Connection) -> Result<Contents, Failure> {
         found = written_version(conn).await?;
     }
     match found {
-        Some(VERSION) if has_functions && has_newest && is_revised => Ok(Contents::Current),
-        Some(VERSION) if has_functions && has_newest => Ok(Contents::OldFunctions),
+        Some(VERSION) if are_current => Ok(Contents::Current),
         Some(VERSION) | None => Ok(Contents::Incomplete),
         Some(older) if EARLIER_VERSIONS.contains(&older) => Ok(Contents::Older(older)),
         Some(newer) if newer > VERSION => {
@@ -433,18 +370,16 @@ fn objects_sql(conn: &Connection) -> String {
     )
 }
 
-/// Selects whether the schema has the `state` table, the functions, the newest function and the
-/// current revision, followed by the name of any table.
+/// Selects whether the schema has the `state` table, any version's functions and this version's
+/// functions, followed by the name of any table.
 fn contents_sql(conn: &Connection) -> String {
     let (schema, name) = (conn.config.schema.as_str(), conn.config.schema_name());
-    let is_revised = is_revised_sql(schema);
+    let are_current = has_current_functions_sql(schema);
     // Check a column, because an application may also have a table named `state`.
     format!(
         "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
                  AND attname = 'fence_base'), \
-             to_regprocedure('{schema}.begin_life()') IS NOT NULL \
-                 AND to_regproc('{schema}.leave_each') IS NOT NULL, \
-             to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL, {is_revised}, \
+             to_regprocedure('{schema}.begin_life()') IS NOT NULL, {are_current}, \
              (SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
                  WHERE nspname = '{name}' AND relkind IN ('r', 'p', 'f', 'v', 'm') \
                  ORDER BY relname LIMIT 1)"
