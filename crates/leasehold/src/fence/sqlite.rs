@@ -15,7 +15,7 @@ use rusqlite::{Connection, ErrorCode, OptionalExtension as _, TransactionBehavio
 
 use super::ledger::Ledger;
 use super::sql;
-use crate::stores::sqlite::{
+use crate::stores::sqlite::file_checks::{
     FileIdentity, FilesInUse, check_place, prepare_directory, refuse_fork, refuse_share,
 };
 

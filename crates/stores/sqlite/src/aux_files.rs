@@ -18,9 +18,6 @@ use parking_lot::Mutex;
 
 use super::failure::Failure;
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_sqlite::beside";
-
 const WAL_SUFFIX: &str = "-wal";
 const SHM_SUFFIX: &str = "-shm";
 const PEERS_SUFFIX: &str = "-peers";
@@ -142,7 +139,6 @@ pub(super) fn grant_wal_access(path: &Path, users: Users) {
     for part in [WAL_SUFFIX, SHM_SUFFIX].map(|suffix| with_suffix(path, suffix)) {
         if let Err(error) = users.hand_over(&part) {
             tracing::debug!(
-                target: LOG_TARGET,
                 %error,
                 file = %part.display(),
                 "leaving its mode unchanged"
@@ -161,7 +157,6 @@ pub(super) fn preallocate_wal(path: &Path) {
     // SQLite holds no locks on its log, so closing another descriptor for it is safe.
     if let Err(error) = files::keep_room(&log, WAL_PREALLOCATION_BYTES) {
         tracing::debug!(
-            target: LOG_TARGET,
             %error,
             file = %log.display(),
             "could not reserve space for the log"

@@ -14,9 +14,6 @@ use super::aux_files::{self, FileIdentity};
 use super::config;
 use super::failure::{Failure, FailureExt as _};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_sqlite::place";
-
 /// An existing database file, with its real path and enough data to detect its replacement.
 #[derive(Debug, Clone)]
 pub(super) struct DatabaseFile {
@@ -115,7 +112,6 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     if !is_default {
         let users = if files::HAVE_MODES { ", private to this user" } else { "" };
         tracing::warn!(
-            target: LOG_TARGET,
             ?directory,
             "created a new directory for the SQLite file{users}. If the path has a typo or a \
              mount is missing, other processes will not see these locks"
@@ -190,7 +186,6 @@ fn check_file(path: &Path, found: &Facts) -> Result<(), Failure> {
     }
     if found.users.are_everybody() {
         tracing::warn!(
-            target: LOG_TARGET,
             file = %shown,
             "every user on this machine can write to the lock file, and can therefore release or \
              forge locks. Consider chmod 600"
@@ -229,7 +224,6 @@ fn accept(path: &Path, found: Filesystem) -> Result<(), Failure> {
         Filesystem::Local(_) | Filesystem::InMemory | Filesystem::Overlay => Ok(()),
         Filesystem::Doubtful(name) => {
             tracing::warn!(
-                target: LOG_TARGET,
                 file = %path.display(),
                 filesystem = name,
                 "if other machines can write to this filesystem, locks do not work between them. \

@@ -18,9 +18,6 @@ use super::database_file::DatabaseFile;
 use super::failure::Failure;
 use super::wire::{Durability, HandleState, Wire};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_sqlite::keeper";
-
 const COMMITS_PER_CHECKPOINT: u32 = 256;
 
 pub(super) const MIN_CHECKPOINT_INTERVAL: Duration = Duration::from_millis(100);
@@ -135,10 +132,7 @@ impl Executor {
         }));
         executed.unwrap_or_else(|_| {
             // The panic dropped the commands, which notifies their callers.
-            tracing::error!(
-                target: LOG_TARGET,
-                "internal error: a command in the embedded store panicked"
-            );
+            tracing::error!("internal error: a command in the embedded store panicked");
             self.drop_connection();
             BatchResult { commands: Vec::new(), outcome: Ok(()), failed: None }
         })
@@ -187,7 +181,6 @@ impl Executor {
                     let error = failure.clone().into_error("use the old file");
                     let file = self.path.display();
                     tracing::warn!(
-                        target: LOG_TARGET,
                         %error,
                         "{file} was replaced, so the locks in the old file are lost"
                     );
@@ -245,10 +238,7 @@ impl Executor {
     pub(super) fn finish(&mut self) {
         let finished = catch_unwind(AssertUnwindSafe(|| self.end_sessions()));
         if finished.is_err() {
-            tracing::error!(
-                target: LOG_TARGET,
-                "internal error: the embedded store panicked while closing"
-            );
+            tracing::error!("internal error: the embedded store panicked while closing");
         }
     }
 
@@ -267,7 +257,6 @@ impl Executor {
             });
             if let Err(failure) = ended {
                 tracing::debug!(
-                    target: LOG_TARGET,
                     ?failure,
                     "could not close the sessions, so other processes will clean them up"
                 );

@@ -30,20 +30,18 @@ use leasehold_store::property::{Properties, Property};
 use leasehold_store::store::{Guarantees, LeaseScope};
 use leasehold_store::text;
 use leasehold_system::Lifeline;
-// Used by `leasehold` 0.2.0.
-#[doc(hidden)]
-pub use leasehold_system::sqlite::prepare as protect_locks;
 use parking_lot::Mutex;
 
-// The `leasehold` crate's fencing token ledger is also a SQLite file, and needs the same checks.
-#[doc(hidden)]
-pub use self::aux_files::{FileIdentity, FilesInUse};
-#[doc(hidden)]
-pub use self::database_file::{check_place, prepare_directory, refuse_share};
-#[doc(hidden)]
-pub use self::executor::refuse_fork;
 use self::watch::PeerWatches;
 use self::writer::Writer;
+
+/// Checks on a SQLite file, which the `leasehold` crate's fencing token ledger also needs.
+#[doc(hidden)]
+pub mod file_checks {
+    pub use crate::aux_files::{FileIdentity, FilesInUse};
+    pub use crate::database_file::{check_place, prepare_directory, refuse_share};
+    pub use crate::executor::refuse_fork;
+}
 
 /// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
@@ -171,12 +169,6 @@ impl Sqlite {
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.file.path
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "call `Store::lifeline(&store)`")]
-    pub async fn lifeline(&self) -> Result<Option<Lifeline>> {
-        leasehold_store::store::Store::lifeline(self).await
     }
 }
 

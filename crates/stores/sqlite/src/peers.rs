@@ -57,12 +57,8 @@ impl Directory {
     /// Rejects a database if a live handle uses it with different files. That handle's files were
     /// removed or replaced, so it would not see new locks.
     ///
-    /// A peer from the release with schema layout 2 has no inode numbers in its name. It is
-    /// accepted if the database `was_migrated` from that layout.
-    pub(super) fn reject_mismatched_peers(
-        database: &DatabaseFile,
-        was_migrated: impl Fn() -> Result<bool, Failure>,
-    ) -> Result<(), Failure> {
+    /// A 0.0.1 peer has no inode numbers in its name, so its files are unknown.
+    pub(super) fn reject_mismatched_peers(database: &DatabaseFile) -> Result<(), Failure> {
         let Some(directory) = Self::existing(database)? else {
             return Ok(());
         };
@@ -70,19 +66,24 @@ impl Directory {
         for peer in directory.peers()?.iter().filter(|peer| !peer.ends_with(&known)) {
             // The peer may have just opened the file for the first time, which creates the log.
             let now = FileIdentity::at(&database.path).to_string();
-            let is_mismatched = !peer.ends_with(&now) && directory.may_be_alive(peer);
-            if is_mismatched && (peer.contains('-') || !was_migrated()?) {
-                return Err(Failure::new(
-                    ErrorKind::Unavailable,
-                    format!(
-                        "{}, or its -wal or -shm file, was removed or replaced while other \
-                         processes were using it. No locks are granted until they have noticed \
-                         and their commands have exited (one of them has {}{LOCK} open)",
-                        database.path.display(),
-                        directory.path.join(peer).display(),
-                    ),
-                ));
+            if peer.ends_with(&now) || !directory.may_be_alive(peer) {
+                continue;
             }
+            let (file, lock) = (database.path.display(), directory.path.join(peer));
+            let lock = lock.display();
+            let detail = if peer.contains('-') {
+                format!(
+                    "{file}, or its -wal or -shm file, was removed or replaced while other \
+                     processes were using it. No locks are granted until they have noticed and \
+                     their commands have exited (one of them has {lock}{LOCK} open)"
+                )
+            } else {
+                format!(
+                    "a leasehold 0.0.1 process is using {file}. Stop the process that has \
+                     {lock}{LOCK} open, or wait until it exits"
+                )
+            };
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
         }
         Ok(())
     }

@@ -88,31 +88,23 @@ async fn records_fences_and_detached_holds_carry_over() {
     }
 }
 
+/// Its fencing tokens would be lower than those of a new process.
 #[tokio::test]
-async fn a_running_process_of_layout_2_holds_until_its_end() {
+async fn a_file_is_not_migrated_while_0_0_1_uses_it() {
     let root = tempfile::tempdir().unwrap();
     let file = copy_of(RELEASES[0], root.path());
     let (conn, peer) = (as_if_in_use(&file), old_peer(&file));
     conn.execute("UPDATE sessions SET detached = 0, peer = ?1", [OLD_PEER]).unwrap();
-    // This is how the old process takes a fence.
-    let old_fence = || {
-        let sql =
-            "UPDATE counter SET last = last + 1, reserved = max(reserved, last + 1) RETURNING last";
-        value::<i64>(&conn, sql).unsigned_abs()
-    };
-    let mut fences = vec![old_fence()];
+    let url = format!("sqlite:{}", file.display());
+    let error = store(&url).open(&terms(TTL)).await.unwrap_err();
+    assert!(error.is_transient() && error.to_string().contains("0.0.1 process"), "{error}");
+    assert_eq!(value::<i64>(&conn, "PRAGMA user_version"), 2);
 
-    let new = open(&file).await;
-    assert!(matches!(new.attempt(&claim("held")).await, Place::Refused(_)));
-    for number in 0..20 {
-        fences.push(new.acquire(&claim(&format!("k{number}"))).await.get());
-        fences.push(old_fence());
-    }
-    assert!(fences.is_sorted_by(|earlier, later| earlier < later), "{fences:?}");
-    let next = claim("held");
-    new.waits(&next).await;
+    let last: i64 = value(&conn, "SELECT last FROM counter");
     drop(peer);
-    new.wait(&next).await;
+    let new = open(&file).await;
+    assert_done(&new).await;
+    assert!(new.acquire(&claim("held")).await.get() > last.unsigned_abs());
 }
 
 /// 22aa289d advised to move the file away.

@@ -46,9 +46,6 @@ pub(super) struct Counter {
     pub(super) reserved: i64,
     /// The boot in which this row was written.
     pub(super) boot: String,
-    /// Whether `last` must track every token, because layout 2 processes may still be using the
-    /// file. See `migration.rs`.
-    pub(super) exact: bool,
 }
 
 impl Counter {
@@ -119,7 +116,7 @@ impl Counter {
 
     /// Whether `last` must be written. If not, the clock has passed every issued token.
     pub(super) fn needs_last(&self, now: i64) -> bool {
-        self.exact || self.last > self.clock(now)
+        self.last > self.clock(now)
     }
 }
 

@@ -134,16 +134,13 @@ impl Wire {
         wall: i64,
         mailbox: Arc<Mailbox>,
     ) -> Result<Self, Failure> {
-        Directory::reject_mismatched_peers(&database, || Ok(true))?;
+        Directory::reject_mismatched_peers(&database)?;
         let max_backoff = Arc::new(AtomicU64::new(MAX_BACKOFF_MICROS));
-        let conn = schema::open(&database, &boot, &max_backoff)?;
+        let conn = schema::open(&database, &max_backoff)?;
         // The log may be new, if this is the database's first use or the log was removed after the
         // check above.
         database.adopt();
-        Directory::reject_mismatched_peers(&database, || {
-            let sql = "SELECT exact_in <> '' FROM counter";
-            conn.query_row(sql, [], |row| row.get(0)).map_err(failure_of)
-        })?;
+        Directory::reject_mismatched_peers(&database)?;
         let files = FilesInUse::by_connection(database.identity);
         let files = files.ok_or_else(|| stale_files_error(&database.path))?;
         aux_files::grant_wal_access(&database.path, database.users);

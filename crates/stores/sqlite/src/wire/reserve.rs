@@ -117,14 +117,13 @@ impl Wire {
     }
 
     pub(super) fn read_counter(&self) -> Result<Counter, Failure> {
-        let sql = "SELECT origin, last, reserved, boot, exact_in = boot FROM counter";
+        let sql = "SELECT origin, last, reserved, boot FROM counter";
         let counter = self.row(sql, [], |row| {
             Ok(Counter {
                 origin: row.get(0)?,
                 last: row.get(1)?,
                 reserved: row.get(2)?,
                 boot: row.get(3)?,
-                exact: row.get(4)?,
             })
         });
         let counter = counter.and_then(|counter| {

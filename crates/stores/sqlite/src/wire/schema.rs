@@ -17,7 +17,6 @@ use super::failure::{damaged, failure_of, open_failure, stale_files_error};
 use super::migration::migrate;
 use super::wal::{BUSY_TIMEOUT, SETTINGS, connect};
 use crate::aux_files::FilesInUse;
-use crate::boot::Boot;
 use crate::database_file::DatabaseFile;
 use crate::failure::Failure;
 
@@ -34,7 +33,8 @@ const APPLICATION_ID: i32 = 0x6c68_6c64;
 /// The current layout version. Numbers are never reused. See `migration.rs` for earlier ones.
 const VERSION: i32 = 4;
 
-/// The counter's times are in microseconds, like fencing tokens.
+/// The counter's times are in microseconds, like fencing tokens. The last column is unused, but
+/// belongs to layout 4.
 const COUNTER_SCHEMA: &str = "
 CREATE TABLE counter (
     one INTEGER PRIMARY KEY CHECK (one = 1),
@@ -88,7 +88,6 @@ INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 /// Opens the database, creating or migrating its tables if necessary. See `Wire` for `max_backoff`.
 pub(super) fn open(
     database: &DatabaseFile,
-    boot: &Boot,
     max_backoff: &Arc<AtomicU64>,
 ) -> Result<Connection, Failure> {
     let mut conn = connect(&database.path)?;
@@ -110,7 +109,7 @@ pub(super) fn open(
         return Err(stale_files_error(&database.path));
     }
     if !is_ready {
-        init_schema(&mut conn, &database.path, boot)?;
+        init_schema(&mut conn, &database.path)?;
     }
     conn.execute_batch(SETTINGS).map_err(failure_of)?;
     super::wal::checkpoint_if_long(&conn)?;
@@ -189,11 +188,11 @@ pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), F
 
 /// Sets the journal mode, and creates or migrates the tables in one transaction. If several
 /// processes race, the first changes the tables and the others find them ready.
-fn init_schema(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failure> {
+fn init_schema(conn: &mut Connection, path: &Path) -> Result<(), Failure> {
     // SQLite does not always call the busy handler when the journal mode changes.
     let since = clock::now();
     loop {
-        match try_init_schema(conn, path, boot) {
+        match try_init_schema(conn, path) {
             Err(error) if is_busy(&error) && clock::now().since(since) < BUSY_TIMEOUT => {
                 thread::sleep(Duration::from_millis(1));
             }
@@ -206,11 +205,7 @@ fn init_schema(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Fa
 }
 
 /// The outer error may be a busy file, which the caller retries. The inner error is permanent.
-fn try_init_schema(
-    conn: &mut Connection,
-    path: &Path,
-    boot: &Boot,
-) -> rusqlite::Result<Result<(), Failure>> {
+fn try_init_schema(conn: &mut Connection, path: &Path) -> rusqlite::Result<Result<(), Failure>> {
     conn.execute_batch(&format!("PRAGMA page_size = {PAGE_SIZE}"))?;
     let mode: String = conn.query_row("PRAGMA journal_mode = WAL", [], |row| row.get(0))?;
     if mode != "wal" {
@@ -229,7 +224,7 @@ fn try_init_schema(
         Err(refused) => return Ok(Err(refused)),
         Ok((VERSION, _)) => return Ok(Ok(())),
         Ok((0, _)) => transaction.execute_batch(&[COUNTER_SCHEMA, LAYOUT].concat())?,
-        Ok((earlier, _)) => migrate(&transaction, earlier, COUNTER_SCHEMA, boot.id())?,
+        Ok((earlier, _)) => migrate(&transaction, earlier, COUNTER_SCHEMA)?,
     }
     transaction.execute_batch(&format!(
         "PRAGMA application_id = {APPLICATION_ID}; PRAGMA user_version = {VERSION};"
