@@ -31,7 +31,6 @@
 //! key.
 
 use leasehold_core::Fence;
-use leasehold_store::block;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
@@ -61,9 +60,8 @@ pub fn hold(store: &Etcd, guard: &Guard) -> Result<Hold> {
     guard.check()?;
     let (session, claim) = guard.claim();
     let fence = guard.fence();
-    if let Some(key) = store.key_of_claim(session, claim) {
-        let before = block::commit(store.without_offset(claim, fence)).saturating_add(1);
-        return Ok(Hold { key, after: 0, before, fence });
+    if let Some((key, revision)) = store.key_and_revision(session, claim, fence) {
+        return Ok(Hold { key, after: 0, before: revision.saturating_add(1), fence });
     }
     let detail = "the guard belongs to a client that does not use this store handle";
     Err(Error::new(ErrorKind::Invalid, "identify the hold on", detail).about(guard.key()))

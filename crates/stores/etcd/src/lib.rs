@@ -30,6 +30,7 @@ use std::time::Duration;
 
 use leasehold_core::{Claim, Fence, SessionId};
 use leasehold_store::Descriptor;
+use leasehold_store::block;
 use leasehold_store::credentials::CredentialsProvider;
 use leasehold_store::error::Result;
 use leasehold_store::property::{Properties, Property};
@@ -109,21 +110,21 @@ impl Etcd {
         Self { cluster: EtcdCluster::new(config), offsets: Offsets::default() }
     }
 
-    /// Removes the key's offset from a fencing token that this handle granted, which leaves the
-    /// value derived from the revision.
+    /// Returns a hold's etcd key and the revision that proves its grant, if this handle opened its
+    /// session. Users call `leasehold::fence::etcd::hold`.
     #[doc(hidden)]
     #[must_use]
-    pub fn without_offset(&self, claim: &Claim, fence: Fence) -> Fence {
-        Fence::new(fence.get().saturating_sub(self.offsets.of(&claim.key)))
-    }
-
-    /// Returns a claim's etcd key, if this handle opened its session.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn key_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
+    pub fn key_and_revision(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        fence: Fence,
+    ) -> Option<(String, i64)> {
         let lease =
             Some(LeaseId::of(session)).filter(|lease| self.cluster.sessions.is_known(*lease))?;
-        String::from_utf8(lease.claim_key(&claim.key, &claim.id)).ok()
+        let key = String::from_utf8(lease.claim_key(&claim.key, &claim.id)).ok()?;
+        let without_offset = Fence::new(fence.get().saturating_sub(self.offsets.of(&claim.key)));
+        Some((key, block::commit(without_offset)))
     }
 }
 

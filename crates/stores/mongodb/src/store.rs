@@ -49,7 +49,7 @@ impl Collection {
     }
 
     /// Like [`Collection::new`], but gets the credentials from `provider` instead of the URL.
-    pub fn with_credentials(
+    pub(crate) fn with_credentials(
         url: &str,
         provider: &CredentialsProvider,
     ) -> leasehold_store::Result<Self> {

@@ -111,10 +111,6 @@ struct Ensemble {
 }
 
 impl ZooKeeper {
-    #[doc(hidden)]
-    #[deprecated(note = "use `min_ttl` of `Store::guarantees`")]
-    pub const MIN_TTL: Duration = GUARANTEES.min_ttl;
-
     /// Creates a store from a URL, without connecting to the ensemble.
     ///
     /// No I/O happens until the store is used.
@@ -145,7 +141,8 @@ impl ZooKeeper {
         }
     }
 
-    /// Returns the path of a claim's node, if this handle created it.
+    /// Returns the path of a claim's node, if this handle created it. Users call
+    /// `leasehold::fence::zookeeper::hold_node`.
     #[doc(hidden)]
     #[must_use]
     pub fn node_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
