@@ -251,7 +251,10 @@ fn never_both_hold(store: Store) {
     if store != Store::Redlock {
         older.wait_for_line("k", 1, 1);
     }
-    exits(75, &today, "run k --try", Some("true"));
+    let tried = run(&today, "run k --try", Some("echo ran"));
+    // A SQLite file cannot be opened while 0.0.1 uses it.
+    let is_in_use = tried.code == Some(69) && tried.stderr.contains("0.0.1 process");
+    assert!(tried.stdout.is_empty() && (tried.code == Some(75) || is_in_use), "{tried:?}");
     let new: Vec<_> = (0..4).map(|_| start(&today, "0.1")).collect();
     old.extend((0..3).map(|_| start(&older, "0.1")));
     for ended in new.into_iter().map(lab::Process::finish_slowly) {
