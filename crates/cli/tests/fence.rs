@@ -40,8 +40,7 @@ fn check_accepts_and_refuses_across_processes() {
         assert_eq!((done.code, done.stderr.as_str()), (Some(code), ""), "{done:?}");
         let told = done.json();
         let expected = json!({
-            "resource": "jobs/42", "accepted": accepted, "fence": fence, "token": fence,
-            "greatest": 35,
+            "resource": "jobs/42", "accepted": accepted, "fence": fence, "greatest": 35,
         });
         assert_eq!(told, expected);
     }
@@ -91,7 +90,6 @@ fn the_fence_comes_from_run() {
     let mut said = lab.leasehold(&["fence", "check", "r", "--fence", "1"]);
     let said = Process::of(said.env("LEASEHOLD_FENCE", "9223372036854775807")).finish();
     assert_eq!(said.code, Some(98));
-    assert_eq!(lab.run(&["fence", "check", "r", "--token", "1"]).code, Some(98));
     assert_eq!(lab.run(&["fence", "check", "r"]).code, Some(64));
     assert_eq!(lab.run(&["fence", "check", "r", "--fence", "-1"]).code, Some(64));
     assert_eq!(lab.run(&["fence", "check", "", "--fence", "1"]).code, Some(64));
@@ -124,8 +122,8 @@ fn a_newer_fence_file_is_told_from_a_damaged_one() {
     // This is the cure that the error gives.
     let done = lab.run(&["run", "k", "--", "sh", "-c", "echo $LEASEHOLD_FENCE > f.fence"]);
     assert_eq!(done.code, Some(0), "{done:?}");
-    let stale = write(&lab, &["f", "--token", "35", "--json"], "x");
-    assert_eq!((stale.code, &stale.json()["token"]), (Some(98), &json!(35)), "{stale:?}");
+    let stale = write(&lab, &["f", "--fence", "35", "--json"], "x");
+    assert_eq!((stale.code, &stale.json()["fence"]), (Some(98), &json!(35)), "{stale:?}");
     let greatest = stale.json()["greatest"].to_string();
     assert_eq!(write(&lab, &["f", "--fence", &greatest], "x").code, Some(0));
 }

@@ -9,9 +9,6 @@ use parking_lot::Mutex;
 
 use crate::problem::Kind;
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_gateway::trouble";
-
 /// The failure-free time required before a recovery is logged. Otherwise one corrupt record would
 /// flood the log.
 const RECOVERY_DELAY: Duration = Duration::from_secs(10);
@@ -36,10 +33,10 @@ impl OutageLog {
         let now = clock::now();
         match response {
             Ok(_) if self.ends_outage(now) => {
-                tracing::warn!(target: LOG_TARGET, "the store is responding again");
+                tracing::warn!("the store is responding again");
             }
             Err(error) if self.starts_outage(ErrorCodes::of(error).gateway, now) => {
-                tracing::warn!(target: LOG_TARGET, ?error, "store request failed");
+                tracing::warn!(?error, "store request failed");
             }
             _ => {}
         }

@@ -92,8 +92,7 @@ impl Kind {
     }
 }
 
-/// How each front end reports an error. `gateway` and `engine` only differ where they did in
-/// earlier releases.
+/// How each front end reports an error.
 #[derive(Debug, Clone, Copy)]
 pub struct ErrorCodes {
     /// The gateway's problem type.

@@ -18,9 +18,6 @@ use super::lines::Outbox;
 use crate::handles::Handles;
 use crate::hold::Hold;
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold_binding::pipe::attendance";
-
 /// How long a new hold goes without a watcher task. Most holds in a busy service are released
 /// sooner, and never need one.
 ///
@@ -149,7 +146,6 @@ impl HoldWatchdog {
         if !hold.remaining().is_zero() {
             let key = hold.key();
             tracing::warn!(
-                target: LOG_TARGET,
                 key,
                 "the application has not checked on a lock for a full TTL, releasing it"
             );

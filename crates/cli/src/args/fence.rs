@@ -31,7 +31,7 @@ pub(crate) enum FenceVerb {
 #[derive(Debug, Group)]
 pub(crate) struct FenceArgs {
     /// The writer's fencing token [env: LEASEHOLD_FENCE, which `run` sets]
-    #[arg(long, alias = "token", value_name = "N", allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", allow_hyphen_values = true)]
     pub(crate) fence: Option<Fence>,
     /// Print the result as JSON
     #[arg(long)]

@@ -74,7 +74,7 @@ pub(crate) struct TortureArgs {
     ///
     /// If you pass several commands, they run in turn. The mixed workload continues until each has
     /// run at least once.
-    #[arg(long, value_name = "SCRIPT", aliases = ["restart", "failover"])]
+    #[arg(long, value_name = "SCRIPT")]
     pub(crate) disturb: Vec<String>,
     /// Use the seed of an earlier test, to get a similar workload and similar faults
     #[arg(long, value_name = "N")]
@@ -111,23 +111,19 @@ pub(crate) enum Workload {
     Locks,
 }
 
-/// A kind of fault. The aliases are the names that other fault injection tools use for its
-/// variants.
+/// A kind of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FaultKind {
     /// Kill processes, sometimes in a crash loop
     Kill,
     /// Pause processes
-    #[value(alias = "pause")]
     Stop,
     /// Break locks that are in use, as `leasehold break` does
     Break,
     /// Cut or stall connections, and delay or drop messages. Not available with SQLite, TLS,
     /// clusters or sentinels
-    #[value(aliases = ["cut", "slow"])]
     Network,
     /// Run the --disturb command
-    #[value(aliases = ["restart", "failover", "clock"])]
     Disturb,
 }
 
@@ -140,26 +136,5 @@ impl From<FaultKind> for turmoil::Fault {
             FaultKind::Network => Self::Network,
             FaultKind::Disturb => Self::Service,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::FromArgMatches as _;
-
-    use super::*;
-    use crate::args::{Args, Verb, command};
-
-    #[test]
-    fn the_usual_names_of_faults_are_understood() {
-        let line = "leasehold torture --faults kill,pause,cut,slow,clock --restart a --failover b";
-        let matches = command().try_get_matches_from(line.split(' ')).unwrap();
-        let Verb::Torture(args) = Args::from_arg_matches(&matches).unwrap().verb else {
-            panic!("another verb");
-        };
-        let [kill, stop, network, disturb] =
-            [FaultKind::Kill, FaultKind::Stop, FaultKind::Network, FaultKind::Disturb];
-        assert_eq!(args.faults, [kill, stop, network, network, disturb]);
-        assert_eq!(args.disturb, ["a", "b"]);
     }
 }

@@ -19,8 +19,6 @@ struct FenceOutput<'a> {
     resource: &'a str,
     accepted: bool,
     fence: u64,
-    /// The same value as `fence`, for scripts that still read its former name.
-    token: u64,
     greatest: u64,
 }
 
@@ -131,7 +129,7 @@ fn report(
         Some(greatest) if args.json => {
             let (fence, greatest) = (fence.get(), greatest.get());
             let accepted = accepted.is_ok();
-            output.json(&FenceOutput { resource, accepted, fence, token: fence, greatest })?;
+            output.json(&FenceOutput { resource, accepted, fence, greatest })?;
             Ok(Outcome::Code(code))
         }
         _ => Ok(accepted.map(|()| Outcome::OK)?),

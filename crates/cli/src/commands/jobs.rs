@@ -107,9 +107,7 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
         if args.json {
             output.json(&JobOutput {
                 key: key.as_str(),
-                // If only release 2145e984 has run the job, print the period in milliseconds, which
-                // scripts written for that release expect (docs/upgrading.md).
-                period: if run.is_former { run.period.clone() } else { period(run) },
+                period: period(run),
                 state: run.state.as_str(),
                 owner: &run.owner,
                 fence: run.fence.map(leasehold::Fence::get),

@@ -45,8 +45,7 @@ pub(crate) struct PauseChange {
 /// Pause a job
 ///
 /// No new runs start, and the job raises no alarms. A run in progress continues. Pausing again
-/// replaces the reason and the end time. Runners and gateways up to version 0.1.0 ignore pauses and
-/// still run the job. Requires the `break` permission.
+/// replaces the reason and the end time. Requires the `break` permission.
 #[utoipa::path(
     post, path = "/v1/jobs/{key}/pause", tag = "jobs", operation_id = "pause_job",
     request_body = PauseWish,

@@ -26,8 +26,8 @@ pub(super) fn of_job(
     let latest = pause.map(|pause| add_pause(&mut logged, job, pause));
     let spans = logged.iter_mut().enumerate();
     for (index, action) in spans.filter(|(_, it)| it.kind.has_duration()) {
-        // An older release may have lifted the pause or freeze without updating the log. A later
-        // pause or run then shows that it had ended.
+        // A client that records no history may have lifted the pause or freeze without updating the
+        // log. A later pause or run then shows that it had ended.
         let replaced = pause.filter(|it| action.kind == ActionKind::Pause && action.at < it.since);
         let later =
             |run: &&PastRun| run.tries > 0 && action.at.saturating_add(START_DELAY) < run.started;
@@ -46,8 +46,8 @@ pub(super) fn of_job(
     logged
 }
 
-/// Merges the job's most recent `pause` into `actions`, and returns its index. If the operator used
-/// an older release or had history turned off, the log lacks that pause or its early end.
+/// Merges the job's most recent `pause` into `actions`, and returns its index. If the operator's
+/// client recorded no history, the log lacks that pause or its early end.
 fn add_pause(actions: &mut Vec<OperatorAction>, job: &Key, pause: &Pause) -> usize {
     let is_logged = |it: &OperatorAction| it.kind == ActionKind::Pause && pause.since <= it.at;
     if let Some(position) = actions.iter().rposition(is_logged) {

@@ -14,9 +14,6 @@ use super::state::{self, JobState};
 use super::{Begin, Job, index, next};
 use crate::{clock, records};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold::job::look";
-
 pub(super) struct DueCheck {
     /// The store's time, if it has a clock.
     pub(super) now: Duration,
@@ -103,7 +100,6 @@ impl DueCheck {
                 Ok(false) => {}
                 Err(error) => {
                     tracing::warn!(
-                        target: LOG_TARGET,
                         %error,
                         "could not record for monitors why the job was not run"
                     );
@@ -160,12 +156,11 @@ impl DueCheck {
         let missed = self.missed(job);
         let (Self { now, period, state, .. }, lock) = (self, &job.lock);
         if let Some(note) = job.schedule.note() {
-            tracing::warn!(target: LOG_TARGET, job = ?lock.key(), "{note}");
+            tracing::warn!(job = ?lock.key(), "{note}");
         }
         if let Some(last) = state.as_ref().filter(|state| state.last().is_ahead(now, &period)) {
             let ahead = last.last().started.saturating_sub(now);
             tracing::warn!(
-                target: LOG_TARGET,
                 job = ?lock.key(),
                 "ignoring the last run, which started {ahead:?} after the store's current time, \
                  so a clock must have been wrong"

@@ -140,10 +140,9 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
         (reading.buffered(MAX_CONCURRENT_READS), Listing { found: Vec::new(), gaps });
     while let Some((found, key)) = reading.next().await {
         let is_present = present.contains(key.as_str());
-        let is_former = !is_present && former.contains(key.as_str());
+        let is_listed = is_present || former.contains(key.as_str());
         let reason = match found {
-            Ok(ListedJob::Status(mut job)) => {
-                job.last.is_former = is_former;
+            Ok(ListedJob::Status(job)) => {
                 let is_in_doubt = job.is_in_doubt;
                 all.found.push(*job);
                 if !is_in_doubt {
@@ -158,7 +157,7 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
             // The legacy list may contain jobs that a later release has deleted.
             Ok(ListedJob::Missing) if !is_present => continue,
             // An unlisted key may belong to a lock, an election or another user.
-            Err(error) if !is_present && !is_former && !error.is_transient() => continue,
+            Err(error) if !is_listed && !error.is_transient() => continue,
             Ok(ListedJob::Missing) => format!(
                 "the job {key:?} has no record, because the store lost it or an earlier release \
                  deleted it. Its next run or `leasehold forget` clears this warning"

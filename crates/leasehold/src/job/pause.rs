@@ -1,5 +1,5 @@
 //! Stores a pause, with which an operator keeps a job from starting. It needs a separate record,
-//! because runners overwrite the job's record and older releases drop unknown fields.
+//! because runners overwrite the job's record.
 
 use std::time::Duration;
 

@@ -40,10 +40,6 @@ pub struct Run {
     pub failures: u32,
     /// When the next period starts, if there is one.
     pub next: Option<Duration>,
-    /// Whether the job is only in the legacy job list, which means that only release 2145e984 has
-    /// run it.
-    #[doc(hidden)]
-    pub is_former: bool,
 }
 
 /// A run in a job's history, or a series of consecutive missed periods.

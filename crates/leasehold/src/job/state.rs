@@ -109,8 +109,8 @@ pub(super) struct JobState {
 impl JobState {
     /// The state of a job that has never run, because `owner` called it too late in `period`.
     ///
-    /// Older releases read this as an interrupted run. Its empty period name matches no period, so
-    /// it does not affect scheduling.
+    /// It is stored as an interrupted run. Its empty period name matches no period, so it does not
+    /// affect scheduling.
     pub(super) fn never_run(period: &Period, now: Duration, owner: &str, plan: StoredPlan) -> Self {
         Self {
             period_begins: period.begins.map(millis),
@@ -426,7 +426,6 @@ impl JobState {
                 .filter(|_| state == RunState::Failed),
             failures: self.failures,
             next: self.next.map(Duration::from_millis),
-            is_former: false,
         }
     }
 

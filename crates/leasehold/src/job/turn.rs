@@ -227,7 +227,7 @@ impl Turn {
     pub(crate) fn note_result<E>(&self, ended: &thread::Result<Result<(), E>>) -> bool {
         match ended {
             Ok(Ok(())) => return true,
-            // `E` need not implement `Display`, and a new bound would break existing programs.
+            // `E` need not implement `Display`.
             Ok(Err(_)) => {
                 let mut reason = self.failure_reason.lock();
                 *reason = reason.take().or_else(|| failure::to_store(any::type_name::<E>(), true));
