@@ -57,12 +57,14 @@ fn a_try_inside_a_hold_of_its_key_is_only_busy() {
 }
 
 #[test]
-fn a_payload_file_named_dash_is_still_read() {
+fn a_dash_is_stdin_even_if_a_file_has_that_name() {
     let lab = Lab::new();
-    std::fs::write(lab.path("-"), "order 1").unwrap();
+    std::fs::write(lab.path("-"), "order 1\n").unwrap();
     assert_eq!(lab.run(&["idempotent", "k", "--payload", "./-", "--", "true"]).code, Some(0));
-    let replay = lab.run(&["idempotent", "k", "--payload", "-", "--", "false"]);
-    assert!(replay.code == Some(0) && replay.stderr.contains("not stdin"), "{replay:?}");
+    for (payload, code) in [("order 2", 65), ("order 1", 0)] {
+        let done = shell(&lab, &format!("echo {payload} | $L idempotent k --payload - -- false"));
+        assert_eq!(done.code, Some(code), "{done:?}");
+    }
 }
 
 #[test]

@@ -33,8 +33,7 @@ pub(crate) struct IdempotentArgs {
     /// A file containing the payload, or - for stdin. Reusing the id with a different payload exits
     /// with 65
     ///
-    /// When the payload comes from stdin, CMD still receives all of it as its input. If a file
-    /// named - exists in the working directory, - reads that file, so use /dev/stdin to be certain.
+    /// When the payload comes from stdin, CMD still receives all of it as its input.
     #[arg(long, value_name = "FILE")]
     pub(crate) payload: Option<PathBuf>,
     /// Exit code when an earlier call has already done the work

@@ -33,7 +33,7 @@ impl Payload {
     }
 
     pub(crate) fn read(path: &Path) -> io::Result<Self> {
-        if is_file_named_dash(path) || !is_stdin(path) {
+        if !is_stdin(path) {
             return Ok(Self { bytes: fs::read(path)?, input: None });
         }
         let mut stdin = stdio::input()?;
@@ -56,12 +56,6 @@ impl Payload {
         copy.rewind()?;
         Ok(Self { bytes, input: Some(copy) })
     }
-}
-
-/// Whether `path` is `-` and a file has that name. Release 0.2.1 read that file, so it takes
-/// precedence over stdin.
-pub(crate) fn is_file_named_dash(path: &Path) -> bool {
-    path == Path::new("-") && path.is_file()
 }
 
 fn is_stdin(path: &Path) -> bool {

@@ -3,7 +3,7 @@
 use crate::args::{Common, IdempotentArgs};
 use crate::config::settings::Flags;
 use crate::exec::claimed::{self, CommandClaim};
-use crate::exec::payload::{Payload, is_file_named_dash};
+use crate::exec::payload::Payload;
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
@@ -16,12 +16,6 @@ pub(crate) async fn idempotent(
         let message = "`idempotent` does not support --note, because the note stores the payload \
                        hash. Remove --note";
         return Err(Failure::new(exit::USAGE, message));
-    }
-    if args.payload.as_deref().is_some_and(is_file_named_dash) {
-        output.warn(
-            "--payload - reads the file named \"-\" in this directory, not stdin. Pass ./- for the \
-             file, or /dev/stdin for stdin",
-        );
     }
     let read = |path: &std::path::PathBuf| {
         Payload::read(path).map_err(|error| {
