@@ -47,6 +47,9 @@ mod mysql;
 mod once;
 #[cfg(feature = "otel")]
 mod otel;
+#[cfg(all(feature = "serve", feature = "pipe", feature = "sqlite", feature = "redis"))]
+#[cfg(feature = "cron")]
+mod pauses;
 #[cfg(all(feature = "pipe", feature = "sqlite", feature = "redis"))]
 mod pipe;
 mod quarantine;

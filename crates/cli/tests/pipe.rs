@@ -11,7 +11,7 @@ use crate::lab::{Lab, eventually, signal};
 
 const HOUR: u64 = 3_600_000;
 
-struct Pipe {
+pub(crate) struct Pipe {
     child: Child,
     input: Option<ChildStdin>,
     output: BufReader<ChildStdout>,
@@ -27,7 +27,7 @@ impl Pipe {
     }
 
     /// A pipe to the store of the lab's environment.
-    fn open(lab: &Lab) -> Self {
+    pub(crate) fn open(lab: &Lab) -> Self {
         let mut pipe = Self::start(lab);
         assert_eq!(pipe.ask(json!({ "op": "open", "protocol": 1 }))["value"]["protocol"], 1);
         pipe
@@ -53,7 +53,7 @@ impl Pipe {
         }
     }
 
-    fn ask(&mut self, mut request: Value) -> Value {
+    pub(crate) fn ask(&mut self, mut request: Value) -> Value {
         request["id"] = 0.into();
         self.send(request.to_string());
         let answer = self.answer();

@@ -103,6 +103,10 @@ impl Limited {
         self.expect(0, "once jobs/o --every 24h -- true");
         let told = self.expect(0, "jobs").stdout;
         assert!(told.contains("jobs/o  done"), "{told:?}");
+        self.expect(0, "pause jobs/o --reason repairs");
+        self.expect(99, "once jobs/o --version 2 -- true");
+        self.expect(0, "resume jobs/o");
+        self.expect(0, "once jobs/o --version 2 -- true");
         self.expect(0, "forget jobs/o");
         assert_eq!(self.expect(0, "jobs").stdout, "");
         let gateway = self.0.gateway(&[]);

@@ -93,7 +93,7 @@ pub(crate) async fn begin(
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
     let not_due = async |begin| {
         let times = gateway.call_store(job.times()).await.ok().flatten();
-        Json(JobAnswer::not_now(&job, begin, times))
+        Json(body.not_now(&job, begin, times))
     };
     // The request may have to wait for the job to become due.
     let _slot = gateway.admission.reserve(&caller.name)?;
@@ -108,11 +108,8 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
-                let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
-                // In released clients, a migration only waits for a frozen key if the outcome is
-                // `running`.
-                let outcome = if body.migration { "running" } else { answer.outcome };
-                return Ok(Json(JobAnswer { outcome, holder, ..answer }));
+                let answer = body.not_now(&job, Begin::behind(ahead), None);
+                return Ok(Json(JobAnswer { holder, ..answer }));
             }
         };
         let mut undelivered = UndeliveredGrant::new(&gateway.sessions, &grant);

@@ -78,16 +78,26 @@ impl From<StoredPause> for Pause {
 }
 
 /// Reads the most recent pause, even if it has expired, because the periods that it covered must
-/// not be reported as missed.
+/// not be reported as missed. An unreadable record is an error, because the job may be paused.
 pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let Some(name) = name(job) else { return Ok(None) };
-    match records::read::<StoredPause>(handle, &name, KIND).await {
-        Ok((stored, _)) => Ok(stored.map(Pause::from)),
-        // Credentials set up for an older release may only cover the job's key, and must keep
-        // working.
-        Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => Ok(None),
-        Err(error) => Err(error),
-    }
+    let error = match records::read::<StoredPause>(handle, &name, KIND).await {
+        Ok((stored, _)) => return Ok(stored.map(Pause::from)),
+        Err(error) => error,
+    };
+    let advice = match error.kind() {
+        ErrorKind::Denied => {
+            "Grant this client access to that record, as described under Permissions on the \
+             store's page"
+        }
+        ErrorKind::Corrupt | ErrorKind::Invalid => {
+            "If the record is damaged, pass its name (not the job's) to `leasehold forget`, which \
+             also lifts any pause"
+        }
+        _ => return Err(error),
+    };
+    let detail = format!("the job may be paused, but {name:?} cannot be read. {advice}");
+    Err(handle.error(error.kind(), "check the pause of", detail).about(job).because(error))
 }
 
 pub(crate) fn name(job: &Key) -> Option<Key> {
