@@ -12,6 +12,7 @@ mod locks;
 mod operator;
 mod permits;
 mod problem;
+mod version;
 mod work;
 
 pub(crate) use self::client::{Remote, Waited, Waiter};

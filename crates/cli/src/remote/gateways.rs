@@ -18,6 +18,7 @@ use tokio::time::{sleep, timeout};
 use super::address::Address;
 use super::connection::Connection;
 use super::problem::{self, Problem};
+use super::version;
 
 /// How long a healthy gateway may take beyond a request's wait. Its own store timeout is 10
 /// seconds.
@@ -70,8 +71,9 @@ impl Call {
         Self { key: Some(key.clone()), ..Self::new(attempt, &path) }
     }
 
-    /// Makes it a POST. Null fields are omitted, because an older gateway may not know them.
-    pub(super) fn post(self, body: Value) -> Self {
+    /// Makes it a POST. Null fields are omitted, so that similar routes can share a body.
+    pub(super) fn post(self, mut body: Value) -> Self {
+        version::require(&mut body);
         Self { body: Some(without_nulls(body)), ..self }
     }
 
@@ -202,7 +204,7 @@ impl Gateways {
                 return Err(rejection.unwrap_or(fault));
             }
             tracing::debug!(error = ?fault.error, "trying the next gateway");
-            // A rejected token is more useful to report than another gateway's outage.
+            // A rejected token or an old gateway is more useful to report than an outage.
             rejection = rejection.or((!fault.error.is_transient()).then_some(fault));
             turn += 1;
         }
@@ -267,7 +269,8 @@ impl Gateways {
                 self.has_responded.store(true, Relaxed);
                 return Ok(Ok(Reply { body, sent }));
             }
-            let mut failure = problem::read(&response, call.key.as_ref(), token);
+            let failure = problem::read(&response, call.key.as_ref(), token);
+            let mut failure = version::explain(failure, &response, address, token).await;
             if failure.sign.is_from_gateway() {
                 self.has_responded.store(true, Relaxed);
             } else if failure.kind == ErrorKind::Invalid && self.has_responded.load(Relaxed) {

@@ -266,14 +266,7 @@ impl Remote {
         let mut call = Call::for_key("retry the job", "jobs/KEY/retry", key).post(body);
         // A second attempt could retry the run that the first one allowed.
         call.is_repeatable = false;
-        match self.shared.gateways.send::<Response>(&call).await {
-            Ok(reply) => Ok(Retry::reported(reply.body.is_allowed, reply.body.detail)),
-            Err(fault) if fault.problem.has_kind(Kind::NotFound) => {
-                let detail = "the gateway has no route for this. Upgrade it to 0.2.4 or later, or \
-                              use the store's own URL";
-                Err(self.error(ErrorKind::Unsupported, "retry the job", detail).about(key))
-            }
-            Err(fault) => Err(fault.error),
-        }
+        let Response { is_allowed, detail } = self.get(call).await?;
+        Ok(Retry::reported(is_allowed, detail))
     }
 }

@@ -40,6 +40,8 @@ pub(super) struct Problem {
     pub(super) holder: Option<leasehold_operations::json::Party>,
     pub(super) place: Option<String>,
     pub(super) decision: Option<Value>,
+    #[serde(skip)]
+    pub(super) is_gateway_too_old: bool,
 }
 
 impl Sign for Problem {}
@@ -51,7 +53,16 @@ impl Problem {
 
     /// Whether every gateway of the store would respond in the same way.
     pub(super) fn is_final(&self) -> bool {
-        FINAL_PROBLEMS.iter().any(|(kind, _)| self.has_kind(*kind))
+        !self.is_gateway_too_old && FINAL_PROBLEMS.iter().any(|(kind, _)| self.has_kind(*kind))
+    }
+
+    /// Whether the request had a field that the gateway does not know. Most routes list their own
+    /// fields instead of naming that field, because its name could be a misplaced token.
+    pub(super) fn is_about_unknown_field(&self) -> bool {
+        let cause = self.detail.strip_prefix("invalid request body: ").unwrap_or_default();
+        ["unknown field `", "expected one of `", "expected `"]
+            .iter()
+            .any(|it| cause.starts_with(it))
     }
 
     pub(super) fn is_from_gateway(&self) -> bool {
@@ -118,12 +129,10 @@ fn proxy_failure(response: &Response<Bytes>) -> Failure<Problem> {
 
 /// Returns the time left if the store is in quarantine, granting no locks after a restart or
 /// failover.
-///
-/// A 0.2.2 gateway sends no `reason`, but only a quarantine has a `Retry-After` above one second.
 fn quarantine(response: &Response<Bytes>, problem: &Problem) -> Option<Duration> {
     let seconds: u64 = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
     let left = Duration::from_secs(seconds).saturating_sub(Duration::from_millis(1));
-    (seconds > 1 || problem.reason.as_deref() == Some("quarantine")).then_some(left)
+    (problem.reason.as_deref() == Some("quarantine")).then_some(left)
 }
 
 /// Removes `could not VERB "KEY" at STORE: `, because the caller's error starts in the same way.

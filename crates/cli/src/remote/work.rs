@@ -293,16 +293,7 @@ impl RemoteTurn {
         call.timeout = lease.report_timeout();
         // If the outcome is not recorded, a release would make the next host repeat the work.
         lease.ticket.keep();
-        let gateways = lease.ticket.gateways();
-        let mut outcome = gateways.send_with_retries::<Recorded>(&call, until).await;
-        // A 0.2.2 gateway rejects `signal`, which only adds detail to the record.
-        if outcome.as_ref().is_err_and(|fault| fault.error.kind() == ErrorKind::Invalid)
-            && let Some(Value::Object(fields)) = &mut call.body
-            && fields.remove("signal").is_some()
-        {
-            outcome = gateways.send_with_retries(&call, until).await;
-        }
-        let ok = match outcome {
+        let ok = match lease.ticket.gateways().send_with_retries::<Recorded>(&call, until).await {
             Ok(reply) => reply.body.ok,
             // Only trust `Lost` if no response went missing. Otherwise an earlier attempt may have
             // succeeded, and a later run may have replaced its record.

@@ -5,6 +5,7 @@ mod faults;
 mod nginx;
 mod output;
 mod transport;
+mod version;
 
 use std::process::Command;
 
