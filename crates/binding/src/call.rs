@@ -132,7 +132,7 @@ pub struct Work {
     /// The future, which must be polled inside a Tokio runtime.
     pub future: BoxFuture<'static, Result<Reply>>,
     /// If `true`, the work cannot be cancelled, and closing the client waits for it.
-    pub lasts: bool,
+    pub(crate) lasts: bool,
 }
 
 impl fmt::Debug for Work {

@@ -186,7 +186,7 @@ impl Engine {
     }
 
     /// Releases all idle (lingering) holds, waiting at most a few seconds.
-    pub async fn release_all_idle(&self) {
+    pub(crate) async fn release_all_idle(&self) {
         let clients = self.lingering(None);
         let releasing = join_all(clients.iter().map(|client| client.release_all_idle()));
         let _ = tokio::time::timeout(OPTIONAL_REQUEST_TIMEOUT, releasing).await;

@@ -269,7 +269,7 @@ impl Hold {
     }
 
     /// Stops renewing the hold, and returns a `FENCE:TOKEN` string for
-    /// [`Engine::adopt`](crate::Engine::adopt). Must be called inside the runtime.
+    /// `Engine::adopt`. Must be called inside the runtime.
     pub fn detach(&self) -> Result<String> {
         let mut kind = self.kind.lock();
         let (grant, client): (Grant, _) = match kind.take() {

@@ -20,7 +20,7 @@ impl Engine {
     /// `wait` limits how long to wait for another runner or retry store errors. Regardless of
     /// `wait`, the call waits for a job that is due within 30 seconds. The TTL and owner come from
     /// `options`.
-    pub async fn begin(
+    pub(crate) async fn begin(
         &self,
         key: &str,
         request: &JobRequest,
@@ -76,7 +76,7 @@ impl Engine {
     }
 
     /// Lists the jobs under `prefix`, with their health and recent runs.
-    pub async fn jobs(&self, prefix: &str) -> Result<Value> {
+    pub(crate) async fn jobs(&self, prefix: &str) -> Result<Value> {
         let jobs = with_timeout(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
         Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }

@@ -7,6 +7,8 @@
 //!
 //! All futures must be polled inside a Tokio runtime, such as [`Runtime`]. Dropping a future leaves
 //! no claim (a hold or a queue position) behind.
+//!
+//! This is an internal crate with no stable API.
 
 mod adopted;
 mod call;

@@ -90,7 +90,7 @@ impl Engine {
 
     /// Takes over a hold, using a token from [`Hold::detach`]. Fails with `lost` if the hold has
     /// ended.
-    pub async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
+    pub(crate) async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
         let key = parse_key(key)?;
         let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
         let (fence, token) = parts.ok_or_else(|| {

@@ -10,13 +10,13 @@ use crate::problem::{ANSWER, Result, with_timeout};
 
 impl Engine {
     /// Returns the current leader, or `null`.
-    pub async fn leader(&self, key: &str) -> Result<Value> {
+    pub(crate) async fn leader(&self, key: &str) -> Result<Value> {
         let leader = with_timeout(ANSWER, self.reader.election(key)?.leader()).await?;
         Ok(json!(leader.as_ref().map(Leader::from)))
     }
 
     /// Returns a key's holders, waiters and record.
-    pub async fn inspect(&self, key: &str) -> Result<Value> {
+    pub(crate) async fn inspect(&self, key: &str) -> Result<Value> {
         let (key, store) = (parse_key(key)?, self.reader.store());
         Ok(json!(
             with_timeout(ANSWER, Inspection::read(store, &key, usize::MAX, Party::shown)).await?
@@ -24,7 +24,7 @@ impl Engine {
     }
 
     /// Returns a key's recent holds and runs.
-    pub async fn history(&self, key: &str, request: &HistoryRequest) -> Result<Value> {
+    pub(crate) async fn history(&self, key: &str, request: &HistoryRequest) -> Result<Value> {
         Ok(json!(
             request.part_of(with_timeout(ANSWER, self.reader.history(parse_key(key)?)).await?)
         ))
@@ -32,7 +32,7 @@ impl Engine {
 
     /// Force-releases holds, and returns their holders. A reason is recorded in the history even if
     /// this engine has history disabled.
-    pub async fn break_holds(&self, key: &str, request: &BreakRequest) -> Result<Value> {
+    pub(crate) async fn break_holds(&self, key: &str, request: &BreakRequest) -> Result<Value> {
         let (key, client) = (parse_key(key)?, &self.reader);
         request.check()?;
         // First release any idle hold that this engine keeps on the key because of `linger`.

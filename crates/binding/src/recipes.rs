@@ -15,7 +15,7 @@ use crate::problem::{ANSWER, Problem, Result, with_timeout};
 /// `wait` has the same meaning as in [`Engine::acquire`].
 impl Engine {
     /// Acquires the first free lock among `keys`.
-    pub async fn acquire_any(
+    pub(crate) async fn acquire_any(
         &self,
         keys: &[String],
         request: &LockRequest,
@@ -60,19 +60,19 @@ impl Engine {
     }
 
     /// Returns the steps that bring a worker in the group `key` to its share of the partitions.
-    pub async fn rebalance(&self, key: &str, request: &RebalanceRequest) -> Result<Value> {
+    pub(crate) async fn rebalance(&self, key: &str, request: &RebalanceRequest) -> Result<Value> {
         Ok(json!(with_timeout(ANSWER, request.answer(&self.reader, parse_key(key)?)).await?))
     }
 
     /// Freezes a key, which blocks new holders.
-    pub async fn freeze(&self, key: &str, request: &FreezeRequest) -> Result<Value> {
+    pub(crate) async fn freeze(&self, key: &str, request: &FreezeRequest) -> Result<Value> {
         self.release_idle(key).await;
         let freezing = request.freeze(&self.reader, parse_key(key)?, self.reader.owner());
         Ok(json!(with_timeout(ANSWER, freezing).await?))
     }
 
     /// Lifts a freeze, and returns whether there was one.
-    pub async fn unfreeze(&self, key: &str) -> Result<Value> {
+    pub(crate) async fn unfreeze(&self, key: &str) -> Result<Value> {
         Ok(with_timeout(ANSWER, self.reader.unfreeze(parse_key(key)?)).await?.into())
     }
 }

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::runtime::Builder;
 use tower_service::Service as _;
 
-use crate::gateway::{Capacity, Gateway, Settings};
+use crate::gateway::{Gateway, Settings};
 use crate::holds::reaper::sweep;
 use crate::routes::router;
 
@@ -42,7 +42,7 @@ impl Fleet {
                 (Some(recorder.clone()), ["boss", "long"].map(String::from).into());
             let client = Client::builder().shared_store(Arc::new(store.clone())).build().unwrap();
             let settings = Settings { metrics, metric_keys, ..Settings::default() };
-            Gateway::new(client, settings, Capacity::default())
+            Gateway::new(client, settings)
         });
         Self { store, routers: gateways.each_ref().map(router), gateways }
     }
@@ -224,7 +224,7 @@ fn meet_a_quarantine(recorder: &PrometheusRecorder) {
     let server = Redis::start();
     let connecting = async {
         let client = Client::open(&format!("{}?quarantine=15m&timeout=20s", server.url())).unwrap();
-        Gateway::new(client, Settings::default(), Capacity::default()).reach_store().await.unwrap();
+        Gateway::new(client, Settings::default()).reach_store().await.unwrap();
     };
     let runtime = Builder::new_current_thread().enable_all().build().unwrap();
     metrics::with_local_recorder(recorder, || runtime.block_on(connecting));

@@ -369,13 +369,13 @@ mod tests {
     use leasehold_torture::chaos::{Call, Chaos, Fault};
 
     use super::*;
-    use crate::gateway::{Capacity, Gateway, Settings};
+    use crate::gateway::{Gateway, Settings};
 
     fn start() -> (Chaos, Arc<Gateway>) {
         clock::simulate();
         let store = Chaos::new(Arc::new(Memory::new()));
         let client = Client::builder().shared_store(Arc::new(store.clone())).build().unwrap();
-        (store, Gateway::new(client, Settings::default(), Capacity::default()))
+        (store, Gateway::new(client, Settings::default()))
     }
 
     /// With 20,000 keys, reading all of them would make every request time out.

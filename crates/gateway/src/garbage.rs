@@ -12,7 +12,7 @@ use proptest::strategy::Union;
 use serde_json::{Map, Value, json};
 use tower_service::Service as _;
 
-use crate::gateway::{Capacity, Gateway, Settings};
+use crate::gateway::{Gateway, Settings};
 use crate::routes::router;
 
 fn value(fields: Vec<String>) -> impl Strategy<Value = Value> {
@@ -54,9 +54,7 @@ fn description() -> Value {
     let api = runtime.expect("a runtime").block_on(async {
         let client = Client::open("memory:").expect("a client");
         let request = Request::get("/openapi.json").body(Body::empty()).expect("a request");
-        let response = router(&Gateway::new(client, Settings::default(), Capacity::default()))
-            .call(request)
-            .await;
+        let response = router(&Gateway::new(client, Settings::default())).call(request).await;
         to_bytes(response.expect("never fails").into_body(), usize::MAX).await
     });
     serde_json::from_slice(&api.expect("a body")).expect("a description")
@@ -116,7 +114,7 @@ fn an_unknown_parameter_is_refused_on_each_path() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.expect("a runtime").block_on(async {
         let client = Client::open("memory:").expect("a client");
-        let mut router = router(&Gateway::new(client, Settings::default(), Capacity::default()));
+        let mut router = router(&Gateway::new(client, Settings::default()));
         // Skips Dapr's paths, which have a different version prefix.
         for (path, methods) in paths.iter().filter(|(path, _)| path.starts_with("/v1/")) {
             for method in methods.as_object().expect("the methods").keys() {
@@ -145,7 +143,7 @@ proptest! {
         runtime.build().expect("a runtime").block_on(async {
             clock::simulate();
             let client = Client::open("memory:").expect("a client");
-            let mut router = router(&Gateway::new(client, Settings::default(), Capacity::default()));
+            let mut router = router(&Gateway::new(client, Settings::default()));
             for (method, (path, body)) in requests {
                 let request = Request::builder().method(&method).uri(&path);
                 // A real client cannot send such a path either.

@@ -16,11 +16,13 @@ use crate::cache::feeds::Feeds;
 use crate::cache::limiters::RecentLimiters;
 use crate::cache::rate_waits::RateWaits;
 use crate::holds::clients::RecentClients;
+use crate::holds::log::HoldEvents;
 use crate::holds::sessions::Sessions;
 use crate::outage::{OutageLog, with_timeout};
 use crate::problem::Problem;
 use crate::request::access::{Access, Caller};
 use crate::request::admission::AdmissionLimit;
+use crate::transport::tls::Tls;
 
 /// Settings for a gateway.
 #[derive(Debug)]
@@ -34,6 +36,9 @@ pub struct Settings {
     pub most_waiting_each: usize,
     /// The longest time that one request may wait. Keep it below any proxy's timeout.
     pub longest_wait: Duration,
+    /// The maximum number of holds and queue positions. At the limit, the gateway rejects new
+    /// claims but still accepts renewals and releases.
+    pub most_holds: usize,
     /// The process's metrics recorder, served at `/metrics`.
     pub metrics: Option<PrometheusHandle>,
     /// The keys that get their own metric labels. See [`ClientBuilder::metric_keys`], and also set
@@ -46,6 +51,10 @@ pub struct Settings {
     ///
     /// [`ClientBuilder::demand`]: leasehold::ClientBuilder::demand
     pub demand: Properties,
+    /// If set, the gateway serves HTTPS and rejects plain HTTP.
+    pub tls: Option<Tls>,
+    /// If set, receives an event for every grant and release.
+    pub hold_log: Option<HoldEvents>,
 }
 
 impl Default for Settings {
@@ -56,25 +65,13 @@ impl Default for Settings {
             most_waiting_each: 1_000,
             // Many proxies close a connection after a minute of silence.
             longest_wait: Duration::from_secs(50),
+            most_holds: 100_000,
             metrics: None,
             metric_keys: Vec::new(),
             demand: Properties::NONE,
+            tls: None,
+            hold_log: None,
         }
-    }
-}
-
-/// Limits on the claims (holds and queue positions) that a gateway tracks.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct Capacity {
-    /// The maximum number of holds and queue positions. At the limit, the gateway rejects new
-    /// claims but still accepts renewals and releases.
-    pub most_holds: usize,
-}
-
-impl Default for Capacity {
-    fn default() -> Self {
-        Self { most_holds: 100_000 }
     }
 }
 
@@ -93,10 +90,10 @@ pub(crate) struct Gateway {
 }
 
 impl Gateway {
-    pub(crate) fn new(client: Client, settings: Settings, capacity: Capacity) -> Arc<Self> {
+    pub(crate) fn new(client: Client, settings: Settings) -> Arc<Self> {
         let admission = AdmissionLimit::new(settings.most_waiting, settings.most_waiting_each);
         let measured = DetachedMetrics::new(&settings.metric_keys);
-        let sessions = Sessions::new(client.clone(), measured, capacity.most_holds);
+        let sessions = Sessions::new(client.clone(), measured, settings.most_holds);
         let outage_log = Arc::<OutageLog>::default();
         Arc::new(Self {
             client,

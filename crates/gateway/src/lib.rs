@@ -4,6 +4,8 @@
 //! The gateway keeps no state that clients depend on. Each hold is *detached*: it lives in the
 //! store without being tied to a process, and its token contains everything that a gateway needs.
 //! Several gateways can therefore share one store, and any of them can serve any hold.
+//!
+//! This is an internal crate with no stable API.
 
 mod cache;
 mod dashboard;
@@ -17,10 +19,10 @@ mod server;
 mod sidecar;
 mod transport;
 
-pub use gateway::{Capacity, Settings};
+pub use gateway::Settings;
 pub use holds::log::{HoldEvent, HoldEvents};
 pub use request::access::Access;
-pub use server::{Options, listen, serve, serve_with};
+pub use server::{listen, serve};
 pub use sidecar::Sidecar;
 pub use transport::tls::Tls;
 

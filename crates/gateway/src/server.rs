@@ -9,8 +9,7 @@ use futures::future::OptionFuture;
 use leasehold::Client;
 use tokio::net::TcpListener;
 
-use crate::gateway::{Capacity, Gateway, Settings};
-use crate::holds::log::HoldEvents;
+use crate::gateway::{Gateway, Settings};
 use crate::holds::reaper;
 use crate::request::access::Access;
 use crate::routes::{metrics, router};
@@ -18,18 +17,6 @@ use crate::transport::connections;
 use crate::transport::tls::Tls;
 
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Additional options for [`serve_with`].
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Options {
-    /// Limits on the claims that the gateway tracks.
-    pub capacity: Capacity,
-    /// If set, the gateway serves HTTPS and rejects plain HTTP.
-    pub tls: Option<Tls>,
-    /// If set, receives an event for every grant and release.
-    pub hold_log: Option<HoldEvents>,
-}
 
 /// Binds a listener to `address`.
 ///
@@ -59,22 +46,11 @@ pub async fn serve(
     settings: Settings,
     stop: impl Future<Output = ()>,
 ) {
-    serve_with(listener, client, settings, Options::default(), stop).await;
-}
-
-/// Runs the gateway like [`serve`], with additional options.
-pub async fn serve_with(
-    listener: TcpListener,
-    client: Client,
-    settings: Settings,
-    options: Options,
-    stop: impl Future<Output = ()>,
-) {
-    let Options { capacity, tls, hold_log } = options;
-    let gateway = Gateway::new(client, settings, capacity);
-    if let Some(events) = hold_log {
+    let gateway = Gateway::new(client, settings);
+    if let Some(events) = gateway.settings.hold_log.clone() {
         gateway.sessions.log.begin(events);
     }
+    let tls = gateway.settings.tls.as_ref();
     let for_ping = Arc::clone(&gateway);
     // Log problems such as a wrong password now, instead of on the first request.
     tokio::spawn(async move { for_ping.reach_store().await });
@@ -83,13 +59,12 @@ pub async fn serve_with(
         stop.await;
         closing.cancel();
     };
-    let connected =
-        connections::serve(listener, router(&gateway), tls.as_ref(), gateway.closing.clone());
+    let connected = connections::serve(listener, router(&gateway), tls, gateway.closing.clone());
     let serving = async { tokio::join!(stopping, connected) };
     let reloading = async {
         let tokens =
             OptionFuture::from(gateway.settings.access.as_ref().map(Access::reload_on_change));
-        tokio::join!(tokens, OptionFuture::from(tls.as_ref().map(Tls::reload_on_change)));
+        tokio::join!(tokens, OptionFuture::from(tls.map(Tls::reload_on_change)));
         std::future::pending::<()>().await;
     };
     let sweeping = reaper::sweep(&gateway.sessions);

@@ -22,7 +22,8 @@ pub use self::errors::in_words_of_json;
 pub use self::history::{History, PastHold, PastRun};
 pub use self::incidents::Incidents;
 pub use self::jobs::{Job, Pause, Times};
-pub use self::values::{NAMES_SPAN, millis, millis_up, names_span, shown_note};
+pub(crate) use self::values::shown_note;
+pub use self::values::{NAMES_SPAN, millis, millis_up, names_span};
 
 /// A holder or a waiter.
 #[derive(Debug, Clone, Deserialize, Serialize, ToSchema)]
@@ -57,7 +58,7 @@ pub struct Party {
 }
 
 impl Party {
-    /// Converts a holder or waiter, using its [`shown_note`].
+    /// Converts a holder or waiter, hiding a note that only identifies a trace span.
     #[must_use]
     pub fn shown(party: &leasehold::Party) -> Self {
         Self::new(party, shown_note(&party.note))
@@ -314,7 +315,7 @@ pub struct Advice {
 
 /// A histogram bucket of hold durations.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct HoldLengths {
+struct HoldLengths {
     /// The bucket's exclusive upper bound. The previous bound is two thirds or three quarters of
     /// it.
     up_to_ms: u64,

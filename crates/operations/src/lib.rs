@@ -8,6 +8,8 @@
 //!
 //! [`Configuration`] selects the store. It is shared because two front ends that selected different
 //! stores would silently fail to exclude each other.
+//!
+//! This is an internal crate with no stable API.
 
 mod config_file;
 mod configuration;

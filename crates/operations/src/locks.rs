@@ -76,8 +76,6 @@ pub enum OnDeadlock {
 impl LockRequest {
     /// The fields that an election does not accept.
     pub const SHARE: [&str; 4] = ["shared", "slots", "stored_slots", "units"];
-    /// The fields that only a single-lock request accepts.
-    pub const ONE_KEY: [&str; 2] = ["newest", "sequence"];
 
     /// Builds the lock for `key`.
     pub fn lock(&self, client: &Client, key: impl TryInto<Key, Error: Display>) -> Result<Lock> {

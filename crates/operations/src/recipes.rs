@@ -46,21 +46,21 @@ pub struct StoredResult {
 #[serde(deny_unknown_fields)]
 pub struct RebalanceRequest {
     /// The names of all partitions. The partition `NAME` is the lock `KEY/NAME`.
-    pub names: Option<Vec<String>>,
+    pub(crate) names: Option<Vec<String>>,
     /// The number of partitions, as an alternative to `names`. They are named `0`, `1` and so on.
     pub count: Option<u32>,
     /// A random worker id. A worker that does not send `state` holds the key as `shared`, with this
     /// id as its `note`.
-    pub member: String,
+    pub(crate) member: String,
     /// The partitions that the worker holds, excluding those it is handing over.
     #[serde(default)]
-    pub owned: Vec<String>,
+    pub(crate) owned: Vec<String>,
     /// The partitions that were handed over or lost, and whose work has not stopped yet.
     #[serde(default)]
-    pub stopping: Vec<String>,
+    pub(crate) stopping: Vec<String>,
     /// Whether the worker holds its group's key.
     #[serde(default)]
-    pub joined: bool,
+    pub(crate) joined: bool,
     /// The `state` from the last response, or an empty string at first. If omitted, `stopping` and
     /// `joined` are ignored, and the worker must join the group itself.
     pub state: Option<String>,
@@ -118,7 +118,7 @@ pub struct FreezeRequest {
     /// The reason, shown to waiters. At most 1000 bytes.
     pub reason: String,
     /// How long the freeze lasts. Default and maximum: 366 days.
-    pub for_ms: Option<u64>,
+    pub(crate) for_ms: Option<u64>,
 }
 
 /// An active freeze.

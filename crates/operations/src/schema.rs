@@ -15,6 +15,9 @@ use crate::{
     JobAnswer, JobRequest, LockRequest, RateRequest, Rebalance, RebalanceRequest, StoredResult,
 };
 
+/// The fields that only a single-lock request accepts.
+const ONE_KEY: [&str; 2] = ["newest", "sequence"];
+
 /// The name, type and description of each field that the engine (`leasehold-binding`) reads itself.
 /// They override request fields of the same name, whose comments describe the gateway.
 const COMMON: [(&str, &str, &str); 22] = [
@@ -113,11 +116,11 @@ impl Schema {
         let value = "a grant, or the problem `held` or `superseded`";
         self.operation("acquire", &format!("{one} detached"), without(&[]), value);
         let value = "a grant with one hold per key, in the same order";
-        self.operation("acquire_all", &several, without(&LockRequest::ONE_KEY), value);
+        self.operation("acquire_all", &several, without(&ONE_KEY), value);
         let value = "a grant for the first free key, which is named in the hold's `key`.";
-        let fields = without(&[&LockRequest::ONE_KEY[..], &["on_deadlock", "within"]].concat());
+        let fields = without(&[&ONE_KEY[..], &["on_deadlock", "within"]].concat());
         self.operation("acquire_any", &format!("keys detached {HOLD}"), fields, value);
-        let fields = without(&[&LockRequest::ONE_KEY[..], &LockRequest::SHARE].concat());
+        let fields = without(&[&ONE_KEY[..], &LockRequest::SHARE].concat());
         self.operation("campaign", &one, fields, "a grant: you are the leader");
         let fields = self.add::<JobRequest>();
         let value = "a grant: run the job. Or an `action`, which is `skip` or `error`, with a \

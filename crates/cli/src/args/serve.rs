@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Args as Group;
 use leasehold::Properties;
-use leasehold_gateway::Capacity;
+use leasehold_gateway::Settings;
 
 use crate::duration;
 
@@ -78,7 +78,7 @@ pub(crate) struct ServeArgs {
     pub(crate) max_waiting_each: usize,
     /// The maximum number of holds and queue positions that the gateway tracks. Beyond that, new
     /// ones are rejected
-    #[arg(long, value_name = "N", default_value_t = Capacity::default().most_holds)]
+    #[arg(long, value_name = "N", default_value_t = Settings::default().most_holds)]
     pub(crate) max_holds: usize,
     /// The longest that one request may wait. The client then receives its queue position and
     /// repeats the request. Behind a proxy, set this below the proxy's timeout

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use leasehold_gateway::{Access, HoldEvents, Options, Tls};
+use leasehold_gateway::{Access, HoldEvents, Tls};
 use leasehold_system::process::allow_many_files;
 use leasehold_system::service;
 use leasehold_system::signal::Signal;
@@ -39,15 +39,14 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         most_waiting: args.max_waiting,
         most_waiting_each: args.max_waiting_each,
         longest_wait: args.longest_wait,
+        most_holds: args.max_holds,
         metrics: Some(metrics::record(None)?),
         metric_keys: args.metric_key.clone(),
         demand: settings.demanded(),
+        tls: open_tls(&settings)?,
+        hold_log: args.log_holds.then(HoldEvents::default),
     };
-    let mut options = Options::default();
-    options.capacity.most_holds = args.max_holds;
-    options.tls = open_tls(&settings)?;
-    options.hold_log = args.log_holds.then(HoldEvents::default);
-    let printed = options.hold_log.clone().map(|events| print_holds(events, output)).transpose()?;
+    let printed = gateway.hold_log.clone().map(|events| print_holds(events, output)).transpose()?;
     let mut signals = Signals::listen()?;
     // Each waiting request keeps a connection open.
     if let Err(error) = allow_many_files() {
@@ -64,13 +63,13 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         Failure::new(code, format!("cannot listen on {}: {error}{advice}", args.listen))
     })?;
     let address = listener.local_addr()?;
-    if options.tls.is_none() && !address.ip().to_canonical().is_loopback() {
+    if gateway.tls.is_none() && !address.ip().to_canonical().is_loopback() {
         output.warn(
             "tokens are sent over the network unencrypted. Pass --tls-cert and --tls-key, unless \
              a proxy or the network encrypts the traffic",
         );
     }
-    let scheme = if options.tls.is_some() { "https" } else { "http" };
+    let scheme = if gateway.tls.is_some() { "https" } else { "http" };
     output.note(format_args!("serving {} at {scheme}://{address}", client.store()));
     if option_env!("LEASEHOLD_QUICK_BUILD").is_some() {
         output.warn(
@@ -86,7 +85,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     };
     notify_systemd("READY=1");
     tokio::select! {
-        () = leasehold_gateway::serve_with(listener, client, gateway, options, stop) => {}
+        () = leasehold_gateway::serve(listener, client, gateway, stop) => {}
         () = feed_watchdog() => {}
     }
     if printed.is_some_and(|done| done.recv_timeout(LOG_FLUSH_TIMEOUT).is_err()) {

@@ -1,6 +1,4 @@
 //! Runs the tests of the subcommands again, in a process where each `Lab::new` has a gateway.
-//!
-//! To test an older gateway, set `LEASEHOLD_TESTS_GATEWAY` to the path of its binary.
 
 use std::process::Command;
 
@@ -31,7 +29,6 @@ const DIRECT_ONLY: &[&str] = &[
 
 fn through_a_gateway(filters: &[&str]) {
     let mut tests = Command::new(std::env::current_exe().unwrap());
-    let gateway = std::env::var_os(GATEWAY_VARIABLE).unwrap_or_else(|| LEASEHOLD.into());
     let listed = Command::new(tests.get_program()).args(["--list", "--format=terse"]).output();
     let listed = String::from_utf8(listed.unwrap().stdout).unwrap();
     let names = listed.lines().filter_map(|line| line.strip_suffix(": test"));
@@ -41,7 +38,7 @@ fn through_a_gateway(filters: &[&str]) {
     }
     let matches = |name: &str, filters: &[&str]| filters.iter().any(|it| name.starts_with(it));
     tests.args(names.iter().filter(|name| matches(name, filters) && !matches(name, DIRECT_ONLY)));
-    tests.args(["--exact", "--test-threads=1"]).env(GATEWAY_VARIABLE, gateway);
+    tests.args(["--exact", "--test-threads=1"]).env(GATEWAY_VARIABLE, LEASEHOLD);
     let done = tests.output().unwrap();
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stdout));
 }

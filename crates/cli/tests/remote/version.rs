@@ -15,7 +15,7 @@ const UNKNOWN_FIELD: &str = "invalid request body: expected one of `ttl_ms`, `wa
 const COMMANDS: [&str; 12] = [
     "run k -- echo ran",
     "run a --and b --wait 60s -- echo ran",
-    "run --any a b -- echo ran",
+    "run --any a,b -- echo ran",
     "elect k --as here -- echo ran",
     "acquire k",
     "once job --version 1 --wait 60s -- echo ran",

@@ -67,8 +67,8 @@ impl HoldEvent {
 
 /// An ordered queue of a gateway's hold events.
 ///
-/// Pass a clone in [`Options::hold_log`](crate::Options::hold_log), and read the events on your own
-/// thread.
+/// Pass a clone in [`Settings::hold_log`](crate::Settings::hold_log), and read the events on your
+/// own thread.
 #[derive(Debug, Clone, Default)]
 pub struct HoldEvents(Arc<(Mutex<EventQueue>, Condvar)>);
 

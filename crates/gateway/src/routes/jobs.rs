@@ -247,11 +247,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_gateway_that_ends_sends_a_job_away_that_is_due_soon() {
         clock::simulate();
-        let gateway = Gateway::new(
-            Client::open("memory:").unwrap(),
-            crate::Settings::default(),
-            crate::Capacity::default(),
-        );
+        let gateway = Gateway::new(Client::open("memory:").unwrap(), crate::Settings::default());
         let mut router = crate::routes::router(&gateway);
         let mut ask = async |verb: &str, fields: &Value| {
             let request = Request::post(format!("/v1/jobs/k/{verb}"));

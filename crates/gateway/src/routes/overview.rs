@@ -426,7 +426,7 @@ mod tests {
     use tower_service::Service as _;
 
     use super::*;
-    use crate::{Capacity, Settings};
+    use crate::Settings;
 
     /// A gateway whose store has `keys` locks, each held by another client for a minute.
     async fn start(keys: u128) -> (Chaos, Arc<Gateway>) {
@@ -440,7 +440,7 @@ mod tests {
             store.enter(&session, &claim, Enter::Try).await.unwrap();
         }
         let client = Client::builder().shared_store(Arc::new(store.clone())).build().unwrap();
-        (store, Gateway::new(client, Settings::default(), Capacity::default()))
+        (store, Gateway::new(client, Settings::default()))
     }
 
     async fn ask(gateway: &Arc<Gateway>) -> Value {

@@ -19,7 +19,7 @@ pub fn names_span(note: &str) -> bool {
 
 /// Returns a note for display. A note that only identifies a trace span becomes an empty string.
 #[must_use]
-pub fn shown_note(note: &Note) -> String {
+pub(crate) fn shown_note(note: &Note) -> String {
     if names_span(note.as_str()) { String::new() } else { note.as_str().to_owned() }
 }
 
