@@ -88,9 +88,7 @@ class Connection:
 
     def __init__(self, sock: socket.socket) -> None:
         self.sock, self.until, self.used = sock, 0.0, now()
-        self.is_reusable = self.is_half_closed = False
-        #: The last response's headers, in lowercase.
-        self.headers: dict[bytes, bytes] = {}
+        self.is_reusable = self.is_half_closed = self.has_version = False
         self._read = bytearray()
         self._left: int | None = None  # body bytes left. None reads until the connection closes
         self._is_chunked = False
@@ -182,7 +180,7 @@ class Connection:
                 raise NoAnswer(NOT_A_GATEWAY)
             status = whole_number(first[9:12], 10)
         fields = {name: rest.strip() for name, _, rest in (it.partition(b":") for it in lines)}
-        self.headers = fields
+        self.has_version = b"leasehold-version" in fields
         self._is_chunked = b"chunked" in fields.get(b"transfer-encoding", b"")
         length = fields.get(b"content-length")
         self._left = None if length is None else whole_number(length, 10)

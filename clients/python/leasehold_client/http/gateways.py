@@ -20,7 +20,7 @@ from ..wire import NOT_A_GATEWAY, Connection, Host, NoAnswer, Unreachable, conne
 from .pools import ACQUIRE_ANY, places_of, pool_request
 from .queues import Queues
 from .responses import has_fields, has_places, is_valid_response, parsed
-from .versions import VERSION_HEADER, may_be_too_old, reject_old_gateway, with_min_version
+from .versions import UNKNOWN_REQUEST_STATUSES, reject_old_gateway, with_min_version
 
 if TYPE_CHECKING:
     import ssl
@@ -149,8 +149,9 @@ class Gateway:
         kept = self._reserved if renews and not self._reserved else self._idle
         if connection.is_reusable and len(kept) < MAX_SHORT_REQUESTS:
             kept.append(connection)
-        response, has_version = parsed(content), VERSION_HEADER in connection.headers
-        if path.startswith("v1/") and not has_version and may_be_too_old(status, response):
+        response = parsed(content)
+        may_be_old = not connection.has_version and path.startswith("v1/")
+        if may_be_old and status in UNKNOWN_REQUEST_STATUSES and "type" in response:
             reject_old_gateway(self.name, response, (yield from self._read_openapi()))
         return status, response
 

@@ -12,7 +12,8 @@ from ..errors import JsonObject, Unsupported
 from ..version import __version__
 
 MIN_GATEWAY_VERSION = "0.3.0"
-VERSION_HEADER = b"leasehold-version"
+#: The statuses for an unknown field, path or method.
+UNKNOWN_REQUEST_STATUSES = (400, 404, 405, 422)
 #: How a gateway rejects an unknown field. It usually lists the known fields instead of naming it.
 UNKNOWN_FIELD = r"min_version|request body: expected (one of )?`"
 
@@ -21,11 +22,6 @@ def with_min_version(body: JsonObject) -> JsonObject:
     """Adds `min_version`, unless the request acts on an existing hold or queue position."""
     has_token = any(map(body.get, ("token", "holds", "place", "places")))
     return body if has_token else {**body, "min_version": MIN_GATEWAY_VERSION}
-
-
-def may_be_too_old(status: int, response: JsonObject) -> bool:
-    """Whether a response is a gateway's rejection of an unknown field, path or method."""
-    return status in (400, 404, 405, 422) and "type" in response
 
 
 def version_numbers(version: object) -> list[int]:

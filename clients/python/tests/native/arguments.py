@@ -6,7 +6,7 @@ import unittest
 from decimal import Decimal
 from fractions import Fraction
 
-from leasehold_client import Client, Invalid
+from leasehold_client import Client
 
 from tests.site import until
 
@@ -42,7 +42,7 @@ class ArgumentsTest(unittest.TestCase):
             self.assertGreater(turn.remaining(), 3000)
         endless = dict.fromkeys(("wait", "max_hold", "no_later_than"), math.inf)
         self.assertTrue(self.client.begin("endless", every=3600, at_least=-1, **endless))
-        self.assertRaises(Invalid, self.client.begin, "text", every="3600")
+        self.assertRaises(TypeError, self.client.begin, "text", every="3600")
 
     def test_a_count_is_any_integer(self) -> None:
         for retries in (True, Count.HOUR, Whole(2)):
