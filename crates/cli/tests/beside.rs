@@ -1,5 +1,6 @@
 //! The program of another commit beside today's, on every store. `tools/beside.sh` builds that
-//! program and runs these tests.
+//! program and runs these tests. The older program may be rejected, but it must never become a
+//! second holder or repeat completed work.
 
 #![expect(dead_code, reason = "the other tests use the rest of the shared modules")]
 
@@ -8,6 +9,8 @@ mod applications;
 #[path = "upgrade/gateway.rs"]
 mod gateway;
 mod lab;
+#[path = "upgrade/operators.rs"]
+mod operators;
 #[path = "upgrade/owed.rs"]
 mod owed;
 #[path = "upgrade/recipes.rs"]
@@ -67,6 +70,9 @@ fn fill(lab: &Lab, store: Store) -> Value {
         "last_fence_of_fenced": fence_of(lab, "run fenced"),
         "term_of_office": fence_of(lab, "elect office --as node-a:8080"),
     });
+    if operators::exist(lab) {
+        expected["operators"] = operators::fill(lab, store);
+    }
     if store.keeps_records() {
         exits(0, lab, "once job/version --version v1", Some("true"));
         let yearly = ["once", "job/cron", "--cron", "0 0 1 1 *", "--catch-up", "--", "true"];
@@ -134,13 +140,21 @@ fn fail_with_a_reason(lab: &Lab) {
 
 /// Whether the older program ended because the store has a newer format.
 fn is_refused(ended: &Finished) -> bool {
-    matches!(ended.code, Some(65 | 69 | 70 | 78))
+    matches!(ended.code, Some(65 | 69 | 70 | 77 | 78))
         && ended.stdout.is_empty()
         && !ended.stderr.is_empty()
 }
 
+/// Asserts that the older program skips the command with the exit code `code`, or is rejected.
+#[track_caller]
+fn older_skips(code: i32, older: &Lab, line: &str) {
+    let ended = run(older, line, Some("echo ran"));
+    assert!(!ended.stdout.contains("ran"), "{line}: {ended:?}");
+    assert!(ended.code == Some(code) || is_refused(&ended), "{line}: {ended:?}");
+}
+
 /// Today's program finds all that the older one stored, with a hold that lasts. Afterwards the
-/// older one repeats no job.
+/// older one repeats no work of either version, and respects today's freezes.
 fn data_carry_over(store: Store) {
     if !older_has(store) {
         return older_refuses(store, "once job/version --version v1");
@@ -149,80 +163,48 @@ fn data_carry_over(store: Store) {
     let (older, today) = (older_at(&site), Lab::at(site.url()));
     let expected = fill(&older, store);
     owed::check(&today, store, &expected, Hold::Lasts);
+    if store.keeps_records() {
+        older_skips(0, &older, "once job/version --version v2");
+        older_skips(0, &older, "once job/new --version v1");
+    }
     if let Some(expected) = expected.get("recipes") {
         recipes::check_place(&today, expected, Hold::Lasts);
         recipes::check(&today, store, &checkout(), expected);
-        older_reads_the_recipes(store);
-    }
-    if store.keeps_records() {
-        for line in ["once job/version --version v2", "once job/new --version v1"] {
-            let ended = run(&older, line, Some("echo ran"));
-            assert!(ended.stdout.is_empty(), "{line}: {ended:?}");
-            assert!(ended.code == Some(0) || is_refused(&ended), "{line}: {ended:?}");
+        older_skips(0, &older, "idempotent id/plain --try");
+        // This id failed in the older program, and succeeded in today's.
+        older_skips(0, &older, "idempotent id/failed --try");
+        if store != Store::ZooKeeper {
+            exits(0, &today, "freeze frozen --reason again", None);
+            older_skips(75, &older, "run frozen --try");
         }
-        older_follows_a_retry(&older, &today);
+    }
+    if let Some(expected) = expected.get("operators") {
+        operators::check(&today, store, expected, Hold::Lasts);
     }
 }
 
-/// Today's retry lets the older program run a failed job once more, and the older reports still work.
-fn older_follows_a_retry(older: &Lab, today: &Lab) {
-    const ONCE: &str = "once job/retried --version v1";
-    exits(1, today, ONCE, Some("false"));
-    exits(0, today, "retry job/retried", None);
-    let retried = run(older, ONCE, Some("echo ran; false"));
-    if is_refused(&retried) {
-        return;
-    }
-    assert_eq!(retried.stdout, "ran\n", "{retried:?}");
-    exits(99, today, ONCE, Some("true"));
-    assert!(exits(0, older, "jobs", None).stdout.contains("job/retried"));
-    if run(older, "pause --help", None).code == Some(0) {
-        assert!(run(older, "history", None).stdout.contains("job/retried"));
-        let gateway = Gateway::start(older);
-        let retry = run(&Lab::at(&gateway.url), "retry job/retried", None);
-        assert!(retry.code == Some(0) || retry.stderr.contains("Upgrade it"), "{retry:?}");
-    }
-}
-
-/// The older program respects the ids, the sequences, the freezes and the offsets of today's.
-fn older_reads_the_recipes(store: Store) {
+/// A waiter with a long TTL has a short lease until its grant. Neither version may then mistake the
+/// other's holder for a dead waiter.
+fn holders_that_waited_stay(store: Store) {
     let site = Site::start(store);
-    let expected = recipes::fill(&Lab::at(site.url()), store, &checkout());
-    recipes::check(&older_at(&site), store, &given("OLDER_CHECKOUT"), &expected);
-}
-
-/// A waiter with a long TTL gets its place from either version, and its grant from either version.
-/// No version may then take the holder for a dead waiter.
-fn holders_that_waited_stay(older: &Lab, today: &Lab) {
-    let gateways = [older, today].map(Gateway::start);
-    let with = |verb, key, grant: &Value| {
-        let token = grant["token"].as_str().unwrap_or_else(|| panic!("{key}: {grant}"));
-        exits(0, today, &format!("{verb} {key} --token {token}"), None);
-    };
-    let mut grants = Vec::new();
-    for (key, from, to) in [("old", 0, 0), ("up", 0, 1), ("down", 1, 0), ("new", 1, 1)] {
-        let ahead = exits(0, today, &format!("acquire {key}"), None).json();
-        let place = recipes::place_at(&gateways[from], key);
-        with("release", key, &ahead);
+    let (older, today) = (older_at(&site), Lab::at(site.url()));
+    // The older program goes first, because today's may lock it out of the store.
+    for (lab, key) in [(&older, "old"), (&today, "new")] {
+        let gateway = Gateway::start(lab);
+        let with = |verb, grant: &Value| {
+            let token = grant["token"].as_str().unwrap_or_else(|| panic!("{key}: {grant}"));
+            exits(0, lab, &format!("{verb} {key} --token {token}"), None);
+        };
+        let ahead = exits(0, lab, &format!("acquire {key}"), None).json();
+        let place = recipes::place_at(&gateway, key);
+        with("release", &ahead);
         let request = json!({ "ttl_ms": 50_000, "wait_ms": 10_000, "place": place });
-        let mut grant = gateways[to].acquire(key, &request);
-        if from > to && grant.get("token").is_none() {
-            println!("the older gateway refuses today's place: {grant}");
-            grant = gateways[from].acquire(key, &request);
-        }
-        grants.push((key, grant));
-    }
-    for (key, grant) in &grants {
-        with("renew", key, grant);
+        with("renew", &gateway.acquire(key, &request));
     }
     // sleep: the short lease of a waiter must be over, and no event tells of that.
     std::thread::sleep(Duration::from_secs(23));
-    for (key, grant) in &grants {
-        for rival in [older, today] {
-            exits(75, rival, &format!("run {key} --try --ttl 50s"), Some("true"));
-        }
-        with("release", key, grant);
-    }
+    exits(75, &today, "run old --try --ttl 50s", Some("true"));
+    older_skips(75, &older, "run new --try --ttl 50s");
 }
 
 /// A command that fails if another one runs under the lock, and writes down its fence.
@@ -264,16 +246,15 @@ fn never_both_hold(store: Store) {
     assert!(!today.path("both").exists(), "two commands ran at the same time");
 
     let _holder = today.start_holding(&[], "exec sleep 60");
-    let ended = run(&older, "run k --try", Some("echo ran"));
-    assert!(ended.code == Some(75) || is_refused(&ended), "{ended:?}");
+    older_skips(75, &older, "run k --try");
     let fences: Vec<u64> = today.wait_for("fences").lines().map(|f| f.parse().unwrap()).collect();
     let grow = fences.is_sorted_by(|before, after| before < after);
     // docs/upgrading.md: in these stores the clients of one release get smaller fences.
     let has_smaller_fences = matches!(store, Store::Etcd | Store::ZooKeeper) && fences[0] < 256;
     assert!(grow || has_smaller_fences, "{fences:?}");
-    println!("{store:?}: older processes exit with {codes:?}; fences grow: {grow}; then {ended:?}");
+    println!("{store:?}: older processes exit with {codes:?}; fences grow: {grow}");
     if recipes::exist(&older, store) {
-        holders_that_waited_stay(&older, &today);
+        holders_that_waited_stay(store);
     }
 }
 

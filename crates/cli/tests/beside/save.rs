@@ -4,6 +4,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::Command;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use leasehold_testbed::{
     Dynalite, Etcd, Kubernetes, Mongodb, Mysql, Postgres, Redis, SeaweedFs, peer,
 };
@@ -27,36 +29,47 @@ fn keys_of_redis(server: &Redis) -> String {
     keys.sort_unstable();
     let mut commands = String::new();
     for key in keys {
-        let quoted = |verb| {
+        // The output has a line for each value, in the quotes that redis-cli also reads.
+        let values = |verb, rest: &[&str]| {
             let mut cli = Command::new("redis-cli");
-            let said = output(cli.args(["-p", &server.port().to_string(), "--no-raw", verb, key]));
-            said.trim_end().to_owned()
+            cli.args(["-p", &server.port().to_string(), "--no-raw", verb, key]).args(rest);
+            let quoted = |line: &str| line[line.find('"').unwrap()..].to_owned();
+            output(&mut cli).lines().map(quoted).collect::<Vec<_>>()
         };
-        let left = server.cli(&["PTTL", key]);
-        if left == "-2" {
-            continue;
+        // Unlike those of DUMP, these values are text, in which the tests can shift the times.
+        let (verb, values) = match server.cli(&["TYPE", key]).as_str() {
+            "none" => continue,
+            "string" => ("SET", values("GET", &[])),
+            "hash" => ("HSET", values("HGETALL", &[])),
+            "zset" => {
+                let mut scores_first = values("ZRANGE", &["0", "-1", "WITHSCORES"]);
+                scores_first.reverse();
+                ("ZADD", scores_first)
+            }
+            other => panic!("{key} is a {other}"),
+        };
+        write!(commands, "{verb} \"{key}\" {}", values.join(" ")).unwrap();
+        match server.cli(&["PTTL", key]).as_str() {
+            "-1" => writeln!(commands),
+            left if verb == "SET" => writeln!(commands, " PX {left}"),
+            left => writeln!(commands, "\nPEXPIRE \"{key}\" {left}"),
         }
-        if server.cli(&["TYPE", key]) != "string" {
-            let left = if left == "-1" { "0" } else { &left };
-            writeln!(commands, "RESTORE \"{key}\" {left} {}", quoted("DUMP")).unwrap();
-            continue;
-        }
-        let value = quoted("GET");
-        let expiry = if left == "-1" { String::new() } else { format!(" PX {left}") };
-        writeln!(commands, "SET \"{key}\" {value}{expiry}").unwrap();
+        .unwrap();
     }
     commands
 }
 
 fn keys_of_etcd(server: &Etcd) -> String {
-    let keys = server.ctl_says(&["get", "--prefix", "", "--keys-only"]);
+    let all = server.ctl_says(&["get", "--prefix", "", "--write-out", "json"]);
     let mut lines = String::new();
-    for key in keys.lines().filter(|key| !key.is_empty()) {
-        let said = server.ctl_says(&["get", key, "--write-out", "json"]);
-        let entry = &serde_json::from_str::<Value>(&said).unwrap()["kvs"][0];
+    for entry in serde_json::from_str::<Value>(&all).unwrap()["kvs"].as_array().unwrap() {
+        let [key, value] = ["key", "value"].map(|field| {
+            let bytes = STANDARD.decode(entry[field].as_str().unwrap_or_default()).unwrap();
+            String::from_utf8(bytes).unwrap()
+        });
         let mut line = json!({
             "key": key,
-            "value": server.ctl_says(&["get", key, "--print-value-only"]),
+            "value": value,
             "create_revision": entry["create_revision"],
             "mod_revision": entry["mod_revision"],
         });
@@ -204,8 +217,11 @@ fn save_the_data_of_applications() {
     save_sqlite(&site.sqlite_file(), &folder.join("applications.db"));
     save_sqlite(&sqlite, &folder.join("transactions.db"));
     std::fs::write(folder.join("transactions-postgres.sql"), dump_of_postgres(&server)).unwrap();
-    applications::write_undo_file(
-        &older_at(&Site::start(Store::Sqlite)),
-        &folder.join("undo.json"),
-    );
+
+    let site = Site::start(Store::Sqlite);
+    let (lab, file) = (older_at(&site), folder.join("undo.json"));
+    applications::write_undo_file(&lab, &file);
+    // The store's URL has a path of this machine.
+    let undo = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(file, undo.replace(&lab.store(), "sqlite:store.db")).unwrap();
 }

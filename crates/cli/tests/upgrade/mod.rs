@@ -3,15 +3,19 @@
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod applications;
 mod gateway;
+#[expect(dead_code, reason = "the program `beside` uses the rest")]
+mod operators;
 mod owed;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod recipes;
+mod shift;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 pub(crate) mod site;
 
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use leasehold::fence;
 use leasehold_testbed::{Dynalite, Etcd, Mongodb, Postgres, Redis, SeaweedFs, peer};
@@ -19,7 +23,11 @@ use serde_json::{Value, json};
 
 use crate::lab::{Lab, Process};
 use owed::Hold;
+use shift::Shift;
 use site::{Site, Store};
+
+/// An age at which the 50-second holds have expired, but nothing else has.
+const AGE: Duration = Duration::from_mins(2);
 
 /// The folder of each release.
 fn releases() -> Vec<PathBuf> {
@@ -122,11 +130,30 @@ fn load_dynamodb(server: &Dynalite, file: &Path) {
 }
 
 fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
+    // Before 0.2.4, the Redis dumps have the waiter's deadline in a compressed value.
+    if hold == Hold::Lasts && store.keeps_records() && expected.get("operators").is_some() {
+        recipes::check_waiter(lab);
+    }
     owed::check(lab, store, expected, hold);
     if let Some(expected) = expected.get("recipes") {
         recipes::check_place(lab, expected, hold);
         recipes::check(lab, store, &Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."), expected);
     }
+    if let Some(expected) = expected.get("operators") {
+        operators::check(lab, store, expected, hold);
+    }
+}
+
+/// Copies a dump or another text file into the lab, with its times shifted.
+fn shifted_copy(lab: &Lab, saved: &Path, shift: &Shift) -> PathBuf {
+    let copy = lab.path(saved.file_name().unwrap().to_str().unwrap());
+    std::fs::write(&copy, shift.text(&text(saved))).unwrap();
+    copy
+}
+
+/// Unlike `fs::copy`, this makes the copy writable even if the checkout is not.
+fn copy(from: &Path, to: &Path) {
+    std::fs::write(to, std::fs::read(from).unwrap()).unwrap();
 }
 
 /// Loads the data of each release into a new server, and checks what today's program owes.
@@ -136,13 +163,20 @@ fn opens_whole(store: Store) {
     assert!(!releases.is_empty(), "no release has {store:?}");
     for release in releases {
         println!("the data of {}", release.display());
-        let (site, file) = (Site::start(store), release.join(store.file()));
+        let (site, expected) = (Site::start(store), &expected(&release)[store.name()]);
+        let lab = Lab::patient(site.url());
+        // These stores restart the leases when the data is loaded.
+        let is_fresh = matches!(store, Store::Redis | Store::Redlock | Store::Etcd);
+        let shift = Shift::new(expected, if is_fresh { Duration::ZERO } else { AGE });
+        let mut file = release.join(store.file());
+        if store != Store::Sqlite {
+            file = shifted_copy(&lab, &file, &shift);
+        }
         let mut loader = None;
         let hold = match &site {
             Site::Sqlite(_) => {
-                std::fs::write(site.sqlite_file(), std::fs::read(&file).unwrap()).unwrap();
-                // The saved lease of 50 s stays if its times fit the uptime of this machine.
-                Lab::patient(site.url()).wait_for_line("held", 0, 0);
+                copy(&file, &site.sqlite_file());
+                shift.sqlite_store(&site.sqlite_file());
                 Hold::Ended
             }
             Site::Redis(server) => {
@@ -196,7 +230,7 @@ fn opens_whole(store: Store) {
                 Hold::Ended
             }
         };
-        check(&Lab::patient(site.url()), store, &expected(&release)[store.name()], hold);
+        check(&lab, store, &shift.json(expected), hold);
         if let Some(mut loader) = loader {
             loader.wait().unwrap();
         }
@@ -278,12 +312,13 @@ fn applications_replay_the_results_of_each_release() {
         let (site, server) = (Site::start(Store::Sqlite), Postgres::start());
         let lab = Lab::patient(site.url());
         let sqlite = lab.path("transactions.db");
-        for (saved, copy) in
-            [("applications.db", &site.sqlite_file()), ("transactions.db", &sqlite)]
-        {
-            std::fs::write(copy, std::fs::read(release.join(saved)).unwrap()).unwrap();
-        }
-        succeeds(psql(&server).arg("-f").arg(release.join("transactions-postgres.sql")));
+        let shift = Shift::new(&expected(&release)["sqlite"], AGE);
+        copy(&release.join("applications.db"), &site.sqlite_file());
+        shift.sqlite_store(&site.sqlite_file());
+        copy(&release.join("transactions.db"), &sqlite);
+        shift.sqlite_transactions(&sqlite);
+        let dump = shifted_copy(&lab, &release.join("transactions-postgres.sql"), &shift);
+        succeeds(psql(&server).arg("-f").arg(dump));
         for database in [sqlite.to_str().unwrap(), &server.url()] {
             let replays = applications::run(&lab, &checkout, database);
             assert_eq!(replays, text(&release.join("applications.txt")), "{release:?}");
@@ -294,7 +329,9 @@ fn applications_replay_the_results_of_each_release() {
 #[test]
 fn the_undo_file_of_each_release_is_restored() {
     for release in releases_with("undo.json") {
-        applications::check_undo_file(&Lab::new(), &release.join("undo.json"));
+        let (lab, shift) = (Lab::new(), Shift::new(&expected(&release)["sqlite"], AGE));
+        let file = shifted_copy(&lab, &release.join("undo.json"), &shift);
+        applications::check_undo_file(&lab, &file);
     }
 }
 
@@ -303,7 +340,7 @@ fn files_and_ledgers_of_each_release_keep_their_fence() {
     for release in releases() {
         let lab = Lab::new();
         for name in ["report.csv", "report.csv.fence", "fences.db"] {
-            std::fs::write(lab.path(name), std::fs::read(release.join(name)).unwrap()).unwrap();
+            copy(&release.join(name), &lab.path(name));
         }
         for (fence, code) in [("33", 98), ("35", 0)] {
             let check = ["fence", "check", "report", "--fence", fence, "--fences", "fences.db"];

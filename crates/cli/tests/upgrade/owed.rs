@@ -1,7 +1,5 @@
 //! The results that today's program owes on a store that a release has filled.
-//! `tests/formats/README.md` has the commands that filled it.
-
-use std::time::{SystemTime, UNIX_EPOCH};
+//! `tests/formats/README.md` has the commands that filled it. The data is only minutes old.
 
 use serde_json::Value;
 
@@ -66,16 +64,12 @@ pub(crate) fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
         assert!(!goes_on || fence > expected[last].as_u64().unwrap(), "{line}: {fence}");
     }
     if store.keeps_records() {
-        check_jobs(
-            lab,
-            &expected["jobs"],
-            days_since(&expected["grant_of_held"]["deadline_unix_ms"]),
-        );
+        check_jobs(lab, &expected["jobs"]);
         for job in list(&expected["jobs"]).filter(|job| is_paused(job)) {
             check_pause(lab, job["key"].as_str().unwrap());
         }
         assert_eq!(exits(0, lab, "slots pool", None).stdout.trim(), "5");
-        check_limiter(lab, &expected["grant_of_held"]);
+        check_limiter(lab);
     }
 }
 
@@ -113,21 +107,11 @@ fn check_hold(lab: &Lab, grant: &Value, hold: Hold) {
     assert!(Some(fence_of(lab, "run held --wait 20s")) > grant["fence"].as_u64());
 }
 
-pub(crate) fn now_unix_ms() -> u64 {
-    u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis()).unwrap()
-}
-
-pub(crate) fn days_since(unix_ms: &Value) -> u64 {
-    now_unix_ms().saturating_sub(unix_ms.as_u64().unwrap()) / 86_400_000
-}
-
-/// The holds and runs of a saved history are there for as long as the manual says.
 fn check_history(lab: &Lab, then: &Value) {
     let now = exits(0, lab, &format!("history {} --json", then["key"].as_str().unwrap()), None);
-    let days = days_since(&then["now_unix_ms"]);
-    for (list, kept_days) in [("holds", 7), ("runs", 399)] {
+    for list in ["holds", "runs"] {
         let listed = now.json()[list].as_array().unwrap().clone();
-        for entry in then[list].as_array().unwrap().iter().filter(|_| days < kept_days) {
+        for entry in then[list].as_array().unwrap() {
             let fields = ["owner", "fence", "state", "began_unix_ms", "reason", "exit_code"];
             let fields =
                 fields.into_iter().chain(entry.get("failure_reason").map(|_| "failure_reason"));
@@ -137,7 +121,7 @@ fn check_history(lab: &Lab, then: &Value) {
     }
 }
 
-/// The saved incidents are listed for 30 days. The log never counts as damaged.
+/// The saved incidents are listed, and the log is not reported as damaged.
 fn check_incidents(lab: &Lab, then: &Value) {
     // A young log names its own beginning, and its first incident may be a moment older.
     let times = list(&then["incidents"]).map(|incident| &incident["at_unix_ms"]);
@@ -145,8 +129,7 @@ fn check_incidents(lab: &Lab, then: &Value) {
     // The exit code is 1 if the list has a gap.
     let now = run(lab, &format!("history --json --since {since}"), None).json();
     assert!(!now["gaps"].to_string().contains("corrupt"), "{now}");
-    let days = days_since(&then["now_unix_ms"]);
-    for incident in list(&then["incidents"]).filter(|_| days < 29) {
+    for incident in list(&then["incidents"]) {
         let fields = incident.as_object().unwrap();
         let is_same = |one: &Value| fields.iter().all(|(name, it)| one.get(name) == Some(it));
         assert!(list(&now["incidents"]).any(is_same), "{incident} is not in {now}");
@@ -165,16 +148,15 @@ fn check_pause(lab: &Lab, key: &str) {
     assert_eq!(exits(0, lab, &once, Some("echo ran")).stdout, "ran\n", "{once}");
 }
 
-fn check_jobs(lab: &Lab, jobs: &Value, days: u64) {
+fn check_jobs(lab: &Lab, jobs: &Value) {
     let listed = jobs_of(lab);
-    // A job with one version leaves the list a week after its success. It stays done.
-    let is_owed = |job: &&Value| days < 6 || job["key"] != "job/version";
-    let [then, now] = [jobs, &listed].map(|jobs| list(jobs).filter(is_owed).collect::<Vec<_>>());
+    let [then, now] = [jobs, &listed].map(|jobs| list(jobs).collect::<Vec<_>>());
     assert_eq!(now.len(), then.len(), "{listed}");
     for (then, now) in then.into_iter().zip(now) {
-        // These fields depend on the time of the question.
+        // These fields are computed from the current time, or from the dates of a schedule.
         let is_stored = |(field, _): &(&String, _)| {
             !["health", "health_reason", "runs"].contains(&field.as_str())
+                && (*field != "overdue" || then["key"] != "job/cron")
         };
         for (field, value) in then.as_object().unwrap().iter().filter(is_stored) {
             assert_eq!(now.get(field), Some(value), "{field} of {now}");
@@ -194,30 +176,23 @@ fn check_jobs(lab: &Lab, jobs: &Value, days: u64) {
         exits(0, lab, "forget job/reason", None);
     }
     let listed = jobs_of(lab);
-    let keys: Vec<_> = list(&listed).filter(|job| !is_paused(job)).map(|job| &job["key"]).collect();
+    let keys = list(&listed).filter(|job| !is_paused(job)).filter_map(|job| job["key"].as_str());
+    let keys: Vec<_> = keys.filter(|key| key.starts_with("job/")).collect();
     assert_eq!(keys, ["job/cron", "job/new", "job/version"]);
 }
 
-/// Two of three permits a day were taken just before the grant. One comes back in eight hours.
-fn check_limiter(lab: &Lab, grant: &Value) {
-    const MINUTE: u64 = 60_000;
-    let since = now_unix_ms().saturating_sub(grant["deadline_unix_ms"].as_u64().unwrap());
-    let [least, most] =
-        [since, since + 5 * MINUTE].map(|since| (1 + since / (480 * MINUTE)).min(3));
-    let ask = |line: &str| run(lab, line, None).in_time();
-    let remaining = |ended: &Finished| ended.json()["remaining"].as_u64().unwrap();
-    let seen = eventually("a look in time", || ask("limit api --rate 3/day --json --peek"));
-    assert_eq!(seen.code, Some(0), "{seen:?}");
-    let before = remaining(&seen);
-    assert!((least..=most).contains(&before), "{before} is not in {least}..={most}");
-    // Each late answer may have cost a permit.
-    let mut left = least;
-    let taken = eventually("an answer in time", || {
-        let answer = ask("limit api --rate 3/day --json");
-        left = left.saturating_sub(u64::from(answer.is_none()));
-        answer
+/// Two of three daily permits were taken, and the first of them only returns after eight hours.
+fn check_limiter(lab: &Lab) {
+    let request = |line: &str| run(lab, line, None).in_time();
+    let seen = eventually("a response in time", || request("limit api --rate 3/day --json --peek"));
+    assert_eq!((seen.code, &seen.json()["remaining"]), (Some(0), &1.into()), "{seen:?}");
+    // A late response may have cost the permit.
+    let mut was_late = false;
+    let taken = eventually("a response in time", || {
+        let response = request("limit api --rate 3/day --json");
+        was_late |= response.is_none();
+        response
     });
-    assert!(taken.code == Some(0) || (taken.code == Some(75) && left == 0), "{taken:?}");
-    let after = remaining(&taken);
-    assert!((left..=most).contains(&(after + 1)), "{after} after {before}");
+    assert!(taken.code == Some(0) || (taken.code == Some(75) && was_late), "{taken:?}");
+    assert_eq!(taken.json()["remaining"], 0, "{taken:?}");
 }

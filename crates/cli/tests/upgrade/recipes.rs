@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::gateway::Gateway;
-use super::owed::{Hold, days_since, exits, fence_of, now_unix_ms, run};
+use super::owed::{Hold, exits, fence_of, run};
 use super::site::Store;
 use crate::lab::{Lab, Process};
 
@@ -18,7 +18,7 @@ pub(crate) fn exist(lab: &Lab, store: Store) -> bool {
 
 /// Returns the part `recipes` of `expected.json`. `checkout` has the clients of the lab's program.
 pub(crate) fn fill(lab: &Lab, store: Store, checkout: &Path) -> Value {
-    let mut expected = json!({ "now_unix_ms": now_unix_ms() });
+    let mut expected = json!({});
     if store == Store::Etcd {
         let source = format!("--store sqlite:{}", lab.path("source.db").display());
         let before = fence_of(lab, &format!("run k {source}"));
@@ -58,22 +58,19 @@ pub(crate) fn place_at(gateway: &Gateway, key: &str) -> String {
 
 /// `expected` is the result of [`fill`].
 pub(crate) fn check(lab: &Lab, store: Store, checkout: &Path, expected: &Value) {
-    let days = days_since(&expected["now_unix_ms"]);
     if let Some(last) = expected["last_fence_of_moved"].as_u64() {
         let fence = fence_of(lab, &format!("run k --store {}", moved(lab)));
         assert!(fence > last, "{fence} after {last}");
     }
-    if store != Store::ZooKeeper && days < 365 {
+    if store != Store::ZooKeeper {
         let refused = exits(75, lab, "run frozen --try", Some("true"));
         assert!(refused.stderr.contains("audit"), "{refused:?}");
         exits(0, lab, "unfreeze frozen", None);
         exits(0, lab, "run frozen --wait 20s", Some("true"));
     }
-    if days < 3649 {
-        check_records(lab);
-        if let Some(replays) = expected["replays"].as_str() {
-            assert_eq!(deliver(lab, &Gateway::start(lab), checkout), replays);
-        }
+    check_records(lab);
+    if let Some(replays) = expected["replays"].as_str() {
+        assert_eq!(deliver(lab, &Gateway::start(lab), checkout), replays);
     }
 }
 
@@ -92,6 +89,13 @@ fn check_records(lab: &Lab) {
     ] {
         assert_eq!(exits(code, lab, line, Some("echo ran")).stdout, output, "{line}");
     }
+}
+
+/// The place is still in the queue, behind its holder. Its lease only lasts 20 seconds.
+pub(crate) fn check_waiter(lab: &Lab) {
+    let queue = lab.inspect("queued");
+    let count = |parties: &str| queue[parties].as_array().unwrap().len();
+    assert_eq!((count("holders"), count("waiters")), (1, 1), "{queue}");
 }
 
 /// The token of the place is read, passes for no hold, and takes its claim out of the queue.

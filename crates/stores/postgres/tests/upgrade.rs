@@ -71,6 +71,11 @@ impl Release {
         server.psql("DROP SCHEMA IF EXISTS leasehold CASCADE");
         let sql: Vec<&str> = self.dump.lines().filter(|line| !line.starts_with('\\')).collect();
         raw(server).await.batch_execute(&sql.join("\n")).await.unwrap();
+        // The records in the dump must not depend on today's date.
+        server.psql(
+            "UPDATE leasehold.records \
+             SET kept_until = now() + interval '1 year', sweep_at = now() + interval '1 year'",
+        );
         if self.version != "3" {
             server.psql("UPDATE leasehold.state SET longest = '0'; SELECT leasehold.begin_life()");
         }

@@ -22,6 +22,9 @@ fn copy_of(release: &str, root: &Path) -> PathBuf {
     let file = root.join(format!("{release}.db"));
     let kept = format!("{}/../../../tests/formats/{release}/store.db", env!("CARGO_MANIFEST_DIR"));
     std::fs::write(&file, std::fs::read(kept).unwrap()).unwrap();
+    // The records must not depend on today's date.
+    let keep = "UPDATE records SET lasts = (unixepoch() + 86400) * 1000000";
+    Connection::open(&file).unwrap().execute_batch(keep).unwrap();
     file
 }
 
