@@ -14,9 +14,11 @@ pub(crate) mod site;
 
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use leasehold::fence;
 use leasehold_testbed::{Dynalite, Etcd, Mongodb, Postgres, Redis, SeaweedFs, peer};
 use serde_json::{Value, json};
@@ -97,7 +99,10 @@ fn load_etcd(server: &Etcd, file: &Path) {
         revision = at.max(revision + 1);
         let [key, value] = ["key", "value"].map(|field| entry[field].as_str().unwrap());
         let of = leases.iter().find(|lease| key.contains(*lease)).map_or("0", String::as_str);
-        server.ctl(&["put", "--lease", of, key, value]);
+        // Starting etcdctl for each key could take longer than the leases last.
+        let lease = u64::from_str_radix(of, 16).unwrap().to_string();
+        let [key, value] = [key, value].map(|text| STANDARD.encode(text));
+        post("kv/put", json!({ "key": key, "value": value, "lease": lease }));
     }
 }
 
@@ -156,6 +161,69 @@ fn copy(from: &Path, to: &Path) {
     std::fs::write(to, std::fs::read(from).unwrap()).unwrap();
 }
 
+/// Returns the state of the saved hold, and the process that keeps ephemeral nodes alive.
+fn load(site: &Site, file: &Path, shift: &Shift) -> (Hold, Option<Child>) {
+    let mut loader = None;
+    let hold = match site {
+        Site::Sqlite(_) => {
+            copy(file, &site.sqlite_file());
+            shift.sqlite_store(&site.sqlite_file());
+            Hold::Ended
+        }
+        Site::Redis(server) => {
+            load_redis(server, file);
+            Hold::Lasts
+        }
+        Site::Redlock(servers) => {
+            servers.iter().for_each(|server| load_redis(server, file));
+            Hold::Lasts
+        }
+        Site::Postgres(server) => {
+            succeeds(psql(server).arg("-f").arg(file));
+            // A restore is like a crash. This shortens the pause, for tables that have one.
+            server.psql(
+                "DO $$ BEGIN UPDATE leasehold.state SET longest = '1s'; \
+                 EXCEPTION WHEN undefined_column THEN END $$",
+            );
+            Hold::Ended
+        }
+        Site::Etcd(server) => {
+            load_etcd(server, file);
+            Hold::Lasts
+        }
+        Site::ZooKeeper(server) => {
+            let mut load = peer::python("kazoo_nodes.py");
+            load.args(["load", &server.hosts()]).arg(file);
+            let mut load = load.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+            let said = BufReader::new(load.stdout.take().unwrap()).lines().next();
+            assert_eq!(said.unwrap().unwrap(), "loaded");
+            loader = Some(load);
+            Hold::OfAnotherSession
+        }
+        Site::Mysql(server) => {
+            server.sql(&format!("USE locks; {}", text(file)));
+            Hold::Ended
+        }
+        Site::Mongodb(server) => {
+            load_mongodb(server, file);
+            Hold::Ended
+        }
+        Site::Kubernetes(server) => {
+            server.kubectl(&["create", "--validate=false", "-f", file.to_str().unwrap()]);
+            Hold::Ended
+        }
+        Site::S3(server) => {
+            load_s3(server, file);
+            Hold::Ended
+        }
+        Site::Dynamodb(server) => {
+            load_dynamodb(server, file);
+            Hold::Ended
+        }
+    };
+    (hold, loader)
+}
+
 /// Loads the data of each release into a new server, and checks what today's program owes.
 fn opens_whole(store: Store) {
     let mut releases = releases();
@@ -172,64 +240,7 @@ fn opens_whole(store: Store) {
         if store != Store::Sqlite {
             file = shifted_copy(&lab, &file, &shift);
         }
-        let mut loader = None;
-        let hold = match &site {
-            Site::Sqlite(_) => {
-                copy(&file, &site.sqlite_file());
-                shift.sqlite_store(&site.sqlite_file());
-                Hold::Ended
-            }
-            Site::Redis(server) => {
-                load_redis(server, &file);
-                Hold::Lasts
-            }
-            Site::Redlock(servers) => {
-                servers.iter().for_each(|server| load_redis(server, &file));
-                Hold::Lasts
-            }
-            Site::Postgres(server) => {
-                succeeds(psql(server).arg("-f").arg(&file));
-                // A restore is like a crash. This shortens the pause, for tables that have one.
-                server.psql(
-                    "DO $$ BEGIN UPDATE leasehold.state SET longest = '1s'; \
-                     EXCEPTION WHEN undefined_column THEN END $$",
-                );
-                Hold::Ended
-            }
-            Site::Etcd(server) => {
-                load_etcd(server, &file);
-                Hold::Lasts
-            }
-            Site::ZooKeeper(server) => {
-                let mut load = peer::python("kazoo_nodes.py");
-                load.args(["load", &server.hosts()]).arg(&file);
-                let mut load = load.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-                let said = BufReader::new(load.stdout.take().unwrap()).lines().next();
-                assert_eq!(said.unwrap().unwrap(), "loaded");
-                loader = Some(load);
-                Hold::OfAnotherSession
-            }
-            Site::Mysql(server) => {
-                server.sql(&format!("USE locks; {}", text(&file)));
-                Hold::Ended
-            }
-            Site::Mongodb(server) => {
-                load_mongodb(server, &file);
-                Hold::Ended
-            }
-            Site::Kubernetes(server) => {
-                server.kubectl(&["create", "--validate=false", "-f", file.to_str().unwrap()]);
-                Hold::Ended
-            }
-            Site::S3(server) => {
-                load_s3(server, &file);
-                Hold::Ended
-            }
-            Site::Dynamodb(server) => {
-                load_dynamodb(server, &file);
-                Hold::Ended
-            }
-        };
+        let (hold, loader) = load(&site, &file, &shift);
         check(&lab, store, &shift.json(expected), hold);
         if let Some(mut loader) = loader {
             loader.wait().unwrap();
