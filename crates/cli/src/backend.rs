@@ -220,7 +220,9 @@ impl Backend {
 
     pub(crate) async fn unfreeze(&self, key: &Key) -> Result<bool> {
         match self {
-            Self::Store(client) => client.unfreeze_as(key.clone(), &operator(client)).await,
+            Self::Store(client) => {
+                client.on_behalf_of(&operator(client), "").unfreeze(key.clone()).await
+            }
             Self::Gateway(remote) => remote.unfreeze(key).await,
         }
     }
@@ -237,9 +239,11 @@ impl Backend {
     /// Returns whether the job was paused.
     pub(crate) async fn resume(&self, key: &Key) -> Result<bool> {
         match self {
-            Self::Store(client) => {
-                Ok(client.resume_job_as(key.clone(), &operator(client)).await?.is_some())
-            }
+            Self::Store(client) => Ok(client
+                .on_behalf_of(&operator(client), "")
+                .resume_job(key.clone())
+                .await?
+                .is_some()),
             Self::Gateway(remote) => remote.resume(key).await,
         }
     }

@@ -60,7 +60,6 @@ pub fn parse(text: &str) -> Result<Duration, DurationError> {
 
 /// Formats a duration for an error message. `Debug` would print ten days as `864000s` and zero as
 /// `0ns`.
-#[doc(hidden)]
 #[must_use]
 pub fn exact(duration: Duration) -> String {
     if duration.is_zero() {

@@ -7,40 +7,34 @@
 //! plus its own, fit within the limit.* Every primitive is a thin layer over this rule, and every
 //! store implements it. [`Table`] implements it as a plain data structure, which backs the
 //! in-memory store and is the reference that tests compare other stores against.
+//!
+//! This crate is internal, and its API changes freely. `leasehold` and `leasehold-store` re-export
+//! the types that users need.
 
-// The root re-exports everything in the hidden modules, which stay public for compatibility.
 pub mod acquire;
 pub mod advice;
 pub mod backoff;
 pub mod change;
-#[doc(hidden)]
-pub mod claim;
-mod deprecated;
+mod claim;
 pub mod duration;
-#[doc(hidden)]
-pub mod fence;
+mod fence;
 pub mod job;
-#[doc(hidden)]
-pub mod key;
+mod key;
 pub mod lease;
 pub mod line;
-#[doc(hidden)]
-pub mod moment;
-#[doc(hidden)]
-pub mod place;
+mod moment;
+mod place;
 pub mod queue;
 pub mod quorum;
 pub mod rate;
 pub mod recipes;
-#[doc(hidden)]
-pub mod record;
+mod record;
 pub mod register;
 pub mod schedule;
 pub mod shard;
 pub mod slot;
 pub mod sole;
 pub mod table;
-#[doc(hidden)]
 pub mod text;
 pub mod waiter;
 

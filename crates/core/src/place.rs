@@ -3,9 +3,6 @@
 
 use std::time::Duration;
 
-#[doc(hidden)]
-#[deprecated(note = "import it from the root of the crate")]
-pub use crate::claim::{Enter, Terms};
 use crate::{ClaimId, Fence, Note, Written};
 
 /// A claim's status in the store.

@@ -93,7 +93,6 @@ impl Table {
 
     /// Makes the next fencing token greater than `floor`, and returns the number that it will
     /// exceed.
-    #[doc(hidden)]
     pub fn raise_fences(&mut self, floor: u64) -> u64 {
         self.last_fence = self.last_fence.max(floor);
         self.last_fence

@@ -13,8 +13,6 @@
 //!
 //! `tests/waiter.rs` models these rules.
 
-#![expect(deprecated, reason = "the deprecated names at the end use each other")]
-
 use std::time::Duration;
 
 /// A claim with a longer TTL than this uses a short lease while it waits.
@@ -58,69 +56,4 @@ impl ShortLease {
     pub const fn needs_renewal(self) -> bool {
         self.unanswered > 0 || self.shortened > self.lengthened
     }
-}
-
-// The remaining items exist only for compatibility.
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum WaiterState {
-    Waiting(Duration),
-    Collected,
-    Expired,
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WaiterStep {
-    Write(WaiterState),
-    Keep,
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[must_use]
-pub fn heartbeat(
-    found: Option<WaiterState>,
-    is_alone: bool,
-    ttl: Duration,
-    now: Duration,
-) -> WaiterStep {
-    match found {
-        Some(WaiterState::Waiting(until)) if now.saturating_sub(until) < ttl => {}
-        None | Some(WaiterState::Waiting(_)) if is_alone => {}
-        _ => return WaiterStep::Keep,
-    }
-    WaiterStep::Write(WaiterState::Waiting(now + LEASE))
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[must_use]
-pub const fn collect(found: Option<WaiterState>) -> WaiterStep {
-    match found {
-        None | Some(WaiterState::Waiting(_)) => WaiterStep::Write(WaiterState::Collected),
-        Some(WaiterState::Collected | WaiterState::Expired) => WaiterStep::Keep,
-    }
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[must_use]
-pub fn expire(found: Option<WaiterState>, ttl: Duration, now: Duration) -> WaiterStep {
-    match found {
-        Some(WaiterState::Waiting(until)) if until < now && now.saturating_sub(until) < ttl => {
-            WaiterStep::Write(WaiterState::Expired)
-        }
-        _ => WaiterStep::Keep,
-    }
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
-#[must_use]
-pub fn keep(ttl: Duration) -> Duration {
-    ttl + LEASE * 3
 }

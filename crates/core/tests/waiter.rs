@@ -117,23 +117,3 @@ fn each_rule_is_necessary() {
         assert!(explore(&mut Vec::new(), SEQUENCES, broken).0, "{broken:?}");
     }
 }
-
-#[test]
-#[expect(deprecated, reason = "nothing else calls these released functions")]
-fn the_deprecated_functions_keep_their_results() {
-    use leasehold_core::waiter::WaiterState::{Collected, Expired, Waiting};
-    use leasehold_core::waiter::WaiterStep::{Keep, Write};
-    use leasehold_core::waiter::{collect, expire, heartbeat, keep};
-
-    let secs = Duration::from_secs;
-    let (waiting, ttl) = (Some(Waiting(secs(100))), secs(60));
-    assert_eq!(heartbeat(waiting, false, ttl, secs(159)), Write(Waiting(secs(179))));
-    assert_eq!(heartbeat(waiting, false, ttl, secs(160)), Keep);
-    assert_eq!(heartbeat(waiting, true, ttl, secs(160)), Write(Waiting(secs(180))));
-    assert_eq!([waiting, Some(Expired)].map(collect), [Write(Collected), Keep]);
-    assert_eq!(
-        [100, 101, 159, 160].map(|now| expire(waiting, ttl, secs(now))),
-        [Keep, Write(Expired), Write(Expired), Keep]
-    );
-    assert_eq!(keep(ttl), secs(120));
-}

@@ -25,6 +25,7 @@ use crate::job::{Job, Schedule};
 use crate::limiter::{Away, Limiter, Limiters};
 use crate::lock::{Lock, newest};
 use crate::recorder::Recorder;
+use crate::recorder::action_log::{ActionKind, StoredAction};
 use crate::rwlock::RwLock;
 use crate::semaphore::Semaphore;
 use crate::session::{Handle, Settings};
@@ -70,6 +71,8 @@ pub struct Client {
     pub(crate) hot_keys: Arc<HotKeys>,
     /// `None` if history is disabled.
     recorder: Option<Arc<Recorder>>,
+    /// The name and reason from [`Client::on_behalf_of`].
+    operator: Option<Arc<(String, String)>>,
 }
 
 impl Client {
@@ -324,6 +327,27 @@ impl Client {
     #[must_use]
     pub fn owner(&self) -> &str {
         self.settings().terms.owner.as_str()
+    }
+
+    /// Returns a handle to this client that records [`unfreeze`](Client::unfreeze),
+    /// [`resume_job`](Client::resume_job) and [`forget`](Client::forget) as
+    /// [actions](crate::OperatorAction) of `operator` instead of the client's owner.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// client.on_behalf_of("on-call", "the incident is over").unfreeze("deploy").await?;
+    /// # Ok(()) });
+    /// ```
+    #[must_use]
+    pub fn on_behalf_of(&self, operator: &str, reason: &str) -> Self {
+        Self { operator: Some(Arc::new((operator.to_owned(), reason.to_owned()))), ..self.clone() }
+    }
+
+    /// Records an action of this handle's operator.
+    pub(crate) async fn record_action(&self, kind: ActionKind, key: &Key) {
+        let (by, reason) = self.operator.as_deref().map_or((self.owner(), ""), |it| (&it.0, &it.1));
+        self.record(key, StoredAction::new(kind, key, by, reason)).await;
     }
 
     /// Explains why `key` is busy: who holds it, which key that holder is waiting for, and so on. A

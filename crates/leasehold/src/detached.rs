@@ -2,7 +2,6 @@
 
 mod claim;
 mod wait;
-mod waiter_record;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,11 +81,6 @@ impl Client {
             Some(recorder) if holds => recorder.renewed(&grant.claim, grant.ttl()),
             Some(recorder) => recorder.ended(grant.key(), grant.claim_id(), HoldState::Lost),
             None => {}
-        }
-        if holds && !grant.is_timed {
-            let asked = clock::now();
-            let standing = self.check(grant).await?;
-            return Ok(standing.map(|standing| asked + standing.left.unwrap_or_default()));
         }
         holds.then(|| self.deadline(grant, ATTEMPT, sent)).transpose()
     }

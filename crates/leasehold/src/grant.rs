@@ -10,31 +10,8 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 /// Stops another process from mistaking a queue position for a hold.
 const PLACE_PREFIX: &str = "place.";
 
-/// How the store detects that a queued waiter has died. Encoded in the token.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PlaceLease {
-    /// The request that discovers the grant leaves it with a full TTL.
-    Plain,
-    /// The session may have a shortened lease, and must be renewed after the grant.
-    ShortSession,
-    /// A record written by release 0.2.1 represents the waiter.
-    Record,
-}
-
-impl PlaceLease {
-    /// The marker after [`PLACE_PREFIX`]. Releases that do not know it must not use the grant: they
-    /// parse it as part of the session ID, and find no such session.
-    const fn prefix(self) -> &'static str {
-        match self {
-            Self::Plain => "",
-            Self::ShortSession => "brief.",
-            Self::Record => "short.",
-        }
-    }
-}
-
-/// Used for request timeouts if the token has no TTL. Never used to compute a deadline.
-const ASSUMED_TTL: Duration = Duration::from_secs(30);
+/// Follows [`PLACE_PREFIX`] if the session may have a shortened lease.
+const SHORT_LEASE_PREFIX: &str = "brief.";
 
 /// A detached lock, or a queue position returned by [`Client::claim`](crate::Client::claim).
 ///
@@ -46,16 +23,13 @@ pub struct Grant {
     pub(crate) claim: Claim,
     pub(crate) fence: Option<Fence>,
     pub(crate) is_place: bool,
-    pub(crate) lease: PlaceLease,
+    /// Whether the session may have a shortened lease, and so must be renewed after the grant.
+    pub(crate) has_short_lease: bool,
     /// When the wait began, as far as this process knows. Not part of the token.
     pub(crate) waits_since: Option<Moment>,
     /// The timing at grant time, which may differ from the current client's.
     ttl: Duration,
     drift: Duration,
-    /// Whether the token comes from release 0.0.1.
-    pub(crate) is_former: bool,
-    /// False for most 0.0.1 tokens, whose expiry only the store knows.
-    pub(crate) is_timed: bool,
 }
 
 impl Grant {
@@ -66,12 +40,10 @@ impl Grant {
             claim,
             fence: None,
             is_place: false,
-            lease: PlaceLease::Plain,
+            has_short_lease: false,
             waits_since: None,
             ttl,
             drift,
-            is_former: false,
-            is_timed: true,
         }
     }
 
@@ -118,8 +90,7 @@ impl Grant {
         self.is_place
     }
 
-    /// Returns how long the lock lasts after each renewal. For a 0.0.1 token without a TTL, this is
-    /// 30 seconds and [`Grant::acts_for`] is zero.
+    /// Returns how long the lock lasts after each renewal.
     #[must_use]
     pub const fn ttl(&self) -> Duration {
         self.ttl
@@ -129,17 +100,13 @@ impl Grant {
     /// TTL minus the drift margin.
     #[must_use]
     pub const fn acts_for(&self) -> Duration {
-        if self.is_timed { self.ttl.saturating_sub(self.drift) } else { Duration::ZERO }
+        self.ttl.saturating_sub(self.drift)
     }
 
     /// How long the holder may act if the store reports `left` on the lease.
     pub(crate) fn trusted(&self, left: Duration) -> Duration {
         // The drift margin covers one TTL, and a server may grant a longer lease.
-        if self.is_timed {
-            left.min(self.ttl).saturating_sub(self.drift)
-        } else {
-            Timing::trusted(left)
-        }
+        left.min(self.ttl).saturating_sub(self.drift)
     }
 
     /// Returns a token that controls the lock and encodes its timing. Keep it secret, like a
@@ -149,15 +116,12 @@ impl Grant {
         let (units, limit) = (self.claim.units(), self.claim.limit());
         let share = if limit > 1 { format!("-{units}of{limit}") } else { String::new() };
         let (session, claim) = (self.session.as_str(), self.claim.id.to_hex());
-        if self.is_former {
-            return format!("{session}.{claim}{share}");
-        }
         let ttl = self.ttl.as_millis();
         // Round up, because a deadline may be early but never late.
         let drift = self.drift.as_nanos().div_ceil(1_000_000);
         let mark = key_checksum(&self.claim.key);
         let place = if self.is_place { PLACE_PREFIX } else { "" };
-        let short = if self.is_place { self.lease.prefix() } else { "" };
+        let short = if self.is_place && self.has_short_lease { SHORT_LEASE_PREFIX } else { "" };
         format!("{place}{short}{session}.{ttl}.{drift}.{mark}.{claim}{share}")
     }
 }
@@ -173,19 +137,15 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         Some(token) => (token, true),
         None => (token, false),
     };
-    let (lease, token) = [PlaceLease::ShortSession, PlaceLease::Record]
-        .into_iter()
-        .find_map(|lease| Some((lease, token.strip_prefix(lease.prefix()).filter(|_| is_place)?)))
-        .unwrap_or((PlaceLease::Plain, token));
+    let short = token.strip_prefix(SHORT_LEASE_PREFIX).filter(|_| is_place);
+    let (token, has_short_lease) = (short.unwrap_or(token), short.is_some());
     let (rest, claim) = token.rsplit_once('.')?;
     // A mutex token omits the share.
     let (id, share) = claim.split_once('-').unwrap_or((claim, "1of1"));
     let (units, limit) = share.split_once("of")?;
     let (id, units, limit) = (ClaimId::from_hex(id)?, units.parse().ok()?, limit.parse().ok()?);
     let claim = Claim::counting(id, key, Note::default(), units, limit).ok()?;
-    let Some((session, ttl, drift, marked)) = split_timing(rest) else {
-        return read_legacy(rest, claim).filter(|_| !is_place);
-    };
+    let (session, ttl, drift, marked) = split_timing(rest)?;
     let timed = (Timing::MIN_TTL..=Timing::MAX_TTL).contains(&ttl) && drift < ttl;
     let sound = timed && !session.is_empty() && marked == key_checksum(&claim.key);
     let session = SessionId::new(session);
@@ -194,12 +154,10 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         claim,
         fence: None,
         is_place,
-        lease,
+        has_short_lease,
         waits_since: None,
         ttl,
         drift,
-        is_former: false,
-        is_timed: true,
     })
 }
 
@@ -207,33 +165,11 @@ fn read(key: Key, token: &str) -> Option<Grant> {
 fn split_timing(text: &str) -> Option<(&str, Duration, Duration, &str)> {
     let mut parts = text.rsplitn(4, '.');
     let (marked, drift, ttl) = (parts.next()?, millis(parts.next()?)?, millis(parts.next()?)?);
-    is_hex(marked).then_some((parts.next()?, ttl, drift, marked))
-}
-
-/// Parses a 0.0.1 token, which has only a session and a claim. The session is `ID`, `ID.TTL.OWNER`
-/// on Redis, or `ID-TTL` on ZooKeeper.
-fn read_legacy(session: &str, claim: Claim) -> Option<Grant> {
-    let (id, rest) = session.split_at(session.find(['.', '-']).unwrap_or(session.len()));
-    // An ID is longer than a key checksum, so this rejects the tail of a truncated token.
-    if !is_hex(id) || id.len() <= 8 {
-        return None;
-    }
-    if let Some(rest) = rest.strip_prefix('.') {
-        millis(rest.split_once('.')?.0)?;
-    }
-    // ZooKeeper does not report expiry times, so use the TTL in the session ID.
-    let named = rest.strip_prefix('-');
-    let timing = Timing::new(named.map_or(Some(ASSUMED_TTL), millis)?).ok()?;
-    let grant = Grant::new(SessionId::new(session), claim, timing);
-    Some(Grant { is_former: true, is_timed: named.is_some(), ..grant })
+    Some((parts.next()?, ttl, drift, marked))
 }
 
 fn millis(text: &str) -> Option<Duration> {
     text.parse().ok().map(Duration::from_millis)
-}
-
-fn is_hex(text: &str) -> bool {
-    text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -249,7 +185,7 @@ mod tests {
             &format!("s.20.0.{hex}-2of3"),
             &format!("s.86400000.1.{hex}-1of4294967295"),
             &format!("place.s.20.0.{hex}"),
-            &format!("place.short.s.60000.0.{hex}"),
+            &format!("place.brief.s.60000.0.{hex}"),
         ] {
             let grant = Grant::from_token(key.clone(), token).unwrap();
             assert_eq!(grant.token(), *token);
@@ -262,6 +198,7 @@ mod tests {
             ".",
             "...",
             hex,
+            "48f6a2af5679415d.000102030405060708090a7f80abfeff",
             &format!("place.9000.900.{hex}"),
             &format!("s.{hex}"),
             &format!("9000.900.{hex}"),
@@ -279,32 +216,6 @@ mod tests {
             &format!("s.9000.900.{hex}-1of99999999999"),
         ] {
             assert!(Grant::from_token(key.clone(), strange).is_err(), "{strange}");
-        }
-    }
-
-    #[test]
-    fn a_token_without_a_timing_proves_no_time() {
-        let read = |session: &str, share: &str| {
-            let token = format!("{session}.000102030405060708090a7f80abfeff{share}");
-            (Grant::from_token(Key::new("k").unwrap(), &token), token)
-        };
-        for (session, share) in [
-            ("48f6a2af5679415d", ""),
-            ("d35362f25e2827f0ee745872309abf93", "-2of3"),
-            ("083d481e3efaf44fd47e3da15f5c8be5.50000.writer%3A10860", ""),
-            ("083d481e3efaf44fd47e3da15f5c8be5.50000.10.0.0.1%3A10860", ""),
-        ] {
-            let (grant, token) = read(session, share);
-            let grant = grant.unwrap();
-            assert_eq!((grant.session.as_str(), grant.token()), (session, token));
-            assert_eq!(grant.acts_for(), Duration::ZERO);
-            assert_eq!(grant.trusted(Duration::from_secs(1000)), Duration::from_mins(15));
-        }
-        let zookeeper = read("010000192d9c00161a96a95ffc437d580be26d8d69650f06-50000", "").0;
-        assert_eq!(zookeeper.unwrap().acts_for(), Duration::from_secs(45));
-        let of_another_key = "083d481e3efaf44fd47e3da15f5c8be5.50000.w%3A1.50000.5000.00000000";
-        for strange in ["place.48f6a2af5679415d", "48f6a2af5679415d.x", of_another_key] {
-            assert!(read(strange, "").0.is_err(), "{strange}");
         }
     }
 }

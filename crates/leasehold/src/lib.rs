@@ -5,7 +5,6 @@
 pub mod blocking;
 mod client;
 pub mod clock;
-mod deprecated;
 mod detached;
 mod election;
 pub mod fence;
@@ -34,8 +33,6 @@ pub mod transaction;
 mod why;
 
 pub use client::{Client, ClientBuilder};
-#[doc(hidden)]
-pub use deprecated::*;
 pub use detached::{Claimed, Standing};
 pub use election::{Election, Leader, Leadership, Observed, OfficeObserver};
 pub use grant::Grant;

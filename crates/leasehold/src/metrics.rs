@@ -264,7 +264,6 @@ impl DetachedMetrics {
     }
 
     /// Counts a grant requested at `began`. `term` is set for leaders.
-    #[doc(hidden)]
     pub fn granted(&self, key: &Key, began: Moment, term: Option<Fence>) {
         WaitMetrics::begin(&self.0, key).since(began).end(WaitOutcome::Granted);
         if let Some(term) = term {
@@ -273,7 +272,6 @@ impl DetachedMetrics {
     }
 
     /// Counts a finished job run. `ok` is `None` if it was abandoned.
-    #[doc(hidden)]
     pub fn ran(&self, key: &Key, ok: Option<bool>) {
         ran(&self.0, key, ok);
     }

@@ -32,7 +32,7 @@ pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const NEWEST_OF: &str = "leasehold:newest:";
 pub(crate) const PAUSE_OF: &str = "leasehold:pause:";
 pub(crate) const EXPERIENCE_OF: &str = "leasehold:experience:";
-/// Followed by a claim ID. Only release 0.2.1 creates these records.
+/// Followed by a claim ID. Nothing reads these records, which release 0.2.1 stored.
 pub(crate) const WAITER_OF: &str = "leasehold:waiter:";
 
 /// A body tagged with its kind and format version, such as `election/1`.

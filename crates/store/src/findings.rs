@@ -149,7 +149,6 @@ pub struct Examination {
     /// Whether the test lock needs a detached session. Otherwise the store would remember its TTL,
     /// and grant nothing for that long after every later crash. A detached session's timings may
     /// include disk writes.
-    #[doc(hidden)]
     pub detaches_probe: bool,
 }
 
@@ -184,7 +183,6 @@ impl Examination {
     }
 
     /// Sorts the findings worst first. The sort is stable.
-    #[doc(hidden)]
     pub fn sort(&mut self) {
         self.findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     }

@@ -39,10 +39,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 pub use leasehold_core::{
-    Claim, ClaimError, ClaimId, Enter, Fences, Left, Order, Place, Provided, Reading, Record,
-    RecordError, Renewed, SessionId, Taken, Terms, Together, Version, Waiting, Written,
+    Claim, ClaimError, ClaimId, Enter, Fence, Fences, Key, Left, Line, LineHead, Moment, Order,
+    Place, Provided, Reading, Record, RecordError, Renewed, SessionId, Table, Taken, Terms, Timing,
+    Together, Version, Waiting, Written,
 };
-use leasehold_core::{Fence, Key, Line, LineHead};
 pub use leasehold_system::Lifeline;
 
 use crate::error::{Error, ErrorKind, Result};

@@ -5,7 +5,6 @@
 //! of the URL. Errors therefore never quote the URL, and mention only known option names and
 //! positions.
 
-mod deprecated;
 mod hint;
 mod host;
 mod options;
@@ -15,7 +14,6 @@ use std::fmt;
 
 use secrecy::SecretString;
 
-pub use self::deprecated::*;
 pub use self::host::*;
 pub use self::options::*;
 use self::percent::decode;
@@ -92,7 +90,7 @@ impl<'a> StoreUrl<'a> {
 
     /// Parses the server list, which has at least one entry.
     pub fn members(&self, default_port: u16) -> Result<Vec<Member>> {
-        // For compatibility, Redis and Redlock URLs may have an empty port.
+        // Redis clients accept an empty port.
         let may_be_empty = self.scheme.starts_with("red");
         let texts = self.hosts.split(',');
         let texts =
@@ -105,14 +103,14 @@ impl<'a> StoreUrl<'a> {
         self.options_or_former(known, &[])
     }
 
-    /// Like [`options`](Self::options), but also accepts `former` option names, which errors do not
-    /// list.
+    /// Like [`options`](Self::options), but also accepts the `unlisted` options, which errors do
+    /// not suggest.
     pub fn options_or_former(
         &self,
         known: &[&'static str],
-        former: &[&'static str],
+        unlisted: &[&'static str],
     ) -> Result<Options> {
-        self.options_by(known, former, |ours, given| ours == given)
+        self.options_by(known, unlisted, |ours, given| ours == given)
     }
 
     /// Like [`options`](Self::options), but treats `ssl-mode`, `ssl_mode` and `sslMode` as one

@@ -171,7 +171,6 @@ impl Order {
 
     /// Executes the order for a caller that reads and writes the record itself. The `written` meter
     /// may have any rate.
-    #[doc(hidden)]
     #[must_use]
     pub fn draw(&self, written: Option<Meter>, now: Now) -> (Drawn, Option<Record>) {
         let (mut meter, turned) = Meter::opened(self.quota, written, now);

@@ -65,8 +65,9 @@ pub(crate) async fn unfreeze(
     Input(UnfreezeRequest {}): Input<UnfreezeRequest>,
 ) -> Result<Json<Unfrozen>, Problem> {
     caller.require(Verb::Break, &key)?;
-    let was_frozen =
-        gateway.call_store(gateway.client.unfreeze_as(key.clone(), &caller.name)).await?;
+    let was_frozen = gateway
+        .call_store(gateway.client.on_behalf_of(&caller.name, "").unfreeze(key.clone()))
+        .await?;
     if was_frozen {
         tracing::warn!(caller = %shown(&caller.name), ?key, "lifted a freeze");
     }

@@ -211,8 +211,7 @@ pub(crate) async fn end(
     let work = if body.reached_max_hold == Some(true) { WorkEnd::MaxHold } else { body.ok.into() };
     let (exit, reason) =
         ((body.code, body.signal), body.failure_reason.as_deref().unwrap_or_default());
-    let ending =
-        leasehold::Job::report_detached_with_reason(&lock, &grant, fence, work, exit, reason);
+    let ending = leasehold::Job::report_detached(&lock, &grant, fence, work, exit, reason);
     let Some(state) = gateway.call_store(ending).await? else {
         let detail = format!(
             "the run of {key:?} has ended, or `fence` does not match its `turn`. Stop the work, \

@@ -93,7 +93,9 @@ pub(crate) async fn resume(
     Input(ResumeWish {}): Input<ResumeWish>,
 ) -> Result<Json<PauseChange>, Problem> {
     caller.require(Verb::Break, &key)?;
-    let ended = gateway.call_store(gateway.client.resume_job_as(key.clone(), &caller.name)).await?;
+    let ended = gateway
+        .call_store(gateway.client.on_behalf_of(&caller.name, "").resume_job(key.clone()))
+        .await?;
     if ended.is_some() {
         tracing::warn!(caller = %shown(&caller.name), ?key, "resumed a job");
     }

@@ -218,6 +218,7 @@ impl ClientBuilder {
 
     /// Shares the [history](Self::history) writer of `other`, if it has one, so that many
     /// short-lived clients cost as much as one. Both clients must use the same store.
+    #[doc(hidden)]
     pub fn history_of(mut self, other: &Client) -> Self {
         (self.history, self.recorder) = (Some(false), other.recorder.clone());
         self
@@ -313,7 +314,7 @@ impl ClientBuilder {
         let ended = all.map(|handle| handle.ended()).collect();
         let own = writing.map(|handles| Recorder::new(Arc::clone(&store), &handles, scope));
         let (hot_keys, recorder) = (Arc::default(), own.or(self.recorder));
-        Ok(Client { store, handles, ended, limiters, hot_keys, recorder })
+        Ok(Client { store, handles, ended, limiters, hot_keys, recorder, operator: None })
     }
 
     fn chosen_store(&self) -> Result<Arc<dyn Store>> {

@@ -68,6 +68,7 @@ impl Client {
     /// because updating a busy list may take longer than the job.
     ///
     /// Cancel safe: the writes continue in the background.
+    #[doc(hidden)]
     pub async fn flush_job_list(&self) {
         futures::future::join_all(self.handles.iter().map(|handle| job::flush(handle))).await;
     }
@@ -147,20 +148,10 @@ impl Client {
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<Option<Pause>> {
-        self.resume_job_as(key, self.owner()).await
-    }
-
-    /// Like [`Client::resume_job`], and records the operator.
-    #[doc(hidden)]
-    pub async fn resume_job_as(
-        &self,
-        key: impl TryInto<Key, Error: fmt::Display>,
-        by: &str,
-    ) -> Result<Option<Pause>> {
         let key = self.key(key)?;
         let ended = job::resume(self.handle_of(&key), &key).await?;
         if ended.is_some() {
-            self.record(&key, StoredAction::new(ActionKind::Resume, &key, by, "")).await;
+            self.record_action(ActionKind::Resume, &key).await;
         }
         Ok(ended)
     }

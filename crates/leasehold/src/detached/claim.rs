@@ -19,10 +19,10 @@ use leasehold_store::property::Property;
 use leasehold_store::random;
 use leasehold_store::store::LeaseScope;
 
-use super::{RetriedResponse, attempt_timeout, waiter_record};
+use super::{RetriedResponse, attempt_timeout};
 use crate::client::Client;
 use crate::clock;
-use crate::grant::{Grant, PlaceLease};
+use crate::grant::Grant;
 use crate::lock::newest::Contender;
 use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
@@ -105,9 +105,6 @@ impl Client {
                 Err(error) => retry.wait_after(error, &mut timeout).await?,
             }
         };
-        if grant.lease == PlaceLease::Record {
-            grant.lease = PlaceLease::Plain;
-        }
         let mut claim = DetachedClaim::new(self, lock, grant, extended);
         claim.is_known = true;
         let course = Course::of_token((&mut timeout).now_or_never().is_none());
@@ -146,6 +143,7 @@ impl Client {
     /// # Errors
     ///
     /// Fails if the store request fails.
+    #[doc(hidden)]
     pub async fn forget_claim(&self, grant: &Grant) -> Result<()> {
         let forgetting = || self.store_of(grant).forget_claim(&grant.session, &grant.claim);
         self.with_retries(grant, "withdraw the request for", forgetting)
@@ -156,12 +154,6 @@ impl Client {
     /// Renews the session of a resumed claim. Returns `false` if the claim is gone.
     async fn renew_place(&self, grant: &Grant, limit: Duration) -> Result<bool> {
         let store = self.store_of(grant);
-        if grant.lease == PlaceLease::Record {
-            let retiring = waiter_record::retire(&**store, grant);
-            if !self.with_timeout(limit, grant, ATTEMPT, retiring).await? {
-                return Ok(false);
-            }
-        }
         if store.guarantees().lease == LeaseScope::Claim {
             // The next `enter` renews the lease, and fails if the claim is gone.
             return Ok(true);
@@ -318,7 +310,7 @@ impl Claimant for DetachedClaim<'_> {
         if let Place::Waiting(waiting) = &mut place {
             if self.uses_short_lease() {
                 if lease == LeaseScope::Session {
-                    self.grant.lease = PlaceLease::ShortSession;
+                    self.grant.has_short_lease = true;
                 }
                 waiting.recheck = waiting.recheck.min(HEARTBEAT);
                 let Grant { session, claim, .. } = &self.grant;
@@ -347,7 +339,7 @@ impl Claimant for DetachedClaim<'_> {
     }
 
     async fn restore_lease(&mut self) -> Result<()> {
-        if self.grant.lease == PlaceLease::ShortSession { self.renew().await } else { Ok(()) }
+        if self.grant.has_short_lease { self.renew().await } else { Ok(()) }
     }
 }
 
@@ -365,7 +357,7 @@ impl<'a> DetachedClaim<'a> {
         let handle = self.lock.handle();
         handle.shared.uses_short_lease(true)
             && (!self.is_known
-                || self.grant.lease == PlaceLease::ShortSession
+                || self.grant.has_short_lease
                 || handle.store().guarantees().lease == LeaseScope::Claim)
     }
 

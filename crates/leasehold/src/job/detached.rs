@@ -88,27 +88,13 @@ impl Job {
         ok: Option<bool>,
         code: Option<i32>,
     ) -> Result<bool> {
-        Ok(Self::report_detached(lock, grant, fence, ok.into(), code).await?.is_some())
+        Ok(Self::report_detached(lock, grant, fence, ok.into(), (code, None), "").await?.is_some())
     }
 
-    /// Records a run's result for a runner that enforces its own `max_hold`.
-    ///
-    /// Returns the recorded state, or `None` if the hold was lost. Otherwise this behaves like
-    /// [`Job::end_detached`], including its cancel safety and errors.
-    pub async fn report_detached(
-        lock: &Lock,
-        grant: &Grant,
-        fence: Fence,
-        work: WorkEnd,
-        code: Option<i32>,
-    ) -> Result<Option<RunState>> {
-        Self::report_detached_with_reason(lock, grant, fence, work, (code, None), "").await
-    }
-
-    /// Like [`Job::report_detached`], but also records a reason (as in
-    /// [`Turn::fail_with`](super::Turn::fail_with)) and the signal that killed a command.
+    /// Like [`Job::end_detached`], for a runner that enforces its own `max_hold`. It also records a
+    /// reason and the signal that killed a command, and returns the recorded state.
     #[doc(hidden)]
-    pub async fn report_detached_with_reason(
+    pub async fn report_detached(
         lock: &Lock,
         grant: &Grant,
         fence: Fence,

@@ -49,17 +49,6 @@ impl Client {
     /// - [`ErrorKind::Disagrees`] while the key is held as a semaphore.
     /// - The store's error if it is unreachable or rejects a request.
     pub async fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
-        self.forget_as(key, self.owner(), "").await
-    }
-
-    /// Like [`Client::forget`], and records the operator and the reason.
-    #[doc(hidden)]
-    pub async fn forget_as(
-        &self,
-        key: impl TryInto<Key, Error: fmt::Display>,
-        by: &str,
-        reason: &str,
-    ) -> Result<Forgotten> {
         // Keep the operator's own hold out of the new history.
         let lock = self.mutex(key)?.recorded_by(None);
         let (handle, key) = (lock.handle(), lock.key());
@@ -100,7 +89,7 @@ impl Client {
             default_if_unusable(budget::refund(handle, &past).await)?;
             // If the release fails, the hold simply expires.
             guard.release().await.ok();
-            self.record(key, StoredAction::new(ActionKind::Forget, key, by, reason)).await;
+            self.record_action(ActionKind::Forget, key).await;
             forgotten = Forgotten::Done;
         }
         // A key may have incidents even if its history did not fit the budget.

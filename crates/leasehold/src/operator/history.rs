@@ -284,6 +284,7 @@ impl Client {
 
     /// Records how a detached hold ended, if not through [`Client::release`]. If reports conflict,
     /// the greatest `state` wins. This does no I/O.
+    #[doc(hidden)]
     pub fn note_end(&self, key: &Key, claim: &ClaimId, state: HoldState) {
         if let Some(recorder) = self.recorder().filter(|_| state != HoldState::Held) {
             recorder.ended(key, claim, state);

@@ -27,7 +27,7 @@ const NOTHING_RECORDED: &str = "no client has recorded anything in this store";
 const MAX_CONCURRENT_READS: usize = 16;
 /// The CLI also matches this wording in gateway responses.
 const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
-                          turned off, is older than 0.2.3, or could not write it";
+                          turned off or could not write it";
 
 /// The holds and job runs that ended abnormally, across all keys. Times are durations since 1970,
 /// on the store's clock if it has one.

@@ -125,16 +125,6 @@ impl Client {
     ///
     /// Fails if a store request fails.
     pub async fn unfreeze(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<bool> {
-        self.unfreeze_as(key, self.owner()).await
-    }
-
-    /// Like [`Client::unfreeze`], and records the operator.
-    #[doc(hidden)]
-    pub async fn unfreeze_as(
-        &self,
-        key: impl TryInto<Key, Error: fmt::Display>,
-        by: &str,
-    ) -> Result<bool> {
         let lock = self.mutex(key)?;
         let Line { holders, waiters, .. } = read_queue(&lock).await?;
         let mut has_ended = false;
@@ -142,8 +132,7 @@ impl Client {
             has_ended |= revoke(&lock, freeze).await?;
         }
         if has_ended {
-            self.record(lock.key(), StoredAction::new(ActionKind::Unfreeze, lock.key(), by, ""))
-                .await;
+            self.record_action(ActionKind::Unfreeze, lock.key()).await;
         }
         Ok(has_ended)
     }

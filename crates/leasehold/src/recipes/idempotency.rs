@@ -205,6 +205,7 @@ impl IdempotencyKey {
     /// Strips the type header that clients in other languages add to a stored result. Returns
     /// `None` if the result has a newer format.
     #[must_use]
+    #[doc(hidden)]
     pub fn plain_result(stored: &str) -> Option<&str> {
         let typed = stored.strip_prefix(TYPED_RESULT_PREFIX).and_then(|rest| {
             let (line, json) = rest.split_once('\n')?;
@@ -313,6 +314,7 @@ impl IdempotencyKey {
     /// Like [`IdempotencyKey::attempt`], but you acquire [the lock](IdempotencyKey::lock) in
     /// `claim`, which is awaited at most once. If the hold turns out to be unnecessary, `release`
     /// is awaited before returning. Dropping the hold must also release the lock.
+    #[doc(hidden)]
     pub async fn attempt_by<T, F: Future<Output = ()>>(
         &self,
         claim: impl Future<Output = Result<Attempt<T>>>,
@@ -383,6 +385,7 @@ impl IdempotencyKey {
     }
 
     /// Like [`IdempotencyKey::begin`], with a custom function for each attempt.
+    #[doc(hidden)]
     pub async fn begin_by<T, F: Future<Output = Result<T>>>(
         &self,
         wait: Option<Duration>,
@@ -400,6 +403,7 @@ impl IdempotencyKey {
 
     /// Like [`IdempotencyKey::repeat`], but counts the caller as waiting in the [metrics] between
     /// attempts.
+    #[doc(hidden)]
     pub async fn repeat_measured<T, F: Future<Output = Result<T>>>(
         &self,
         wait: Option<Duration>,
@@ -429,6 +433,7 @@ impl IdempotencyKey {
 
     /// Counts a call's final error in the [metrics]. Use it if you make attempts without
     /// [`IdempotencyKey::begin_by`], because an attempt cannot know whether it is the last.
+    #[doc(hidden)]
     pub fn count_refusal(&self, error: &Error) {
         if let Some(outcome) = IdOutcome::of_error(error.kind()) {
             self.count(outcome);
@@ -488,6 +493,7 @@ impl IdempotencyKey {
 
     /// Returns the error for completed work whose result could not be stored.
     #[must_use]
+    #[doc(hidden)]
     pub fn without_result(&self) -> Error {
         let detail = format!(
             "the work is done and recorded, but its result was not stored, because a result must \

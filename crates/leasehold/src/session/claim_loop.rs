@@ -15,9 +15,6 @@ use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use super::handle::Handle;
 use super::request::Wait;
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold::session::pursuit";
-
 /// The owner of pending claims. Implementations differ in how the lease is renewed while waiting.
 pub(crate) trait Claimant: Send {
     const ATTEMPT: &'static str;
@@ -114,7 +111,7 @@ pub(crate) fn wake_event(woken: Result<Option<Fence>>, may_be_old: bool) -> Even
         Ok(Some(fence)) => Event::Granted { fence, may_be_old },
         Ok(None) => Event::Woken,
         Err(error) => {
-            tracing::debug!(target: LOG_TARGET, %error, "no wake-up notification from the store");
+            tracing::debug!(%error, "no wake-up notification from the store");
             Event::Unheard
         }
     }

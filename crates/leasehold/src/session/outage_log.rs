@@ -11,9 +11,6 @@ use parking_lot::Mutex;
 use super::reporter::report;
 use crate::clock;
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold::session::trouble";
-
 const SLOW_WARNING_INTERVAL: Duration = Duration::from_mins(10);
 
 #[derive(Debug)]
@@ -61,9 +58,9 @@ impl OutageLog {
         *self.last.lock() = Some(error.clone());
         self.is_failing.store(true, Ordering::Relaxed);
         if !may_warn || self.has_warned.swap(true, Ordering::Relaxed) {
-            report(move || tracing::debug!(target: LOG_TARGET, ?error, "{failure_message}"));
+            report(move || tracing::debug!(?error, "{failure_message}"));
         } else {
-            report(move || tracing::warn!(target: LOG_TARGET, ?error, "{failure_message}"));
+            report(move || tracing::warn!(?error, "{failure_message}"));
         }
     }
 
@@ -74,7 +71,7 @@ impl OutageLog {
             *self.last.lock() = None;
             let recovery_message = self.recovery_message;
             if self.has_warned.swap(false, Ordering::Relaxed) {
-                report(move || tracing::warn!(target: LOG_TARGET, "{recovery_message}"));
+                report(move || tracing::warn!("{recovery_message}"));
             }
         }
     }

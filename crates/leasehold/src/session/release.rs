@@ -18,9 +18,6 @@ use super::reporter::report;
 use super::{Entry, Shared};
 use crate::{clock, metrics};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold::session::leaving";
-
 /// Retry delays scale with the TTL, but the first is capped: most failures are brief, and a long
 /// TTL should not keep a key blocked.
 pub(super) const MAX_FIRST_RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -146,7 +143,6 @@ async fn write_last(shared: &Shared, entry: &Entry, record: &Record) {
         let key = entry.claim.key.clone();
         report(move || {
             tracing::debug!(
-                target: LOG_TARGET,
                 %error,
                 ?key,
                 "could not write the last record"
@@ -221,7 +217,6 @@ pub(crate) async fn close_later(shared: Arc<Shared>, session: SessionId, claim: 
         let Some(error) = transient else { return };
         report(move || {
             tracing::debug!(
-                target: LOG_TARGET,
                 %error,
                 "could not close an unused session, retrying"
             );
@@ -260,7 +255,6 @@ pub(super) async fn leave(shared: Arc<Shared>, entry: Arc<Entry>) {
             let key = entry.claim.key.clone();
             report(move || {
                 tracing::debug!(
-                    target: LOG_TARGET,
                     %error,
                     ?key,
                     "could not release the lock, retrying"

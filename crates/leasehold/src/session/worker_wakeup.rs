@@ -11,9 +11,6 @@ use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Differs from the module path, because users' log filters depend on it.
-const LOG_TARGET: &str = "leasehold::session::awake";
-
 const STACK_SIZE: usize = 64 * 1024;
 
 /// Wakes a worker periodically until the returned sender is dropped. Returns `None` if the runtime
@@ -35,7 +32,6 @@ pub(super) fn start(runtime: &Handle, every: Duration) -> Option<Sender<()>> {
     thread
         .inspect_err(|error| {
             tracing::debug!(
-                target: LOG_TARGET,
                 %error,
                 "failed to start the thread that keeps the runtime awake"
             );

@@ -178,15 +178,6 @@ impl<'a> Waits<'a> {
     /// opted in, it picks the one that frees the most holds, and then the latest.
     pub(super) fn victim(&self, deadlock: &Holds) -> Option<&InnerWait<'a>> {
         let members = self.members(deadlock);
-        // `leasehold run` 0.0.2 posts no notice. It fails if it came last and owner names alone
-        // reveal the cycle.
-        let all = || members.iter().map(|(_, wait)| *wait);
-        let last = all().min_by_key(|wait| (wait.waiter.age, Reverse(wait.waiter.claim)))?;
-        if last.notice.is_none()
-            && all().all(|wait| outer_names(&wait.waiter.owner).next().is_some())
-        {
-            return Some(last);
-        }
         let willing = members.iter().filter_map(|(at, wait)| {
             let notice = wait.notice.as_ref().filter(|notice| notice.gives_way)?;
             Some((*at, *wait, notice.since))

@@ -19,13 +19,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use leasehold_core::{Key, Line, Moment, Table, Timing};
 use leasehold_store::findings::{Examination, Finding};
 use leasehold_store::mailbox::Mailbox;
 use leasehold_store::property::{Properties, Property};
 use leasehold_store::store::{
-    Claim, ClaimId, Enter, Examine, Guarantees, LeaseScope, Left, Place, Renewed, SessionId, Store,
-    Terms,
+    Claim, ClaimId, Enter, Examine, Guarantees, Key, LeaseScope, Left, Line, Moment, Place,
+    Renewed, SessionId, Store, Table, Terms, Timing,
 };
 use leasehold_store::url::{StoreUrl, encode, invalid};
 use leasehold_store::{Descriptor, Error, ErrorKind, Result, clock, random};

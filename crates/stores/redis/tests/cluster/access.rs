@@ -1,7 +1,8 @@
 //! The permissions that a user of the store needs, and URLs.
 
+use leasehold::ErrorKind;
+use leasehold::store::Store;
 use leasehold::stores::Redis;
-use leasehold::{ErrorKind, Store};
 use leasehold_core::{Enter, Left};
 use leasehold_testbed::{Redis as TestRedis, RedisCluster};
 
