@@ -1,20 +1,22 @@
 //! `Backend` lets a subcommand use either a direct connection to a store or HTTP gateways in front
-//! of one. Both return the same types, so each subcommand prints its result in one way.
+//! of one. Both return the gateway's JSON types, so each subcommand prints its result in one way.
 
 use std::fmt;
 use std::time::Duration;
 
+use leasehold::internal::RECORDING_STARTED;
 use leasehold::{
-    Client, ClientBuilder, ErrorKind, Grant, Incidents, JobStatus, Key, KeyHistory, Line, LineHead,
-    Listing, Moment, Party, Pause, PauseEnd, Result, Retry, WaitGraph,
+    Client, ClientBuilder, ErrorKind, Grant, Key, Line, LineHead, Moment, Party, PauseEnd, Result,
+    WaitGraph,
 };
+use leasehold_operations::json::{History, Incidents, Pause};
 use leasehold_operations::{Ended, process_environment};
 use leasehold_store::error::QuarantineLeft;
 use leasehold_system::process::{USER_VARIABLES, user_id};
 
 use crate::config::settings::Settings;
 use crate::exit::Failure;
-use crate::remote::{HoldStatus, Remote};
+use crate::remote::{HoldStatus, JobList, Remote, Retry};
 
 #[derive(Debug)]
 pub(crate) enum Backend {
@@ -158,12 +160,16 @@ impl Backend {
         Err(error.at(self).about(key).because(QuarantineLeft(left)))
     }
 
-    pub(crate) async fn jobs(&self, prefix: &str) -> Result<Listing<JobStatus>> {
+    pub(crate) async fn jobs(&self, prefix: &str) -> Result<JobList> {
         match self {
-            Self::Store(client) => client.job_list(prefix).await,
+            Self::Store(client) => {
+                let list = client.job_list(prefix).await?;
+                let jobs = list.found.into_iter().map(Into::into).collect();
+                Ok(JobList { jobs, gaps: list.gaps.into_iter().map(|gap| gap.reason).collect() })
+            }
             Self::Gateway(remote) => {
                 let jobs = remote.jobs(prefix).await?;
-                if jobs.found.is_empty() {
+                if jobs.jobs.is_empty() {
                     remote.check_empty_list(prefix).await?;
                 }
                 Ok(jobs)
@@ -171,10 +177,18 @@ impl Backend {
         }
     }
 
-    pub(crate) async fn history(&self, key: &Key) -> Result<KeyHistory> {
-        match self {
-            Self::Store(client) => client.history(key.clone()).await,
-            Self::Gateway(remote) => remote.history(key).await,
+    /// Returns the key's history, or the part of it from the first to the last time in `span`.
+    pub(crate) async fn history(
+        &self,
+        key: &Key,
+        span: Option<(Duration, Duration)>,
+    ) -> Result<History> {
+        match (self, span) {
+            (Self::Store(client), None) => Ok(client.history(key.clone()).await?.into()),
+            (Self::Store(client), Some((first, last))) => {
+                Ok(client.history(key.clone()).await?.during(first, last).into())
+            }
+            (Self::Gateway(remote), span) => remote.history(key, span).await,
         }
     }
 
@@ -184,14 +198,23 @@ impl Backend {
         &self,
         since: Option<impl Fn(Duration) -> Duration>,
     ) -> Result<Incidents> {
-        let all = match self {
-            Self::Store(client) => client.incidents().await?,
-            Self::Gateway(remote) => remote.incidents(None).await?,
-        };
-        match (self, since.map(|since| since(all.now))) {
-            (_, None) => Ok(all.recent()),
-            (Self::Store(_), Some(since)) => Ok(all.since(since)),
-            (Self::Gateway(remote), since) => remote.incidents(since).await,
+        match self {
+            Self::Store(client) => {
+                let all = client.incidents().await?;
+                let since = since.map(|since| since(all.now));
+                Ok(if let Some(since) = since { all.since(since) } else { all.recent() }.into())
+            }
+            Self::Gateway(remote) => {
+                let recent = remote.incidents(None).await?;
+                match since {
+                    Some(since) => remote.incidents(Some(since(recent.now))).await,
+                    // A store that is less than a day old is listed from its start.
+                    None if recent.gaps == [RECORDING_STARTED] => {
+                        remote.incidents(Some(recent.complete_since)).await
+                    }
+                    None => Ok(recent),
+                }
+            }
         }
     }
 
@@ -230,7 +253,7 @@ impl Backend {
     pub(crate) async fn pause(&self, key: &Key, reason: &str, end: PauseEnd) -> Result<Pause> {
         match self {
             Self::Store(client) => {
-                client.pause_job(key.clone(), &operator(client), reason, end).await
+                Ok(client.pause_job(key.clone(), &operator(client), reason, end).await?.into())
             }
             Self::Gateway(remote) => remote.pause(key, reason, end).await,
         }
@@ -256,7 +279,9 @@ impl Backend {
     ) -> Result<Retry> {
         match self {
             Self::Store(client) => {
-                client.retry_job(key.clone(), &operator(client), reason, version).await
+                let retry =
+                    client.retry_job(key.clone(), &operator(client), reason, version).await?;
+                Ok(Retry { is_allowed: retry.is_allowed, detail: retry.detail })
             }
             Self::Gateway(remote) => remote.retry(key, reason, version).await,
         }

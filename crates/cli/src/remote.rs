@@ -18,6 +18,6 @@ mod work;
 pub(crate) use self::client::{Remote, Waited, Waiter};
 pub(crate) use self::lease::Lease;
 pub(crate) use self::locks::Need;
-pub(crate) use self::operator::{Explanation, HoldStatus};
+pub(crate) use self::operator::{HoldStatus, JobList, Retry};
 pub(crate) use self::permits::Permits;
-pub(crate) use self::work::{JobStart, RemoteTurn, RemoteWork, RunEnd};
+pub(crate) use self::work::{JobStart, RemoteTurn, RemoteWork, RunEnd, Skip};

@@ -21,7 +21,6 @@ mod operator;
 mod recipes;
 mod recorder;
 mod records;
-mod reported;
 mod rwlock;
 mod semaphore;
 mod session;
@@ -78,6 +77,12 @@ pub use semaphore::Semaphore;
 pub use session::{Wait, inspect_after};
 pub use slots::Slots;
 pub use why::{Callers, Contention, Link, WaitGraph, Why};
+
+/// Code that only leasehold's own front ends use. It is not part of the API, and changes freely.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
+}
 
 /// Tests the README's example.
 #[cfg(doctest)]

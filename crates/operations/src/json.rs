@@ -4,6 +4,7 @@
 //! descriptions in the gateway's `/openapi.json`.
 
 mod actions;
+mod as_millis;
 mod errors;
 mod history;
 mod incidents;
@@ -20,13 +21,13 @@ use utoipa::ToSchema;
 pub use self::actions::OperatorAction;
 pub use self::errors::in_words_of_json;
 pub use self::history::{History, PastHold, PastRun};
-pub use self::incidents::Incidents;
+pub use self::incidents::{CircleHold, Incident, Incidents};
 pub use self::jobs::{Job, Pause, Times};
 pub(crate) use self::values::shown_note;
 pub use self::values::{NAMES_SPAN, millis, millis_up, names_span};
 
 /// A holder or a waiter.
-#[derive(Debug, Clone, Deserialize, Serialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 pub struct Party {
     /// Its name, or an empty string if unknown.
     owner: String,
@@ -85,7 +86,6 @@ impl Party {
     }
 
     /// The inverse of [`Party::new`]. The JSON has no claim id, so a leasehold client gets a blank one.
-    #[doc(hidden)]
     #[must_use]
     pub fn read(self) -> leasehold::Party {
         let left = self.left_ms.map(Duration::from_millis);
@@ -114,17 +114,19 @@ impl Party {
 #[derive(Debug, Clone, Deserialize, Serialize, ToSchema)]
 pub struct Callers {
     /// Their client's name, which usually identifies a process. Empty if unknown.
-    owner: String,
+    pub owner: String,
     /// How many are waiting, in the store and inside the client.
-    count: usize,
+    pub count: usize,
     /// The longest wait among them.
-    longest_wait_ms: Option<u64>,
+    #[serde(rename = "longest_wait_ms", with = "as_millis::option", default)]
+    #[schema(value_type = Option<u64>)]
+    pub longest_wait: Option<Duration>,
 }
 
 impl From<&leasehold::Callers> for Callers {
     fn from(callers: &leasehold::Callers) -> Self {
         let (owner, count) = (callers.owner.as_str().to_owned(), callers.count);
-        Self { owner, count, longest_wait_ms: callers.longest_wait.map(millis) }
+        Self { owner, count, longest_wait: callers.longest_wait }
     }
 }
 
@@ -132,11 +134,11 @@ impl From<&leasehold::Callers> for Callers {
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Link {
     /// The key.
-    key: String,
+    pub key: String,
     /// The holder.
-    holder: Party,
+    pub holder: Party,
     /// The holder's pending request for the key in the next link.
-    waiter: Option<Party>,
+    pub waiter: Option<Party>,
 }
 
 impl Link {
@@ -152,31 +154,33 @@ impl Link {
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Why {
     /// The key's holder, then the holder that it is waiting for, and so on.
-    links: Vec<Link>,
+    pub links: Vec<Link>,
     /// The callers known to be waiting for the key, grouped by owner, largest group first.
-    callers_by_owner: Vec<Callers>,
+    pub callers_by_owner: Vec<Callers>,
     /// The keys whose holders are waiting for each other in a cycle.
-    deadlock: Vec<String>,
+    pub deadlock: Vec<String>,
     /// The waiter that closed the cycle. If it gives up, the others can continue.
-    closed_by: Option<Party>,
+    pub closed_by: Option<Party>,
     /// How much longer holders that the store has lost track of may still be active. Until then, a
     /// key without links is not known to be free.
     #[serde(skip_serializing_if = "Option::is_none")]
-    quarantine_ms: Option<u64>,
+    #[serde(rename = "quarantine_ms", with = "as_millis::option", default)]
+    #[schema(value_type = Option<u64>)]
+    pub quarantine: Option<Duration>,
     /// The key's freeze, which may still be queued behind a holder.
     #[serde(skip_serializing_if = "Option::is_none")]
-    freeze: Option<Party>,
+    pub freeze: Option<Party>,
     /// The highest `sequence` that has held the key. Lower ones are superseded.
     #[serde(skip_serializing_if = "Option::is_none")]
-    greatest_sequence: Option<u64>,
+    pub greatest_sequence: Option<u64>,
     /// `true` for a completed idempotency key, and otherwise absent.
     #[serde(skip_serializing_if = "Option::is_none")]
-    done: Option<bool>,
+    pub done: Option<bool>,
     /// Whether the gateway could read all queues in time. If not, a holder that is waiting for
     /// another key may be shown as not waiting.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = bool, required = true)]
-    is_complete: Option<bool>,
+    pub is_complete: Option<bool>,
 }
 
 impl Why {
@@ -189,38 +193,19 @@ impl Why {
     ) -> Self {
         let Deadlock { keys: deadlock, closed_by, .. } = Deadlock::new(why, show);
         let links = why.links.iter().map(|link| Link::new(link, show)).collect();
-        let quarantine_ms = why.quarantine.map(millis_up);
+        let quarantine = why.quarantine.map(|left| Duration::from_millis(millis_up(left)));
         let (freeze, greatest_sequence) = (why.freeze.as_ref().map(show), why.greatest_sequence);
         Self {
             links,
             callers_by_owner: Vec::new(),
             deadlock,
             closed_by,
-            quarantine_ms,
+            quarantine,
             freeze,
             greatest_sequence,
             done: why.is_done.then_some(true),
             is_complete,
         }
-    }
-
-    /// The inverse of [`Why::new`], with the callers and with `is_complete`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn read(self) -> Option<(leasehold::Why, Vec<leasehold::Callers>, bool)> {
-        let links = self.links.into_iter().map(|link| {
-            Some((Key::new(&link.key).ok()?, link.holder.read(), link.waiter.map(Party::read)))
-        });
-        let mut why = leasehold::Why::reported(links.collect::<Option<_>>()?, self.deadlock.len());
-        why.quarantine = self.quarantine_ms.map(Duration::from_millis);
-        (why.freeze, why.greatest_sequence) =
-            (self.freeze.map(Party::read), self.greatest_sequence);
-        why.is_done = self.done == Some(true);
-        let callers = self.callers_by_owner.into_iter().map(|it| {
-            let (owner, wait) = (Note::new(&it.owner).unwrap_or_default(), it.longest_wait_ms);
-            leasehold::Callers::reported(owner, it.count, wait.map(Duration::from_millis))
-        });
-        Some((why, callers.collect(), self.is_complete != Some(false)))
     }
 
     /// Adds the callers that are waiting for the key.

@@ -8,8 +8,8 @@ mod timeline;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use leasehold::{HoldState, KeyHistory, KeyKind, PastHold, PastRun, RunState};
-use leasehold_operations::json::{History, names_span};
+use leasehold::{HoldState, KeyKind, RunState};
+use leasehold_operations::json::{History, PastHold, PastRun};
 
 use self::table::{DAY_AND_TIME, broken, local, table};
 use super::{client_for, plain_backend};
@@ -32,7 +32,7 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     }
     let backend = plain_backend(common)?;
     let Some(key) = &args.key else { return incidents::list(&backend, args, output).await };
-    let whole = backend.history(key).await?;
+    let whole = backend.history(key, None).await?;
     let has_entries = !whole.holds.is_empty() || !whole.runs.is_empty();
     let [at, since] = [args.at, args.since].map(|time| time.map(|time| time.span(whole.now)));
     let requested = at.or(since.map(|(first, _)| (first, Duration::MAX)));
@@ -41,23 +41,21 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     let recorded = whole.runs.iter().find(|run| run.state != RunState::Missed);
     let is_covered =
         at.zip(recorded).is_some_and(|((at, _), run)| (run.started..=whole.now).contains(&at));
-    let history = match requested {
-        Some((first, last)) => whole.during(first, last),
-        None => whole,
-    };
+    let history = if requested.is_some() { backend.history(key, requested).await? } else { whole };
     let is_in_doubt = requested.is_some() && !history.is_complete && !is_covered;
     if args.json {
-        output.json(&History::from(history))?;
+        output.json(&history)?;
     } else if !history.holds.is_empty() || !history.runs.is_empty() {
         output.print(&human(&history, at))?;
     } else if let Some(requested) = requested.filter(|_| has_entries) {
         output.print(
-            &(describe_no_holds(&history, requested) + &actions::section(&history.actions)),
+            &(describe_no_holds(&history, requested)
+                + &actions::section(history.actions.as_deref())),
         )?;
-    } else if !history.actions.is_empty() {
+    } else if history.actions.is_some() {
         let (key, zone) = (printable(key.as_str()), local(history.now, "%Z"));
         let heading = format!("{STRONG}{key}{STRONG:#}  no recorded holds; times are in {zone}\n");
-        output.print(&(heading + &actions::section(&history.actions)))?;
+        output.print(&(heading + &actions::section(history.actions.as_deref())))?;
     } else {
         output.note(format_args!("{:?} has no history at {backend}", key.as_str()));
     }
@@ -79,8 +77,8 @@ fn when((first, last): TimeSpan) -> String {
 }
 
 /// Describes a span without recorded holds, with a caveat if the history does not cover it.
-fn describe_no_holds(history: &KeyHistory, requested: TimeSpan) -> String {
-    let key = printable(history.key.as_str());
+fn describe_no_holds(history: &History, requested: TimeSpan) -> String {
+    let key = printable(&history.key);
     let doubt = match coverage(history) {
         _ if history.now < requested.0 => "; this time is in the future".to_owned(),
         coverage => coverage.map(|coverage| format!("; {coverage}")).unwrap_or_default(),
@@ -88,12 +86,12 @@ fn describe_no_holds(history: &KeyHistory, requested: TimeSpan) -> String {
     format!("{STRONG}{key}{STRONG:#} has no recorded holds {}{doubt}\n", when(requested))
 }
 
-fn coverage(history: &KeyHistory) -> Option<String> {
+fn coverage(history: &History) -> Option<String> {
     let since = local(history.complete_since, DAY_AND_TIME);
     (!history.is_complete).then(|| format!("the history is only complete since {since}"))
 }
 
-fn left_out(history: &KeyHistory) -> Option<String> {
+fn left_out(history: &History) -> Option<String> {
     let holds = if history.left_out == 1 { "hold is" } else { "holds are" };
     match (history.left_out, history.left_out_is_exact) {
         (0, true) => None,
@@ -104,7 +102,7 @@ fn left_out(history: &KeyHistory) -> Option<String> {
     }
 }
 
-fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
+fn human(history: &History, at: Option<TimeSpan>) -> String {
     let shows_runs = !history.runs.is_empty();
     let what = match history.kind {
         _ if shows_runs => "runs",
@@ -113,7 +111,7 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
     };
     let when = at.map(|at| format!(" {}", when(at))).unwrap_or_default();
     let zone = local(at.map_or(history.now, |(first, _)| first), "%Z");
-    let key = printable(history.key.as_str());
+    let key = printable(&history.key);
     let mut text = format!("{STRONG}{key}{STRONG:#}  {what}{when}; times are in {zone}\n\n");
     if shows_runs {
         let heading = ["started", "period", "host", "took", "attempt", "result"];
@@ -141,7 +139,7 @@ fn human(history: &KeyHistory, at: Option<TimeSpan>) -> String {
     if let Some(coverage) = coverage(history) {
         let _ = writeln!(text, "{coverage}");
     }
-    text += &actions::section(&history.actions);
+    text += &actions::section(history.actions.as_deref());
     if at.is_none() {
         let _ = write!(text, "\n{}", timeline::draw(history, |time| local(time, DAY_AND_TIME)));
     }
@@ -171,7 +169,7 @@ fn hold_row(hold: &PastHold) -> [String; 8] {
         owner,
         hold.fence.map_or_else(|| "-".to_owned(), |fence| fence.to_string()),
         state(hold),
-        if names_span(&hold.note) { String::new() } else { printable(&hold.note) },
+        printable(&hold.note),
     ]
 }
 
@@ -184,7 +182,7 @@ fn state(hold: &PastHold) -> String {
 }
 
 fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
-    let period = run.period_begins.map(|begins| local(begins, DAY_AND_TIME));
+    let period = run.period_begins().map(|begins| local(begins, DAY_AND_TIME));
     let period = period.unwrap_or_else(|| printable(&run.period));
     if run.state == RunState::Missed {
         let until = local(run.ended.unwrap_or(now), DAY_AND_TIME);
@@ -205,7 +203,7 @@ fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
         local(run.started, DAY_AND_TIME),
         period,
         printable(&run.owner),
-        run.duration(now).map_or_else(|| "-".to_owned(), show),
+        run.duration.map_or_else(|| "-".to_owned(), show),
         run.tries.to_string(),
         result + &reason_suffix(run.failure_reason.as_deref()),
     ]

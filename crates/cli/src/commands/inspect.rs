@@ -5,7 +5,8 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{Callers, Contention, Line, LineHead, Party};
+use leasehold::{Contention, Line, LineHead, Party};
+use leasehold_operations::json::Callers;
 use serde::Serialize;
 
 use super::plain_backend;
@@ -27,7 +28,7 @@ pub(crate) struct LineOutput<'a> {
     holders: Vec<leasehold_operations::json::Party>,
     waiters: Vec<leasehold_operations::json::Party>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    callers_by_owner: Option<Vec<leasehold_operations::json::Callers>>,
+    callers_by_owner: Option<Vec<Callers>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     quarantine_ms: Option<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -48,7 +49,7 @@ impl<'a> LineOutput<'a> {
     }
 
     pub(crate) fn with_callers(self, callers: &[Callers]) -> Self {
-        Self { callers_by_owner: Some(callers.iter().map(Into::into).collect()), ..self }
+        Self { callers_by_owner: Some(callers.to_vec()), ..self }
     }
 }
 

@@ -1,15 +1,17 @@
 //! `leasehold jobs`: lists jobs with their health and recent runs.
 
+mod health;
 mod nagios;
 
 use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
 use leasehold::input::quoted;
-use leasehold::{JobHealth, JobStatus, JobVerdict, Listing, Run, RunState};
-use leasehold_operations::json::{OperatorAction, PastRun};
+use leasehold::{JobHealth, JobVerdict, RunState};
+use leasehold_operations::json::{Job, OperatorAction, PastRun};
 use serde::Serialize;
 
+use self::health::{health, verdict};
 use super::describe_empty_list;
 use super::history::actions::describe;
 use crate::args::{Common, JobsArgs};
@@ -19,6 +21,7 @@ use crate::duration::{show, show_time};
 use crate::exec::job::{describe_pause, not_started, own_reason, shown_code, signal_suffix};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
+use crate::remote::JobList;
 
 const ALARM_STYLE: Style = AnsiColor::Red.on_default().bold();
 
@@ -46,13 +49,13 @@ struct JobOutput<'a> {
     failures: u32,
     next: Option<String>,
     health: &'static str,
-    health_reason: String,
+    health_reason: &'a str,
     overdue: Option<String>,
     last_success: Option<String>,
-    runs: Vec<PastRun>,
+    runs: &'a [PastRun],
     pause: Option<PauseOutput<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    actions: Option<Vec<OperatorAction>>,
+    actions: Option<&'a [OperatorAction]>,
     list_is_complete: bool,
 }
 
@@ -65,7 +68,7 @@ struct PauseOutput<'a> {
 }
 
 /// Returns the jobs, and the message to show if there are none.
-async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, String), Failure> {
+async fn read(args: &JobsArgs, common: &Common) -> Result<(JobList, String), Failure> {
     let settings = Settings::checked_leniently(common, Flags::default())?;
     let backend = Backend::open(&settings, |client| client.detached(true))?;
     let nothing = if args.exact {
@@ -77,10 +80,10 @@ async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, S
     // other than the one that is monitoring them.
     #[cfg(feature = "sqlite")]
     if is_a_missing_file(&settings.store.value) {
-        return Ok((Listing::default(), nothing));
+        return Ok((JobList::default(), nothing));
     }
     let mut jobs = backend.jobs(&args.prefix).await?;
-    jobs.found.retain(|job| !args.exact || job.key.as_str() == args.prefix);
+    jobs.jobs.retain(|job| !args.exact || job.key == args.prefix);
     Ok((jobs, nothing))
 }
 
@@ -97,41 +100,41 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
         Err(failure) if args.nagios => return Ok(nagios::unknown(&failure.message, output)),
         read => read?,
     };
-    if jobs.found.is_empty() && args.check {
+    if jobs.jobs.is_empty() && args.check {
         output.error(nothing);
-    } else if jobs.found.is_empty() && !args.json {
+    } else if jobs.jobs.is_empty() && !args.json {
         output.note(nothing);
     }
-    for job in &jobs.found {
-        let (key, run) = (&job.key, &job.last);
+    for job in &jobs.jobs {
         if args.json {
             output.json(&JobOutput {
-                key: key.as_str(),
-                period: period(run),
-                state: run.state.as_str(),
-                owner: &run.owner,
-                fence: run.fence.map(leasehold::Fence::get),
-                started: show_time(run.started),
-                ended: run.ended.map(show_time),
-                ok: run.ok,
-                code: run.code,
-                signal: run.signal,
-                failure_reason: run.failure_reason.as_deref(),
-                failures: run.failures,
-                next: run.next.map(show_time),
-                health: job.health().as_str(),
-                health_reason: job.health_reason(),
+                key: &job.key,
+                period: period(job),
+                state: job.state.as_str(),
+                owner: &job.owner,
+                fence: job.fence,
+                started: show_time(job.started),
+                ended: job.ended.map(show_time),
+                ok: matches!(job.state, RunState::Succeeded | RunState::Failed)
+                    .then_some(job.state == RunState::Succeeded),
+                code: job.code,
+                signal: job.signal,
+                failure_reason: job.failure_reason.as_deref(),
+                failures: job.failures,
+                next: job.next.map(show_time),
+                health: health(job).as_str(),
+                health_reason: job.health_reason.as_deref().unwrap_or_default(),
                 overdue: job.overdue_at.map(show_time),
                 last_success: job.last_success.map(show_time),
-                runs: job.runs.iter().map(|run| PastRun::new(run, job.now)).collect(),
+                runs: runs(job),
                 pause: job.pause.as_ref().map(|pause| PauseOutput {
                     by: &pause.by,
                     reason: &pause.reason,
                     since: show_time(pause.since),
                     until: pause.until.map(show_time),
                 }),
-                actions: OperatorAction::list(job.actions.clone()),
-                list_is_complete: jobs.is_complete(),
+                actions: job.actions.as_deref(),
+                list_is_complete: jobs.gaps.is_empty(),
             })?;
         } else {
             output.print(&(human(job) + &recent_actions(job)))?;
@@ -146,32 +149,42 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
             jobs.gaps.len() - MAX_GAPS_SHOWN
         ));
     }
-    let is_wrong = !jobs.is_complete() || (args.check && jobs.verdict() != JobVerdict::Ok);
+    let is_wrong = !jobs.gaps.is_empty() || (args.check && verdict(&jobs) != JobVerdict::Ok);
     Ok(if is_wrong { Outcome::Code(exit::DOUBTFUL) } else { Outcome::OK })
 }
 
-/// The run's version, or the start time of its period.
-fn period(run: &Run) -> String {
-    run.period_begins.map_or_else(|| run.period.clone(), show_time)
+fn runs(job: &Job) -> &[PastRun] {
+    job.runs.as_deref().unwrap_or_default()
 }
 
-fn human(job: &JobStatus) -> String {
-    let run = &job.last;
-    let took = show(run.ended.unwrap_or(job.now).saturating_sub(run.started));
-    let how = match (run.state, shown_code(run.code, run.failure_reason.as_deref())) {
-        (RunState::Succeeded, _) if job.is_overdue() => format!("last run succeeded in {took}"),
+/// The store's time when the job was read, or this host's time if that is unknown.
+fn now(job: &Job) -> Duration {
+    job.now().unwrap_or_else(leasehold_store::clock::wall)
+}
+
+/// The last run's version, or the start time of its period.
+fn period(job: &Job) -> String {
+    job.period_begins().map_or_else(|| job.period.clone(), show_time)
+}
+
+fn human(job: &Job) -> String {
+    let now = now(job);
+    let is_late = job.pause.is_none() && job.overdue_at.is_some_and(|limit| limit < now);
+    let took = show(job.ended.unwrap_or(now).saturating_sub(job.started));
+    let how = match (job.state, shown_code(job.code, job.failure_reason.as_deref())) {
+        (RunState::Succeeded, _) if is_late => format!("last run succeeded in {took}"),
         (RunState::Succeeded, _) => format!("done in {took}"),
         (RunState::Failed, Some(code)) => format!("failed with exit code {code} after {took}"),
-        (RunState::Failed, None) => format!("failed after {took}{}", signal_suffix(run.signal)),
+        (RunState::Failed, None) => format!("failed after {took}{}", signal_suffix(job.signal)),
         (RunState::Interrupted, Some(code)) => not_started(code),
         (RunState::Interrupted, None) => format!("interrupted after {took}"),
         (RunState::Missed, _) if job.pause.is_some() => "no recorded runs".to_owned(),
         (RunState::Missed, _) => "has never run: it was started too late".to_owned(),
         (RunState::Died, _) => "died before finishing".to_owned(),
-        _ if job.is_too_long() => format!("is running too long ({took})"),
+        _ if health(job) == JobHealth::TooLong => format!("is running too long ({took})"),
         _ => "is running".to_owned(),
     };
-    let how = match (job.health(), run.state) {
+    let how = match (health(job), job.state) {
         (JobHealth::Failed, RunState::Running | RunState::Interrupted) => {
             let since = job.last_success.map(|time| format!("since {}", show_time(time)));
             format!("failed: no success {}; {how}", since.as_deref().unwrap_or("on record"))
@@ -180,7 +193,7 @@ fn human(job: &JobStatus) -> String {
         (JobHealth::Retrying, _) => format!("{how}, waiting to retry"),
         _ => how,
     };
-    let (is_overdue, is_due) = (job.health() == JobHealth::Overdue, job.due_at < Some(job.now));
+    let (is_overdue, is_due) = (health(job) == JobHealth::Overdue, job.due_at < Some(now));
     let state = match (&job.pause, job.due_at.map(show_time)) {
         (Some(pause), _) => format!("{}; {how}", describe_pause(pause)),
         (_, Some(due)) if is_overdue && is_due => format!("overdue: it was due {due}; {how}"),
@@ -189,27 +202,28 @@ fn human(job: &JobStatus) -> String {
         (_, Some(next)) => format!("{how}, next {next}"),
         (_, None) => how,
     };
-    let began = if run.state == RunState::Missed { "first requested" } else { "started" };
-    let style = if job.health().is_alarm() { ALARM_STYLE } else { Style::new() };
-    let reason = own_reason(run.failure_reason.as_deref());
+    let began = if job.state == RunState::Missed { "first requested" } else { "started" };
+    let style = if health(job).is_alarm() { ALARM_STYLE } else { Style::new() };
+    let reason = own_reason(job.failure_reason.as_deref());
     let reason = reason.map(|reason| format!("  reason: {reason}\n")).unwrap_or_default();
     format!(
         "{STRONG}{}{STRONG:#}  {style}{state}{style:#}\n{reason}  {FAINT}{began} {} on {}, for \
          {}{FAINT:#}\n  {}\n  {}: {}\n",
-        printable(job.key.as_str()),
-        show_time(run.started),
-        printable(&run.owner),
-        printable(&period(run)),
+        printable(&job.key),
+        show_time(job.started),
+        printable(&job.owner),
+        printable(&period(job)),
         strip(job),
-        job.health().as_str(),
-        job.health_reason(),
+        health(job).as_str(),
+        job.health_reason.as_deref().unwrap_or_default(),
     )
 }
 
-fn recent_actions(job: &JobStatus) -> String {
+fn recent_actions(job: &Job) -> String {
     let (max_count, age) = ACTION_LIMITS;
-    let last = job.actions.iter().skip(job.actions.len().saturating_sub(max_count));
-    let recent = last.filter(|it| job.now.saturating_sub(it.until.unwrap_or(it.at)) < age);
+    let actions = job.actions.as_deref().unwrap_or_default();
+    let last = actions.iter().skip(actions.len().saturating_sub(max_count));
+    let recent = last.filter(|it| now(job).saturating_sub(it.until.unwrap_or(it.at)) < age);
     let lines = recent.map(|it| {
         format!("  {} by {}: {}\n", show_time(it.at), printable(&it.by), describe(it, show_time))
     });
@@ -217,7 +231,7 @@ fn recent_actions(job: &JobStatus) -> String {
 }
 
 /// Shows each recent run as a symbol, followed by a count per state.
-fn strip(job: &JobStatus) -> String {
+fn strip(job: &Job) -> String {
     /// Caps consecutive missed periods, so that they do not push real runs out of the strip.
     const MAX_MISSED_SYMBOLS: u64 = 10;
     const SYMBOLS: [(RunState, char); 6] = [
@@ -228,10 +242,10 @@ fn strip(job: &JobStatus) -> String {
         (RunState::Missed, '.'),
         (RunState::Running, '>'),
     ];
-    if job.runs.is_empty() {
+    if runs(job).is_empty() {
         return format!("{FAINT}no recorded runs{FAINT:#}");
     }
-    let symbols = job.runs.iter().flat_map(|run| {
+    let symbols = runs(job).iter().flat_map(|run| {
         let symbol = SYMBOLS.iter().find(|(state, _)| *state == run.state).map_or('?', |it| it.1);
         (0..run.missed.clamp(1, MAX_MISSED_SYMBOLS)).map(move |_| symbol)
     });
@@ -239,7 +253,7 @@ fn strip(job: &JobStatus) -> String {
     let symbols: String =
         symbols[symbols.len().saturating_sub(MAX_STRIP_LENGTH)..].iter().collect();
     let counts = SYMBOLS.iter().filter_map(|(state, _)| {
-        let runs = job.runs.iter().filter(|run| run.state == *state);
+        let runs = runs(job).iter().filter(|run| run.state == *state);
         let bound = if runs.clone().all(|run| run.missed_is_exact) { "" } else { "at least " };
         let count = runs.map(|run| run.missed.max(1)).fold(0, u64::saturating_add);
         (count > 0).then(|| format!("{bound}{count} {}", state.as_str()))

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
-use leasehold::{Callers, Contention, Key, LineHead};
+use leasehold::{Contention, Key, LineHead};
+use leasehold_operations::json::Callers;
 use serde::Serialize;
 
 use super::{describe_empty_list, inspect, plain_backend};
@@ -72,7 +73,7 @@ async fn details(
         Backend::Store(client) => (client, inspect::max_entries(json)),
         Backend::Gateway(remote) => {
             let (head, is_done) = remote.inspect(key, inspect::max_entries(json)).await?;
-            let callers = remote.why(key).await?.callers;
+            let callers = remote.why(key).await?.callers_by_owner;
             let count: usize = callers.iter().map(|callers| callers.count).sum();
             let is_shown = json || count > head.line.waiters.len() + head.more_waiters;
             return Ok((head, is_done, if is_shown { callers } else { Vec::new() }));
@@ -87,7 +88,7 @@ async fn details(
         Some(_) => contention.callers(key, &client.store().inspect(key).await?),
         None => Vec::new(),
     };
-    Ok((head, is_done, callers))
+    Ok((head, is_done, callers.iter().map(Into::into).collect()))
 }
 
 /// Returns the time left if the store is in quarantine, in which it may have forgotten holders.

@@ -6,9 +6,11 @@ use jiff::{Timestamp, Unit, Zoned};
 use leasehold::change::{Change, changes};
 use leasehold::{Client, Key, Line, Party, clock, inspect_after};
 use leasehold_operations::event_of;
+use leasehold_operations::json::Why;
 use serde::Serialize;
 use tokio::sync::Notify;
 
+use super::inspect::party_json;
 use super::inspect::without_holder;
 use super::plain_client;
 use super::why::describe_deadlock;
@@ -110,7 +112,8 @@ async fn print_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notif
         let began = clock::now();
         // Ignore errors, because a server may not allow listing all keys.
         if let Ok(why) = client.why(printer.key, "").await
-            && let Some((last, text)) = why.last_of_deadlock().zip(describe_deadlock(&why))
+            && let Some((last, text)) =
+                why.last_of_deadlock().zip(describe_deadlock(&Why::new(&why, party_json, None)))
             && last.claim != last_printed
         {
             if let Err(failure) = printer.print("deadlock", Some(last), false, &text) {

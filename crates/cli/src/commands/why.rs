@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use leasehold::{Callers, Why};
+use leasehold_operations::json::{Party, Why};
 use serde::Serialize;
 
 use super::inspect::{contention, human_callers, party_details, party_json, without_holder};
@@ -12,14 +12,13 @@ use crate::config::settings::{Flags, Settings};
 use crate::exec::waiting::describe;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, STRONG, printable};
-use crate::remote::Explanation;
 
 /// The output of `--json`. The field names are part of the interface.
 #[derive(Serialize)]
 struct WhyOutput<'a> {
     key: &'a str,
     #[serde(flatten)]
-    answer: leasehold_operations::json::Why,
+    answer: &'a Why,
 }
 
 pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit::Result {
@@ -28,38 +27,41 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
         settings.reject_gateway("`why --among`")?;
     }
     let backend = Backend::open(&settings, |client| client.detached(true))?;
-    let Explanation { why, mut callers } = match &backend {
-        Backend::Store(client) => Explanation {
-            why: client.why(args.key.clone(), &args.among).await?,
-            callers: Vec::new(),
-        },
+    let mut why = match &backend {
+        Backend::Store(client) => {
+            Why::new(&client.why(args.key.clone(), &args.among).await?, party_json, None)
+        }
         Backend::Gateway(remote) => remote.why(&args.key).await?,
     };
     let mut holders = 0;
     if !why.links.is_empty() {
         let line = backend.head(&args.key, usize::MAX).await?.line;
         if let Some(client) = backend.client() {
-            callers = contention(client.store().as_ref(), output).await.callers(&args.key, &line);
+            let contention = contention(client.store().as_ref(), output).await;
+            why = why.with_callers(&contention.callers(&args.key, &line));
         }
         holders = line.holders.len();
     }
     if args.json {
-        let answer =
-            leasehold_operations::json::Why::new(&why, party_json, None).with_callers(&callers);
-        output.json(&WhyOutput { key: args.key.as_str(), answer })?;
+        output.json(&WhyOutput { key: args.key.as_str(), answer: &why })?;
     } else {
-        output.print(&human(args.key.as_str(), &backend.to_string(), &why, holders, &callers))?;
+        output.print(&human(args.key.as_str(), &backend.to_string(), &why, holders))?;
     }
-    Ok(if why.deadlock().is_empty() { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })
+    Ok(if why.deadlock.is_empty() { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })
 }
 
 fn name(key: &str) -> String {
     format!("{STRONG}{}{STRONG:#}", printable(key))
 }
 
+fn with_details(party: &Party, verb: &str) -> String {
+    let party = party.clone().read();
+    describe(&party) + &party_details(&party, verb)
+}
+
 pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
-    let closing = describe(why.last_of_deadlock()?);
-    let circle: Vec<_> = why.deadlock().iter().map(|link| name(link.key.as_str())).collect();
+    let closing = describe(&why.closed_by.clone()?.read());
+    let circle: Vec<_> = why.deadlock.iter().map(|key| name(key)).collect();
     let circle = circle.join(", ");
     Some(format!(
         "deadlock: the holders of {circle} are waiting for each other, and {closing} closed the \
@@ -67,17 +69,25 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
     ))
 }
 
-fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers]) -> String {
-    let mut text = String::new();
+fn human(key: &str, store: &str, why: &Why, holders: usize) -> String {
+    let (mut text, callers) = (String::new(), &why.callers_by_owner);
     if why.links.is_empty() {
-        let _ =
-            writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine, why.is_done));
+        let _ = writeln!(
+            text,
+            "{}  {}",
+            name(key),
+            without_holder(store, why.quarantine, why.done == Some(true))
+        );
     }
     for link in &why.links {
-        let holder = format!("{}{}", describe(&link.holder), party_details(&link.holder, "for"));
+        let holder = with_details(&link.holder, "for");
         let _ = writeln!(text, "{}\n  held by {holder}", name(link.key.as_str()));
         if let Some(waiter) = &link.waiter {
-            let _ = writeln!(text, "  its work is waiting{}", party_details(waiter, "for"));
+            let _ = writeln!(
+                text,
+                "  its work is waiting{}",
+                party_details(&waiter.clone().read(), "for")
+            );
         }
     }
     if why.links.len() > 1 && !callers.is_empty() {
@@ -98,7 +108,7 @@ fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers])
     // holder has finished.
     let holder = why.links.first().map(|link| &link.holder);
     if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
-        let freeze = describe(freeze) + &party_details(freeze, "waiting");
+        let freeze = with_details(freeze, "waiting");
         let _ = writeln!(text, "{} goes next to {freeze}", name(key));
     }
     if let Some(number) = why.greatest_sequence {

@@ -31,7 +31,7 @@ use crate::exit::{self, Failure, Outcome};
 use crate::metrics::MetricsFile;
 use crate::otel;
 use crate::output::Output;
-use crate::remote::{JobStart, Need, Remote, Waiter};
+use crate::remote::{JobStart, Need, Remote, Skip, Waiter};
 
 /// The initial and maximum delay before acquiring the lock again, if it was granted but the job run
 /// or leadership term could not be started.
@@ -111,7 +111,7 @@ impl CommandClaim<'_> {
         };
         let job = job::job(client, once, *requested_at)?;
         match job.look().await {
-            Ok(Some(settled)) => Ok(Some(job::explain_skip(once, &job, &settled, output).await)),
+            Ok(Some(settled)) => Ok(Some(job::explain_skip(once, &job, settled, output).await)),
             Err(error) if !error.is_transient() => Err(error),
             // The lock wait that follows either retries a transient error or reports it.
             _ => Ok(None),
@@ -135,7 +135,7 @@ impl CommandClaim<'_> {
         let head = tokio::time::timeout(ANSWER, client.store().head(&once.key, 1)).await;
         let begin = Begin::behind(Ahead::new(None, head.ok()?.ok()?.line.holders.pop(), false));
         job.no_turn(&begin)?.error?;
-        Some(job::explain_skip(once, &job, &begin, output).await)
+        Some(job::explain_skip(once, &job, begin, output).await)
     }
 
     /// Turns the granted locks into the command's hold, starting the leadership term or job run.
@@ -162,7 +162,7 @@ impl CommandClaim<'_> {
                     Begin::TooSoon(_) => return Ok(ClaimResult::Recheck),
                     settled => {
                         return Ok(ClaimResult::Exit(
-                            job::explain_skip(once, &job, &settled, output).await,
+                            job::explain_skip(once, &job, settled, output).await,
                         ));
                     }
                 }
@@ -490,7 +490,7 @@ impl CommandRunner<'_> {
             WaitOutcome::Held(JobStart::NoTurn { why, is_error, times }) => {
                 let code = if is_error { exit::FAILED } else { 0 };
                 let outcome = job::report_skip(once, &why, code, times.as_ref(), output);
-                let has_failed = matches!(*why, Begin::Failed(_));
+                let has_failed = matches!(*why, Skip::Failed(_));
                 if has_failed {
                     ClaimResult::NoRetryLeft(outcome)
                 } else {

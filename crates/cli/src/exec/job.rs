@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use leasehold::input::quoted;
-use leasehold::{Begin, Client, Job, Moment, Pause, Run, RunState, Schedule, Times, clock};
-use leasehold_operations::json::millis;
+use leasehold::{Begin, Client, Job, Moment, RunState, Schedule, clock};
+use leasehold_operations::json::{Job as Run, Pause, Times, millis};
 use leasehold_operations::{ErrorCodes, JobRequest};
 
 use crate::args::OnceArgs;
@@ -12,6 +12,7 @@ use crate::config::settings::Settings;
 use crate::duration::{WaitTime, show, show_time};
 use crate::exit::{Failure, Outcome};
 use crate::output::{Output, printable};
+use crate::remote::Skip;
 
 /// The default `--no-later-than`.
 const DEFAULT_CRON_LATENESS: Duration = Duration::from_mins(5);
@@ -101,7 +102,8 @@ fn max_lateness(args: &OnceArgs, schedule: &Schedule) -> Option<Duration> {
 /// because an interrupted run has not failed, while a run that reached `--max-hold` has.
 pub(crate) async fn can_retry(client: &Client, args: &OnceArgs, requested_at: Moment) -> bool {
     let Ok(job) = job(client, args, requested_at) else { return false };
-    let failed = |run: Run| run.state == RunState::Failed && run.failures <= args.retry_failed;
+    let failed =
+        |run: leasehold::Run| run.state == RunState::Failed && run.failures <= args.retry_failed;
     job.last().await.is_ok_and(|run| run.is_some_and(failed))
 }
 
@@ -117,7 +119,7 @@ fn shell_quote(word: &str) -> String {
 pub(crate) async fn explain_skip(
     args: &OnceArgs,
     job: &Job,
-    begin: &Begin,
+    begin: Begin,
     output: Output,
 ) -> Outcome {
     // The outcome is already decided, even if this request fails.
@@ -125,39 +127,40 @@ pub(crate) async fn explain_skip(
         .await
         .ok()
         .and_then(Result::ok)
-        .flatten();
-    let error = job.no_turn(begin).and_then(|no_turn| no_turn.error);
+        .flatten()
+        .map(Times::from);
+    let error = job.no_turn(&begin).and_then(|no_turn| no_turn.error);
     let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
-    report_skip(args, begin, code, times.as_ref(), output)
+    report_skip(args, &Skip::new(&args.key, begin), code, times.as_ref(), output)
 }
 
 /// Like [`explain_skip`], for a job whose exit code and scheduled times are known.
 pub(crate) fn report_skip(
     args: &OnceArgs,
-    begin: &Begin,
+    skip: &Skip,
     code: u8,
     times: Option<&Times>,
     output: Output,
 ) -> Outcome {
     let key = args.key.as_str();
     // These messages differ from the library's because they name CLI flags.
-    let mut message = match begin {
-        Begin::Ran(run) if args.version.as_ref().is_some_and(|version| *version != run.period) => {
+    let mut message = match skip {
+        Skip::Done(run) if args.version.as_ref().is_some_and(|version| *version != run.period) => {
             format!(
                 "{key:?} is already done for this version, and another version has started since"
             )
         }
-        Begin::Ran(run) => {
+        Skip::Done(run) => {
             format!("{key:?} is already done. Its latest run started {}", describe_start(run))
         }
-        Begin::Failed(run) => describe_no_retry(args, run),
-        Begin::TooSoon(run) if code == 0 => {
+        Skip::Failed(run) => describe_no_retry(args, run),
+        Skip::TooSoon(run) if code == 0 => {
             format!(
                 "{key:?} was skipped because it ran too recently. That run started {}",
                 describe_start(run)
             )
         }
-        Begin::TooSoon(run) => {
+        Skip::TooSoon(run) => {
             let from = show_time(run.started.saturating_add(args.at_least.unwrap_or_default()));
             format!(
                 "{key:?} was not run for this version because it ran too recently. That run \
@@ -165,10 +168,10 @@ pub(crate) fn report_skip(
                 describe_start(run)
             )
         }
-        Begin::Paused(pause) => {
+        Skip::Paused(pause) => {
             format!("{key:?} was not run because it is {}", describe_pause(pause))
         }
-        _ => describe_missed(args, times),
+        Skip::Missed => describe_missed(args, times),
     };
     if let Some(times) = times {
         message = format!("{message}. {}", describe_times(times));
@@ -277,13 +280,14 @@ fn describe_no_retry(args: &OnceArgs, run: &Run) -> String {
             shell_quote(&version)
         );
     }
+    let reached_max_hold = run.failure_reason.as_deref() == Some("reached max_hold");
     let how = match (run.state, shown_code(run.code, run.failure_reason.as_deref())) {
         (RunState::Died, _) => " because its last runs crashed or lost the lock".to_owned(),
-        _ if run.reached_max_hold => " because it reached --max-hold".to_owned(),
+        _ if reached_max_hold => " because it reached --max-hold".to_owned(),
         (_, Some(code)) => format!(" with exit code {code}"),
         _ => signal_suffix(run.signal),
     };
-    let reason = own_reason(run.failure_reason.as_deref()).filter(|_| !run.reached_max_hold);
+    let reason = own_reason(run.failure_reason.as_deref()).filter(|_| !reached_max_hold);
     let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
     let retries = run.failures;
     format!(

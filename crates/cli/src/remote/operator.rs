@@ -4,10 +4,9 @@
 use std::time::Duration;
 
 use leasehold::{
-    Callers, Error, ErrorKind, Fence, Gap, Incidents, JobStatus, Key, KeyHistory, Line, LineHead,
-    Listing, Moment, Party, Pause, PauseEnd, Result, Retry, Why, clock,
+    Error, ErrorKind, Fence, Key, Line, LineHead, Moment, Party, PauseEnd, Result, clock,
 };
-use leasehold_operations::json::{self as json, millis};
+use leasehold_operations::json::{self as json, History, Incidents, Pause, Why, millis};
 use leasehold_operations::{Ended, Kind};
 use leasehold_store::url::encode;
 use serde::Deserialize;
@@ -32,11 +31,18 @@ pub(crate) struct HoldStatus {
     pub(crate) left: Option<Duration>,
 }
 
-/// What is blocking a key.
-#[derive(Debug)]
-pub(crate) struct Explanation {
-    pub(crate) why: Why,
-    pub(crate) callers: Vec<Callers>,
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct JobList {
+    pub(crate) jobs: Vec<json::Job>,
+    /// Why jobs may be missing.
+    pub(crate) gaps: Vec<String>,
+}
+
+/// Whether a failed job may run again, and an explanation.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Retry {
+    pub(crate) is_allowed: bool,
+    pub(crate) detail: String,
 }
 
 #[derive(Deserialize)]
@@ -49,7 +55,7 @@ struct Holders {
 #[derive(Deserialize)]
 struct PauseChange {
     #[serde(deserialize_with = "Option::deserialize")]
-    pause: Option<json::Pause>,
+    pause: Option<Pause>,
 }
 
 fn parties(all: Vec<json::Party>) -> Vec<Party> {
@@ -57,11 +63,6 @@ fn parties(all: Vec<json::Party>) -> Vec<Party> {
 }
 
 impl Remote {
-    /// Fails if a response has a value that this version does not know.
-    fn known<T>(&self, read: Option<T>) -> Result<T> {
-        read.ok_or_else(|| unreadable().into_error("read the response").at(self))
-    }
-
     /// Returns the new deadline, or `None` if the hold has ended.
     pub(crate) async fn renew(&self, key: &Key, token: &str) -> Result<Option<Moment>> {
         let call = Call::for_key("renew", "locks/KEY/renew", key).post(json!({ "token": token }));
@@ -122,7 +123,8 @@ impl Remote {
             let last = keys.last().cloned();
             keys.extend(page.keys.into_iter().filter(|key| Some(key) > last.as_ref()));
             if page.found <= skip + PAGE_SIZE {
-                return self.known(keys.iter().map(|key| Key::new(key).ok()).collect());
+                let keys = keys.iter().map(|key| Key::new(key).ok()).collect::<Option<_>>();
+                return keys.ok_or_else(|| unreadable().into_error("list the keys").at(self));
             }
             skip += PAGE_STEP;
         }
@@ -165,32 +167,28 @@ impl Remote {
         Ok((LineHead { line, more_holders, more_waiters }, done == Some(true)))
     }
 
-    pub(crate) async fn why(&self, key: &Key) -> Result<Explanation> {
-        let response: json::Why = self.get(Call::for_key("inspect", "locks/KEY/why", key)).await?;
-        let (why, callers, is_complete) = self.known(response.read())?;
-        if !is_complete {
+    pub(crate) async fn why(&self, key: &Key) -> Result<Why> {
+        let mut why: Why = self.get(Call::for_key("inspect", "locks/KEY/why", key)).await?;
+        if why.is_complete.take() == Some(false) {
             tracing::warn!("the gateway could not read all queues, so some waits may be missing");
         }
-        Ok(Explanation { why, callers })
+        Ok(why)
     }
 
-    pub(crate) async fn jobs(&self, prefix: &str) -> Result<Listing<JobStatus>> {
-        #[derive(Deserialize)]
-        struct Jobs {
-            jobs: Vec<json::Job>,
-            gaps: Vec<String>,
-        }
-        let call = Call::new("list the jobs", &format!("jobs?prefix={}", encode(prefix)));
-        let (Jobs { jobs, gaps }, mut list) = (self.get(call).await?, Listing::default());
-        let now = leasehold_store::clock::wall();
-        list.found = self.known(jobs.into_iter().map(|job| job.status(now)).collect())?;
-        list.gaps = gaps.into_iter().map(Gap::reported).collect();
-        Ok(list)
+    pub(crate) async fn jobs(&self, prefix: &str) -> Result<JobList> {
+        self.get(Call::new("list the jobs", &format!("jobs?prefix={}", encode(prefix)))).await
     }
 
-    pub(crate) async fn history(&self, key: &Key) -> Result<KeyHistory> {
-        let call = Call::for_key("read the history of", "locks/KEY/history", key);
-        self.known(self.get::<json::History>(call).await?.read())
+    pub(crate) async fn history(
+        &self,
+        key: &Key,
+        span: Option<(Duration, Duration)>,
+    ) -> Result<History> {
+        let query = span.map(|(first, last)| {
+            format!("?since_unix_ms={}&until_unix_ms={}", millis(first), millis(last))
+        });
+        let route = format!("locks/KEY/history{}", query.unwrap_or_default());
+        self.get(Call::for_key("read the history of", &route, key)).await
     }
 
     /// The incidents since a time, or those of the last 24 hours.
@@ -198,7 +196,7 @@ impl Remote {
         let query = since.map(|since| format!("?since_unix_ms={}", millis(since)));
         let call =
             Call::new("read the incidents", &format!("incidents{}", query.unwrap_or_default()));
-        self.known(self.get::<json::Incidents>(call).await?.read())
+        self.get(call).await
     }
 
     /// Breaks the hold of `holder`, and returns whether it was still active.
@@ -242,7 +240,8 @@ impl Remote {
             _ => json!({ "reason": reason }),
         };
         let call = Call::for_key("pause the job", "jobs/KEY/pause", key).post(body);
-        self.known(self.get::<PauseChange>(call).await?.pause.map(json::Pause::read))
+        let pause = self.get::<PauseChange>(call).await?.pause;
+        pause.ok_or_else(|| unreadable().into_error("pause the job").at(self))
     }
 
     /// Returns whether the job was paused.
@@ -257,16 +256,10 @@ impl Remote {
         reason: &str,
         version: Option<&str>,
     ) -> Result<Retry> {
-        #[derive(Deserialize)]
-        struct Response {
-            is_allowed: bool,
-            detail: String,
-        }
         let body = json!({ "reason": reason, "version": version });
         let mut call = Call::for_key("retry the job", "jobs/KEY/retry", key).post(body);
         // A second attempt could retry the run that the first one allowed.
         call.is_repeatable = false;
-        let Response { is_allowed, detail } = self.get(call).await?;
-        Ok(Retry::reported(is_allowed, detail))
+        self.get(call).await
     }
 }

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use leasehold::metrics::{DetachedMetrics, IdOutcome};
 use leasehold::{
-    Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, RunState, Times, clock,
+    Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, RunState, clock,
 };
-use leasehold_operations::json::{Job, Party, Pause, millis};
+use leasehold_operations::json::{Job, Party, Pause, Times, millis};
 use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -39,12 +39,33 @@ struct JobResponse {
     run: Option<Job>,
     pause: Option<Pause>,
     holder: Option<Party>,
-    times: Option<leasehold_operations::json::Times>,
+    times: Option<Times>,
+}
+
+/// Why a job does not run now, other than that another host is running it.
+pub(crate) enum Skip {
+    Done(Job),
+    Failed(Job),
+    TooSoon(Job),
+    Paused(Pause),
+    Missed,
+}
+
+impl Skip {
+    pub(crate) fn new(key: &Key, begin: Begin) -> Self {
+        match begin {
+            Begin::Ran(run) => Self::Done(Job::new(key, run)),
+            Begin::Failed(run) => Self::Failed(Job::new(key, run)),
+            Begin::TooSoon(run) => Self::TooSoon(Job::new(key, run)),
+            Begin::Paused(pause) => Self::Paused(pause.into()),
+            _ => Self::Missed,
+        }
+    }
 }
 
 pub(crate) enum JobStart {
     Turn(Box<RemoteTurn>),
-    NoTurn { why: Box<Begin>, is_error: bool, times: Option<Times> },
+    NoTurn { why: Box<Skip>, is_error: bool, times: Option<Times> },
 }
 
 /// The right to run a job now.
@@ -136,7 +157,7 @@ impl Remote {
             |ahead: &Ahead| ahead.holder.as_ref().is_some_and(leasehold::Party::is_freeze);
         match self.retry_until_done(key, waiter, step).await? {
             Waited::Rejected(_, ahead) if is_version && is_frozen(&ahead) => {
-                let why = Box::new(Begin::behind(ahead));
+                let why = Box::new(Skip::new(key, Begin::behind(ahead)));
                 Ok(Waited::Done(JobStart::NoTurn { why, is_error: true, times: None }))
             }
             Waited::Rejected(_, ahead) if !waiter.wait.is_zero() => {
@@ -188,7 +209,7 @@ impl Remote {
         // The store cannot tell a lost `begin` from a crash, and fails a job after four crashes. If
         // our own lost request may have caused that, try again with more retries.
         if let Step::Done(JobStart::NoTurn { why, .. }) = &step
-            && let Begin::Failed(run) = &**why
+            && let Skip::Failed(run) = &**why
             && (run.state == RunState::Died && run.owner == self.owner() && self.has_lost_claim())
             && run.failures > *retries
             && run.failures <= request.retries.saturating_add(MAX_EXTRA_RETRIES)
@@ -213,14 +234,13 @@ impl Remote {
             "running" => return Some(Step::Busy(ahead)),
             // The key is frozen.
             "paused" if ahead.holder.is_some() => return Some(Step::Busy(ahead)),
-            "paused" => Begin::Paused(pause?.read()),
-            "done" => Begin::Ran(run?.last_run()?),
-            "failed" => Begin::Failed(run?.last_run()?),
-            "too_soon" => Begin::TooSoon(run?.last_run()?),
-            "missed" => Begin::Missed,
+            "paused" => Skip::Paused(pause?),
+            "done" => Skip::Done(run?),
+            "failed" => Skip::Failed(run?),
+            "too_soon" => Skip::TooSoon(run?),
+            "missed" => Skip::Missed,
             _ => return None,
         };
-        let times = times.map(leasehold_operations::json::Times::read);
         Some(Step::Done(JobStart::NoTurn { why: Box::new(why), is_error, times }))
     }
 
@@ -232,7 +252,7 @@ impl Remote {
         // An access token without the `read` permission gets an empty list. Retry in that case, and
         // let the gateway's response to `begin` decide.
         let jobs = self.jobs(key.as_str()).await.unwrap_or_default();
-        jobs.found.iter().all(|job| job.key != *key || job.last.failures <= retries)
+        jobs.jobs.iter().all(|job| job.key != key.as_str() || job.failures <= retries)
     }
 
     /// Makes one attempt to start the work for an id.

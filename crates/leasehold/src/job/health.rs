@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use leasehold_core::duration::exact;
 use leasehold_core::text::{printable, quoted};
+use serde::{Deserialize, Serialize};
 
 use super::run::RunState;
 use super::state::Failure;
@@ -11,7 +12,8 @@ use super::status::JobStatus;
 use crate::key_list::Listing;
 
 /// A job's most serious condition. More serious conditions sort first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum JobHealth {
     /// See [`JobStatus::has_failed`].
@@ -109,10 +111,6 @@ impl JobStatus {
     /// Returns the job's most serious condition. A paused job never raises an alarm.
     #[must_use]
     pub fn health(&self) -> JobHealth {
-        let reported = self.reported.as_ref().map(|(name, _)| *name);
-        if let Some(health) = JobHealth::ALL.iter().find(|it| Some(it.as_str()) == reported) {
-            return *health;
-        }
         match self.last.state {
             _ if self.pause.is_some() => JobHealth::Paused,
             _ if self.has_failed() => JobHealth::Failed,
@@ -126,9 +124,6 @@ impl JobStatus {
     /// Returns a sentence that explains the job's [health](Self::health).
     #[must_use]
     pub fn health_reason(&self) -> String {
-        if let Some((_, reason)) = &self.reported {
-            return reason.clone();
-        }
         let last = self.last_run();
         let span = |time: Option<Duration>| rounded(time.unwrap_or(self.now).abs_diff(self.now));
         let (due, limit) = (span(self.due_at), span(self.overdue_at));
@@ -247,15 +242,23 @@ impl Listing<JobStatus> {
     /// prefix may be wrong.
     #[must_use]
     pub fn verdict(&self) -> JobVerdict {
-        match self.found.iter().map(JobStatus::health).min() {
-            Some(JobHealth::Failed | JobHealth::Overdue) => JobVerdict::Critical,
-            None => JobVerdict::Unknown,
-            _ if self.found.iter().all(|job| job.last.state == RunState::Missed) => {
-                JobVerdict::Unknown
-            }
-            _ if !self.is_complete() => JobVerdict::Unknown,
-            Some(JobHealth::TooLong) => JobVerdict::Warning,
-            Some(_) => JobVerdict::Ok,
+        let jobs: Vec<_> = self.found.iter().map(|job| (job.health(), job.last.state)).collect();
+        JobVerdict::of(&jobs, self.is_complete())
+    }
+}
+
+impl JobVerdict {
+    /// Judges a list from each job's health and the state of its last run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(jobs: &[(JobHealth, RunState)], is_complete: bool) -> Self {
+        match jobs.iter().map(|(health, _)| *health).min() {
+            Some(JobHealth::Failed | JobHealth::Overdue) => Self::Critical,
+            None => Self::Unknown,
+            _ if jobs.iter().all(|(_, state)| *state == RunState::Missed) => Self::Unknown,
+            _ if !is_complete => Self::Unknown,
+            Some(JobHealth::TooLong) => Self::Warning,
+            Some(_) => Self::Ok,
         }
     }
 }

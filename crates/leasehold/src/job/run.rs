@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use leasehold_core::Fence;
+use serde::{Deserialize, Serialize};
 
 /// One run of a job. Times are durations since 1970, on the store's clock if it has one.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -90,7 +91,8 @@ impl PastRun {
 }
 
 /// The state of a run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum RunState {
     /// The run is in progress.

@@ -50,8 +50,6 @@ pub struct JobStatus {
     /// The recent operator actions on the job's key, oldest first.
     pub actions: Vec<OperatorAction>,
     pub(crate) failure: Option<Failure>,
-    /// The health and its reason, if a gateway computed them.
-    pub(crate) reported: Option<(&'static str, String)>,
     pub(crate) alarm_after: Option<Duration>,
     /// A version that was requested too soon and has not run since.
     pub(crate) postponed: Option<String>,
@@ -145,7 +143,6 @@ pub(super) fn from_snapshot(
         too_long_at: run_limit.map(|run_limit| last.started.saturating_add(run_limit)),
         pause: active,
         actions: actions::of_job(key, actions, pause.as_ref(), schedule.as_ref(), &runs, now),
-        reported: None,
         failure: state.failure(last.state, now).filter(|_| !is_tolerated),
         alarm_after,
         postponed,

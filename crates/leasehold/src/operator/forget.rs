@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::job;
 use crate::key_list::{KeyList, default_if_unusable};
 use crate::lock::{Attempt, Lock, newest};
-use crate::recorder::action_log::{ActionKind, StoredAction};
+use crate::recorder::action_log::ActionKind;
 use crate::recorder::incident_log::{self, LogChange};
 use crate::recorder::{budget, statistics, stored};
 use crate::records;

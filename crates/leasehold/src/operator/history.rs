@@ -8,6 +8,7 @@ use std::time::Duration;
 use leasehold_core::{ClaimId, Fence, Key, Party};
 use leasehold_store::error::{ErrorKind, Result};
 use leasehold_store::property::Property;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::job::{self, PastRun, RunState};
@@ -54,7 +55,8 @@ pub struct KeyHistory {
 }
 
 /// What a key is used for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum KeyKind {
     /// Any kind of lock.

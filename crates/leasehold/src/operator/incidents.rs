@@ -22,11 +22,13 @@ use crate::recorder::{budget, watch_list};
 use crate::session::Handle;
 
 /// The CLI matches this wording in gateway responses.
-pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
+/// The gap of a store that is younger than the requested period.
+pub const RECORDING_STARTED: &str = "incident recording started later";
 const NOTHING_RECORDED: &str = "no client has recorded anything in this store";
 const MAX_CONCURRENT_READS: usize = 16;
 /// The CLI also matches this wording in gateway responses.
-const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
+/// The gap that clients without history leave.
+pub const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
                           turned off or could not write it";
 
 /// The holds and job runs that ended abnormally, across all keys. Times are durations since 1970,
@@ -254,13 +256,6 @@ impl Incidents {
         gaps.sort_unstable();
         gaps.dedup();
         gaps
-    }
-
-    /// Whether the list is complete apart from job runs that their clients did not record.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_complete_as_recorded(&self) -> bool {
-        self.gaps().iter().all(|gap| *gap == UNRECORDED)
     }
 }
 

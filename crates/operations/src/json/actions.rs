@@ -2,32 +2,38 @@
 
 use std::time::Duration;
 
+use leasehold::ActionKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::values::{millis, named};
+use super::as_millis;
 
 /// An operator's action on a key. Truncated strings end with `…`.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct OperatorAction {
     /// `pause`, `resume`, `freeze`, `unfreeze`, `retry` or `forget`. Later releases may add kinds.
-    kind: String,
+    #[schema(value_type = String)]
+    pub kind: ActionKind,
     /// The key.
-    key: String,
+    pub key: String,
     /// The operator.
-    by: String,
+    pub by: String,
     /// The operator's reason, which may be empty.
-    reason: String,
+    pub reason: String,
     /// The version that a retry applies to. `null` for a periodic job and for other kinds.
-    version: Option<String>,
+    pub version: Option<String>,
     /// When it happened.
-    at_unix_ms: u64,
+    #[serde(rename = "at_unix_ms", with = "as_millis")]
+    #[schema(value_type = u64)]
+    pub at: Duration,
     /// When a pause or freeze ended or will end. `null` for an indefinite pause and for other
     /// kinds.
-    until_unix_ms: Option<u64>,
+    #[serde(rename = "until_unix_ms", with = "as_millis::option", default)]
+    #[schema(value_type = Option<u64>)]
+    pub until: Option<Duration>,
     /// How many of a job's periods overlap this pause or freeze and have no run. `null` if that is
     /// unknown, and in the incident list.
-    skipped_periods: Option<u64>,
+    pub skipped_periods: Option<u64>,
 }
 
 impl OperatorAction {
@@ -35,29 +41,15 @@ impl OperatorAction {
     #[must_use]
     pub fn list(actions: Vec<leasehold::OperatorAction>) -> Option<Vec<Self>> {
         let convert = |action: leasehold::OperatorAction| Self {
-            kind: action.kind.as_str().to_owned(),
+            kind: action.kind,
             key: action.key,
             by: action.by,
             reason: action.reason,
             version: action.version,
-            at_unix_ms: millis(action.at),
-            until_unix_ms: action.until.map(millis),
+            at: action.at,
+            until: action.until,
             skipped_periods: action.skipped_periods,
         };
         (!actions.is_empty()).then(|| actions.into_iter().map(convert).collect())
-    }
-
-    /// The inverse of [`Self::list`]. Skips kinds that this version does not know.
-    pub(crate) fn read(list: Option<Vec<Self>>) -> Vec<leasehold::OperatorAction> {
-        let convert = |it: Self| {
-            let kind = named(&it.kind)?;
-            let mut action = leasehold::OperatorAction::reported(kind, it.key, it.by, it.reason);
-            action.version = it.version;
-            action.at = Duration::from_millis(it.at_unix_ms);
-            action.until = it.until_unix_ms.map(Duration::from_millis);
-            action.skipped_periods = it.skipped_periods;
-            Some(action)
-        };
-        list.into_iter().flatten().filter_map(convert).collect()
     }
 }

@@ -1,9 +1,8 @@
-//! Conversions of notes, durations and enum names to and from JSON.
+//! Conversions of notes and durations to and from JSON.
 
 use std::time::Duration;
 
-use leasehold::{Note, RunState};
-use serde::de::value::{Error, StrDeserializer};
+use leasehold::Note;
 
 /// The prefix of a note that identifies the holder's trace span. A W3C `traceparent` follows it.
 ///
@@ -33,18 +32,6 @@ pub fn millis(span: Duration) -> u64 {
 #[must_use]
 pub fn millis_up(span: Duration) -> u64 {
     u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
-}
-
-/// Parses an enum variant from its serde name.
-pub(crate) fn named<'a, T: serde::Deserialize<'a>>(name: &'a str) -> Option<T> {
-    T::deserialize(StrDeserializer::<Error>::new(name)).ok()
-}
-
-pub(crate) fn run_state(name: &str) -> Option<RunState> {
-    use RunState::{Died, Failed, Interrupted, Missed, Running, Succeeded};
-    [Running, Succeeded, Failed, Interrupted, Died, Missed]
-        .into_iter()
-        .find(|it| it.as_str() == name)
 }
 
 /// Parses the start time of a periodic job's period.

@@ -69,11 +69,11 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
 }
 
 async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: Output) -> bool {
-    let is_ours = |hold: &leasehold::PastHold| {
-        let is_holder = |it: &leasehold::Party| it.fence.is_none() || it.fence == hold.fence;
+    let is_ours = |hold: &leasehold_operations::json::PastHold| {
+        let is_holder = |it: &leasehold::Party| it.fence.is_none() || it.fence.map(leasehold::Fence::get) == hold.fence;
         hold.state == HoldState::Broken && line.holders.iter().any(is_holder)
     };
-    let why = match backend.history(&args.key).await {
+    let why = match backend.history(&args.key, None).await {
         Ok(history) if history.holds.iter().any(is_ours) => return true,
         Ok(_) => "the history is full, or the store rejected the write".to_owned(),
         Err(error) => error.to_string(),

@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use leasehold::{ActionKind, OperatorAction};
+use leasehold::ActionKind;
+use leasehold_operations::json::OperatorAction;
 
 use super::table::{DAY_AND_TIME, local, table};
 use crate::output::printable;
 
-pub(super) fn section(actions: &[OperatorAction]) -> String {
-    if actions.is_empty() {
-        return String::new();
-    }
+pub(super) fn section(actions: Option<&[OperatorAction]>) -> String {
+    let Some(actions) = actions else { return String::new() };
     let time = |time| local(time, DAY_AND_TIME);
     let row = |it: &OperatorAction| {
         [time(it.at), printable(&it.key), printable(&it.by), describe(it, time)]

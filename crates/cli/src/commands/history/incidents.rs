@@ -2,7 +2,9 @@
 
 use std::fmt::Write as _;
 
-use leasehold::{ActionKind, Incident, IncidentKind, Incidents};
+use leasehold::internal::UNRECORDED;
+use leasehold::{ActionKind, IncidentKind};
+use leasehold_operations::json::{Incident, Incidents};
 
 use super::actions;
 use super::table::{DAY_AND_TIME, broken, local, table};
@@ -16,13 +18,9 @@ pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) 
     let since = args.since.map(|since| move |now| since.span(now).0);
     let incidents = backend.incidents(since).await?;
     // A job whose history was turned off on purpose is only treated as a gap with `--since`.
-    let is_complete = if args.since.is_some() {
-        incidents.gaps().is_empty()
-    } else {
-        incidents.is_complete_as_recorded()
-    };
+    let is_complete = incidents.gaps.iter().all(|gap| gap == UNRECORDED && args.since.is_none());
     if args.json {
-        output.json(&leasehold_operations::json::Incidents::from(incidents))?;
+        output.json(&incidents)?;
     } else {
         output.print(&human(&incidents, &printable(&backend.to_string())))?;
     }
@@ -30,9 +28,10 @@ pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) 
 }
 
 fn human(incidents: &Incidents, store: &str) -> String {
-    let (gaps, since) = (incidents.gaps(), local(incidents.since, "%F %T %Z"));
-    let counts = incidents.list.iter().map(|incident| incident.earlier.saturating_add(1));
-    let has_forgotten = incidents.actions.iter().any(|action| action.kind == ActionKind::Forget);
+    let (gaps, since) = (&incidents.gaps, local(incidents.since, "%F %T %Z"));
+    let counts = incidents.incidents.iter().map(|incident| incident.earlier.saturating_add(1));
+    let has_forgotten =
+        incidents.actions.iter().flatten().any(|action| action.kind == ActionKind::Forget);
     let found = match counts.fold(0, u64::saturating_add) {
         0 if gaps.is_empty() && !has_forgotten => "no incidents".to_owned(),
         0 => "no recorded incidents".to_owned(),
@@ -40,14 +39,14 @@ fn human(incidents: &Incidents, store: &str) -> String {
         count => format!("{count} incidents"),
     };
     let mut text = format!("{STRONG}{found}{STRONG:#} since {since} at {store}\n");
-    if !incidents.list.is_empty() {
+    if !incidents.incidents.is_empty() {
         text.push('\n');
-        text += &table(["when", "key", "who", "what"], incidents.list.iter().map(row));
+        text += &table(["when", "key", "who", "what"], incidents.incidents.iter().map(row));
     }
-    text += &actions::section(&incidents.actions);
+    text += &actions::section(incidents.actions.as_deref());
     text.push('\n');
     let forgotten = if has_forgotten { "forgotten keys and " } else { "" };
-    let reach = match incidents.complete_since() {
+    let reach = match incidents.complete_since {
         since if since < incidents.now => format!(
             "complete since {}, except for {forgotten}locks whose clients do not record history",
             local(since, DAY_AND_TIME)
@@ -55,9 +54,9 @@ fn human(incidents: &Incidents, store: &str) -> String {
         _ => "incomplete for the whole period".to_owned(),
     };
     if !gaps.is_empty() {
-        let _ = writeln!(text, "{STRONG}incomplete:{STRONG:#} {}", gaps.join("; "));
+        let _ = writeln!(text, "{STRONG}incomplete:{STRONG:#} {}", printable(&gaps.join("; ")));
     }
-    let [used, limit] = [incidents.budget.used, incidents.budget.limit].map(size);
+    let [used, limit] = [incidents.history_bytes, incidents.history_budget_bytes].map(size);
     let _ = writeln!(
         text,
         "{FAINT}the incident list is {reach}; histories use about {used} of {limit}{FAINT:#}"
@@ -82,7 +81,7 @@ fn row(incident: &Incident) -> [String; 4] {
         (IncidentKind::Failed, Some(code)) => format!("failed with exit code {code}"),
         (IncidentKind::Interrupted, Some(code)) => not_started(code),
         (IncidentKind::Deadlock, _) => {
-            let holds = incident.circle.iter().map(|(key, owner)| format!("{owner} held {key}"));
+            let holds = incident.circle.iter().map(|it| format!("{} held {}", it.owner, it.key));
             printable(&format!("deadlock: {}", holds.collect::<Vec<_>>().join(", ")))
         }
         (kind, _) => format!("{}{}", kind.as_str(), signal_suffix(incident.signal)),

@@ -3,7 +3,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use leasehold::{HoldState, KeyHistory, PastHold, PastRun, RunState};
+use leasehold::{HoldState, RunState};
+use leasehold_operations::json::{History, PastHold, PastRun};
 
 use crate::output::{FAINT, printable};
 
@@ -30,11 +31,11 @@ struct Bar<'a> {
 }
 
 /// Draws the timeline. `show` formats the times on its axis.
-pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> String {
+pub(super) fn draw(history: &History, show: impl Fn(Duration) -> String) -> String {
     let bars: Vec<_> = if history.runs.is_empty() {
         history.holds.iter().flat_map(hold_bars).collect()
     } else {
-        history.runs.iter().map(|run| run_bar(run, history.now)).collect()
+        history.runs.iter().map(run_bar).collect()
     };
     let first = bars.iter().map(|bar| bar.from).min().unwrap_or_default();
     let last = bars.iter().map(|bar| bar.until).max().unwrap_or_default();
@@ -92,13 +93,13 @@ fn hold_bars(hold: &PastHold) -> impl Iterator<Item = Bar<'_>> {
     unsure.into_iter().chain([Bar { owner, from: hold.began, until: seen, fill: '=', end }])
 }
 
-fn run_bar(run: &PastRun, now: Duration) -> Bar<'_> {
+fn run_bar(run: &PastRun) -> Bar<'_> {
     let (owner, fill, end) = match run.state {
         RunState::Missed => ("no host", '.', '.'),
         RunState::Running => (run.owner.as_str(), '=', '>'),
         RunState::Failed | RunState::Died => (run.owner.as_str(), '=', 'x'),
         _ => (run.owner.as_str(), '=', '='),
     };
-    let until = run.ended.unwrap_or(run.started + run.duration(now).unwrap_or_default());
+    let until = run.ended.unwrap_or(run.started + run.duration.unwrap_or_default());
     Bar { owner, from: run.started, until, fill, end }
 }

@@ -1,18 +1,20 @@
 //! `leasehold jobs --nagios`: prints one status line and exits like a Nagios or Icinga plugin.
 
 use leasehold::input::message;
-use leasehold::{JobHealth, JobStatus, JobVerdict, Listing};
+use leasehold::{JobHealth, JobVerdict};
 
+use super::health::{self, verdict};
 use crate::exit::{self, Outcome};
 use crate::output::Output;
+use crate::remote::JobList;
 
 const MAX_NAMED_JOBS: usize = 3;
 
 /// Prints the status line. `nothing` is the message for an empty list.
-pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) -> Outcome {
-    let (mut parts, mut data) = (Vec::new(), vec![format!("jobs={}", jobs.found.len())]);
+pub(super) fn of_jobs(jobs: &JobList, nothing: &str, output: Output) -> Outcome {
+    let (mut parts, mut data) = (Vec::new(), vec![format!("jobs={}", jobs.jobs.len())]);
     for health in JobHealth::ALL {
-        let of_it = jobs.found.iter().filter(|job| job.health() == *health);
+        let of_it = jobs.jobs.iter().filter(|job| health::health(job) == *health);
         let (count, name) = (of_it.clone().count(), health.as_str());
         data.push(format!("{name}={count}"));
         if count > 0 && *health == JobHealth::Fine {
@@ -25,10 +27,10 @@ pub(super) fn of_jobs(jobs: &Listing<JobStatus>, nothing: &str, output: Output) 
     }
     match jobs.gaps.first() {
         Some(gap) => parts.push(format!("the list is incomplete: {gap}")),
-        None if jobs.found.is_empty() => parts.push(nothing.to_owned()),
+        None if jobs.jobs.is_empty() => parts.push(nothing.to_owned()),
         None => {}
     }
-    print(jobs.verdict(), &parts.join(", "), &format!(" | {}", data.join(" ")), output)
+    print(verdict(jobs), &parts.join(", "), &format!(" | {}", data.join(" ")), output)
 }
 
 pub(super) fn unknown(why: &str, output: Output) -> Outcome {
