@@ -38,7 +38,7 @@ impl Engine {
         // First release any idle hold that this engine keeps on the key because of `linger`.
         // Otherwise the next acquisition would reuse it after it was broken.
         self.release_idle(key.as_str()).await;
-        let reading = leasehold::inspect_after(client.store().as_ref(), &key, None);
+        let reading = leasehold::internal::inspect_after(client.store().as_ref(), &key, None);
         let line = with_timeout(ANSWER, reading).await?;
         let mut ended = Vec::new();
         for holder in request.chosen(&key, &line)? {

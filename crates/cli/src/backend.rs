@@ -5,9 +5,9 @@ use std::fmt;
 use std::time::Duration;
 
 use leasehold::internal::RECORDING_STARTED;
+use leasehold::internal::WaitGraph;
 use leasehold::{
     Client, ClientBuilder, ErrorKind, Grant, Key, Line, LineHead, Moment, Party, PauseEnd, Result,
-    WaitGraph,
 };
 use leasehold_operations::json::{History, Incidents, Pause};
 use leasehold_operations::{Ended, process_environment};
@@ -149,7 +149,7 @@ impl Backend {
     /// because a store that just restarted may have forgotten one.
     pub(crate) async fn known_line(&self, key: &Key) -> Result<Line> {
         if let Self::Store(client) = self {
-            return leasehold::inspect_after(client.store().as_ref(), key, None).await;
+            return leasehold::internal::inspect_after(client.store().as_ref(), key, None).await;
         }
         let line = self.head(key, usize::MAX).await?.line;
         let Some(left) = line.quarantine.filter(|_| line.holders.is_empty()) else {

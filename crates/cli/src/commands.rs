@@ -32,7 +32,7 @@ pub(crate) mod why;
 use std::fmt::Display;
 
 use leasehold::Client;
-use leasehold::input::quoted;
+use leasehold::internal::input::quoted;
 
 use crate::args::{Common, Verb};
 use crate::backend::Backend;

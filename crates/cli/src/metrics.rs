@@ -164,7 +164,8 @@ fn unix_seconds() -> f64 {
 /// Otherwise, a hung job would have no such series, and alerts on its last end could not fire.
 fn keep_last_end(path: &Path, key: &Key, text: &mut String) {
     // A pipe or a device has no previous run, and reading it could block forever.
-    let Some(Ok(before)) = path.is_file().then(|| leasehold::input::read_file(path)) else {
+    let Some(Ok(before)) = path.is_file().then(|| leasehold::internal::input::read_file(path))
+    else {
         return;
     };
     for (name, help) in [EXIT_CODE_GAUGE, END_GAUGE] {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anstream::adapter::strip_str;
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
-pub(crate) use leasehold::input::printable;
+pub(crate) use leasehold::internal::input::printable;
 use leasehold_system::stdio;
 pub(crate) use leasehold_system::stdio::columns;
 use serde::Serialize;
@@ -89,7 +89,7 @@ impl Output {
     /// Writes the line at once, so that lines from several processes do not interleave. The message
     /// may contain arbitrary input, so it is escaped and limited in length.
     fn write_message(self, label: &str, style: Style, message: impl Display) {
-        let message = leasehold::input::message(&message.to_string());
+        let message = leasehold::internal::input::message(&message.to_string());
         let line = format!("leasehold: {style}{label}{style:#}{message}\n");
         self.draw(&line);
     }

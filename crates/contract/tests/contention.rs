@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold::internal::Contention;
 use leasehold::stores::Memory;
-use leasehold::{Client, Contention, Guard, Key, TransferOptions, clock};
+use leasehold::{Client, Guard, Key, TransferOptions, clock};
 use leasehold_torture::chaos::{Call, Chaos, Fault};
 use tokio::task::JoinSet;
 

@@ -14,10 +14,9 @@ pub(crate) mod scan;
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold::internal::{Contention, WaitGraph};
 use leasehold::store::Store;
-use leasehold::{
-    Contention, Error, ErrorKind, Examination, JobStatus, Key, Listing, Moment, WaitGraph, clock,
-};
+use leasehold::{Error, ErrorKind, Examination, JobStatus, Key, Listing, Moment, clock};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::cache::leaders::Leaders;

@@ -59,7 +59,7 @@ impl Problem {
             title,
             status,
             // Truncated, because the detail may quote long input from the caller.
-            detail: leasehold::input::message(&detail.into()).into(),
+            detail: leasehold::internal::input::message(&detail.into()).into(),
             reason: None,
             holder: None,
             place: None,

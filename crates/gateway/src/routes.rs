@@ -28,7 +28,7 @@ use axum::response::Response;
 use axum::routing::get;
 use axum::{Json, Router, middleware};
 use futures::future::FutureExt as _;
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 use leasehold_operations::version::{VERSION, VERSION_HEADER};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};

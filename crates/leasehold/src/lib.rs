@@ -42,18 +42,16 @@ pub use job::{
 };
 pub use key_list::{Gap, Listing};
 pub use leasehold_core::advice::{Choice, Durations, Experience, Risk};
-pub use leasehold_core::job::{Purpose, Reason, WorkEnd};
+pub use leasehold_core::job::{Purpose, Reason};
 pub use leasehold_core::{
     Ahead, Fence, FenceError, Key, KeyError, Line, LineHead, Moment, Note, Party, Timing,
-    TimingError, change, duration,
+    TimingError, duration,
 };
 pub use leasehold_store::credentials::{Credentials, CredentialsProvider};
 pub use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 pub use leasehold_store::findings::{
     ClockOffset, Examination, Examined, Finding, Probe, RoundTrip, Severity,
 };
-#[doc(hidden)]
-pub use leasehold_store::input;
 pub use leasehold_store::property::{Properties, Property};
 #[doc(inline)]
 pub use leasehold_store::store;
@@ -74,14 +72,20 @@ pub use recorder::incident_log::IncidentKind;
 pub use recorder::stored::HoldState;
 pub use rwlock::RwLock;
 pub use semaphore::Semaphore;
-pub use session::{Wait, inspect_after};
+pub use session::Wait;
 pub use slots::Slots;
-pub use why::{Callers, Contention, Link, WaitGraph, Why};
+pub use why::{Callers, Link, Why};
 
 /// Code that only leasehold's own front ends use. It is not part of the API, and changes freely.
 #[doc(hidden)]
 pub mod internal {
+    pub use leasehold_core::change;
+    pub use leasehold_core::job::WorkEnd;
+    pub use leasehold_store::input;
+
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
+    pub use crate::session::inspect_after;
+    pub use crate::why::{Contention, WaitGraph};
 }
 
 /// Tests the README's example.

@@ -192,6 +192,7 @@ impl Drop for WaitMetrics {
 
 /// Measures a hold until it is dropped.
 #[derive(Debug)]
+#[doc(hidden)]
 pub struct HoldMetrics(Option<Arc<Mutex<Option<Interval>>>>);
 
 impl HoldMetrics {
@@ -218,6 +219,7 @@ impl Drop for HoldMetrics {
 /// The outcome of a call with an idempotency key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub enum IdOutcome {
     /// The caller runs the work.
     First,
@@ -254,6 +256,7 @@ pub(crate) fn delivered(groups: &KeyGroups, key: &Key, outcome: IdOutcome) {
 /// Records metrics for detached locks. The library does not track them, so the process that manages
 /// them, such as a gateway, must report what happens.
 #[derive(Debug, Clone)]
+#[doc(hidden)]
 pub struct DetachedMetrics(KeyGroups);
 
 impl DetachedMetrics {

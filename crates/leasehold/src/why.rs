@@ -70,7 +70,7 @@ pub struct Why {
 
 impl Why {
     /// Explains why `key` is busy using only `lines`. Holders that wait for other keys appear to be
-    /// working. Queues only reveal waits inside `leasehold run`, so use a [`WaitGraph`] to see all
+    /// working. Queues only reveal waits inside `leasehold run`, so use [`Client::why`](crate::Client::why) to see all
     /// waits.
     #[must_use]
     pub fn follow(lines: &BTreeMap<Key, Line>, key: &Key) -> Self {

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use leasehold::internal::WaitGraph;
 use leasehold::stores::Memory;
-use leasehold::{Client, ErrorKind, Guard, Lock, Note, OuterHold, Result, WaitGraph};
+use leasehold::{Client, ErrorKind, Guard, Lock, Note, OuterHold, Result};
 use leasehold::{blocking, clock, inside};
 use tokio::task::JoinHandle;
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use leasehold::input::{self, shown};
+use leasehold::internal::input::{self, shown};
 use leasehold_system::folders;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -5,7 +5,7 @@ use std::fmt::{self, Display};
 use std::path::{Path, PathBuf};
 
 use leasehold::CredentialsProvider;
-use leasehold::input::{self, quoted};
+use leasehold::internal::input::{self, quoted};
 use toml::Spanned;
 
 use crate::config_file::{Contents, SettingsFile};

@@ -1,6 +1,6 @@
 //! Resolves `credentials_command`, so that its password is only sent to the store it was set for.
 
-use leasehold::input::trimmed;
+use leasehold::internal::input::trimmed;
 use leasehold_system::files::{Facts, owner_under_sudo};
 
 use crate::config_file::SettingsFile;

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use crate::json::shown_note;
-use leasehold::change::{Change, changes};
+use leasehold::internal::change::{Change, changes};
 use leasehold::store::Store;
 use leasehold::{Client, Fence, Key, Line, Note, Observed, OfficeObserver, Party, Result};
 use serde::Serialize;
@@ -141,7 +141,8 @@ impl Watch {
         let key = &self.key;
         match &mut self.subject {
             Subject::Line(store, seen) => {
-                let line = leasehold::inspect_after(store.as_ref(), key, seen.as_ref()).await?;
+                let line =
+                    leasehold::internal::inspect_after(store.as_ref(), key, seen.as_ref()).await?;
                 let news = Event::of_line(key, seen.as_ref(), &line);
                 *seen = Some(line);
                 Ok(news)

@@ -24,7 +24,9 @@ impl fmt::Display for Origin {
         match self {
             Self::Default => f.write_str("the default"),
             Self::Flag(name) | Self::Variable(name) => f.write_str(name),
-            Self::File(path, line) => write!(f, "{}:{line}", leasehold::input::shown(path)),
+            Self::File(path, line) => {
+                write!(f, "{}:{line}", leasehold::internal::input::shown(path))
+            }
         }
     }
 }

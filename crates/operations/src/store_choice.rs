@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use leasehold::input::{self, quoted};
+use leasehold::internal::input::{self, quoted};
 use leasehold::stores::connect;
 use leasehold_system::folders::{self, STATE_VARIABLE};
 use leasehold_system::{BACKEND, Backend};

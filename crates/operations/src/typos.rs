@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use leasehold::input::{self, nearest, shown};
+use leasehold::internal::input::{self, nearest, shown};
 
 /// The settings in the configuration file. Each has an environment variable with the same name in
 /// uppercase, after [`PREFIX`].

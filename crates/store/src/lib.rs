@@ -2,8 +2,6 @@
 // Makes docs.rs show which feature each item needs.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-pub mod batch;
-pub mod block;
 pub mod clock;
 pub mod credentials;
 mod descriptor;
@@ -12,20 +10,33 @@ pub mod dial;
 pub mod error;
 pub mod failure;
 pub mod findings;
-pub mod flight;
-pub mod input;
 pub mod mailbox;
-pub mod majority;
-pub mod metrics;
-pub mod pace;
 pub mod property;
 pub mod random;
-pub mod reach;
 pub mod store;
-pub mod text;
 #[cfg(feature = "tls")]
 pub mod tls;
 pub mod url;
+
+// Shared by the built-in stores, and not part of the stable API.
+#[doc(hidden)]
+pub mod batch;
+#[doc(hidden)]
+pub mod block;
+#[doc(hidden)]
+pub mod flight;
+#[doc(hidden)]
+pub mod input;
+#[doc(hidden)]
+pub mod majority;
+#[doc(hidden)]
+pub mod metrics;
+#[doc(hidden)]
+pub mod pace;
+#[doc(hidden)]
+pub mod reach;
+#[doc(hidden)]
+pub mod text;
 
 pub use descriptor::{CredentialsOpener, Descriptor, Opener};
 pub use error::{Effect, Error, ErrorKind, Result};

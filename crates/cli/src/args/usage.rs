@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args as _, ColorChoice, Command, CommandFactory as _, FromArgMatches as _};
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 
 use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, help, suggestions};
 use crate::exit;

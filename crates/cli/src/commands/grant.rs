@@ -102,7 +102,7 @@ fn held_or_lost(args: &GrantArgs, held: bool, meaning: &str) -> exit::Result {
 
 fn token(args: &GrantArgs) -> Result<String, Failure> {
     let token = match args.token.as_deref() {
-        Some("-") => leasehold::input::read_text(std::io::stdin()).map_err(|error| {
+        Some("-") => leasehold::internal::input::read_text(std::io::stdin()).map_err(|error| {
             Failure::new(exit::USAGE, format!("cannot read the token from stdin: {error}"))
         })?,
         Some(token) => token.to_owned(),

@@ -4,8 +4,9 @@ use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
+use leasehold::internal::Contention;
 use leasehold::store::Store;
-use leasehold::{Contention, Line, LineHead, Party};
+use leasehold::{Line, LineHead, Party};
 use leasehold_operations::json::Callers;
 use serde::Serialize;
 

@@ -6,7 +6,7 @@ mod nagios;
 use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
-use leasehold::input::quoted;
+use leasehold::internal::input::quoted;
 use leasehold::{JobHealth, JobVerdict, RunState};
 use leasehold_operations::json::{Job, OperatorAction, PastRun};
 use serde::Serialize;

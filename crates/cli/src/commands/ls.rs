@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
-use leasehold::{Contention, Key, LineHead};
+use leasehold::internal::Contention;
+use leasehold::{Key, LineHead};
 use leasehold_operations::json::Callers;
 use serde::Serialize;
 

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use jiff::{Timestamp, Unit, Zoned};
-use leasehold::change::{Change, changes};
-use leasehold::{Client, Key, Line, Party, clock, inspect_after};
+use leasehold::internal::change::{Change, changes};
+use leasehold::internal::inspect_after;
+use leasehold::{Client, Key, Line, Party, clock};
 use leasehold_operations::event_of;
 use leasehold_operations::json::Why;
 use serde::Serialize;

@@ -1,7 +1,7 @@
 //! Warns about keys that accidentally include whitespace or a comment. Such a key is valid, but its
 //! lock does not exclude holders of the intended key.
 
-use leasehold::input::{self, quoted};
+use leasehold::internal::input::{self, quoted};
 
 /// Returns a warning if a key or version has surrounding whitespace or a comment. The name is not
 /// corrected, because it is valid and may be in use.

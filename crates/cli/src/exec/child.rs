@@ -5,7 +5,7 @@ use std::io;
 use std::time::Duration;
 
 use leasehold::Moment;
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 use leasehold_system::{BACKEND, Backend, command};
 
 use crate::exit::{self, Failure};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::input::quoted;
+use leasehold::internal::input::quoted;
 use leasehold::{Begin, Client, Job, Moment, RunState, Schedule, clock};
 use leasehold_operations::json::{Job as Run, Pause, Times, millis};
 use leasehold_operations::{ErrorCodes, JobRequest};

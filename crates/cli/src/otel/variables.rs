@@ -3,7 +3,7 @@
 
 #![cfg_attr(not(feature = "otel"), allow(dead_code, reason = "this build only warns"))]
 
-use leasehold::input::quoted;
+use leasehold::internal::input::quoted;
 
 type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 

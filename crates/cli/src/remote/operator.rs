@@ -219,7 +219,7 @@ impl Remote {
         let call = Call::for_key("freeze", "locks/KEY/freeze", key).post(body);
         let Holders { holders, warnings } = self.get(call).await?;
         for warning in warnings {
-            tracing::warn!("{}", leasehold::input::printable(&warning));
+            tracing::warn!("{}", leasehold::internal::input::printable(&warning));
         }
         Ok(parties(holders))
     }

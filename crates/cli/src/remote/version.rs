@@ -42,7 +42,7 @@ pub(super) async fn explain(
     }
     let found = tokio::time::timeout(LOOKUP_TIMEOUT, look_up(address, token)).await.ok().flatten();
     let runs = match found.filter(|found| is_at_least(found, MIN_VERSION) == Some(false)) {
-        Some(found) => format!("leasehold {}", leasehold::input::printable(&found)),
+        Some(found) => format!("leasehold {}", leasehold::internal::input::printable(&found)),
         // The lookup may have been blocked, or a load balancer may have sent it to a newer gateway.
         None if failure.sign.is_about_unknown_field() => "an older leasehold".to_owned(),
         None => return failure,

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use leasehold::{Client, Contention, Lock, Property, Released, clock};
+use leasehold::internal::Contention;
+use leasehold::{Client, Lock, Property, Released, clock};
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, Fence, Left};
 use tokio::sync::Notify;

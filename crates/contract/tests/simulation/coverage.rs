@@ -37,9 +37,7 @@ const NOT_SIMULATED: &[&str] = &[
     "Client::remember",
     "Client::set_history_budget",
     "Client::why",
-    "Contention",
     "Examined",
-    "WaitGraph",
 ];
 
 fn source(path: &str) -> String {

@@ -11,7 +11,7 @@ use axum::extract::ConnectInfo;
 use axum::http::request::Parts;
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, header};
-use leasehold::input::{quoted, shown};
+use leasehold::internal::input::{quoted, shown};
 use leasehold::{Gap, Key};
 use parking_lot::RwLock;
 use serde::Deserialize;
@@ -164,7 +164,7 @@ impl Access {
 
 impl TokenFile {
     fn read(path: &Path) -> Result<Self, String> {
-        let text = leasehold::input::read_file(path)
+        let text = leasehold::internal::input::read_file(path)
             .map_err(|error| format!("{}: cannot read the tokens: {error}", shown(path)))?;
         // This must not panic, which would stop the reload task and with it all revocations.
         let line_of = |at: usize| text.bytes().take(at).filter(|&byte| byte == b'\n').count() + 1;
@@ -231,7 +231,7 @@ impl Caller {
         let concerns =
             |key: &Key| key.as_str().starts_with(prefix) && self.can(Verb::Read, key.as_str());
         let gaps = gaps.iter().filter(|gap| gap.key.as_ref().is_none_or(concerns));
-        gaps.take(MAX_GAPS).map(|gap| leasehold::input::message(&gap.reason)).collect()
+        gaps.take(MAX_GAPS).map(|gap| leasehold::internal::input::message(&gap.reason)).collect()
     }
 
     pub(crate) fn require_on_all_keys(&self, verb: Verb) -> Result<(), Problem> {

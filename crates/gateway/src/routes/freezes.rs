@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 use leasehold_operations::{FreezeRequest, Frozen};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Begin, Claimed, Fence, JobStatus, RunState, WorkEnd, clock};
+use leasehold::internal::WorkEnd;
+use leasehold::{Begin, Claimed, Fence, JobStatus, RunState, clock};
 use leasehold_operations::json::{Job, millis};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde::{Deserialize, Serialize};

@@ -357,7 +357,9 @@ pub(crate) async fn renew_many(
     let renewing = body.holds.into_iter().map(async |KeyedHold { key, token }| {
         let outcome = match input::key(&key) {
             Ok(key) => renewed(&gateway, &caller, key, &token, timeout_for).await,
-            Err(problem) => return Renewed::Not { key: leasehold::input::shown(key), problem },
+            Err(problem) => {
+                return Renewed::Not { key: leasehold::internal::input::shown(key), problem };
+            }
         };
         outcome.map_or_else(|problem| Renewed::Not { key, problem }, Renewed::Held)
     });

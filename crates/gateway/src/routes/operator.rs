@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 use leasehold_operations::json::{Advice, Party, Why};
 use leasehold_operations::{BreakRequest, Inspection};
 use serde::Serialize;
@@ -147,7 +147,8 @@ pub(crate) async fn r#break(
     caller.require(Verb::Break, &key)?;
     body.check()?;
     let store = gateway.client.store();
-    let line = gateway.call_store(leasehold::inspect_after(store.as_ref(), &key, None)).await?;
+    let line =
+        gateway.call_store(leasehold::internal::inspect_after(store.as_ref(), &key, None)).await?;
     let mut holders = Vec::new();
     for holder in body.chosen(&key, &line)? {
         if gateway

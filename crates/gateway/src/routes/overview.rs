@@ -9,10 +9,8 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{
-    Contention, Error, ErrorKind, Examination, JobHealth, JobStatus, Key, Line, Severity,
-    WaitGraph, clock,
-};
+use leasehold::internal::{Contention, WaitGraph};
+use leasehold::{Error, ErrorKind, Examination, JobHealth, JobStatus, Key, Line, Severity, clock};
 use leasehold_operations::json::{Callers, Deadlock, Finding, Job, Party, millis};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -300,7 +298,7 @@ async fn read_section<T>(
 impl Overview {
     fn part<T>(&mut self, name: &str, part: leasehold::Result<Option<T>>) -> Option<T> {
         part.unwrap_or_else(|error| {
-            self.unknown.push(leasehold::input::message(&format!("{name}: {error}")));
+            self.unknown.push(leasehold::internal::input::message(&format!("{name}: {error}")));
             None
         })
     }
@@ -317,7 +315,8 @@ impl Overview {
 
     /// Reports unknown sections as a concern, because a monitor may only check the concerns.
     fn add_unknown(&mut self, store_error: Option<Error>) {
-        let error = store_error.map(|error| leasehold::input::message(&error.to_string()));
+        let error =
+            store_error.map(|error| leasehold::internal::input::message(&error.to_string()));
         let (kind, severity) = match &error {
             Some(_) => (ConcernKind::StoreAway, "danger"),
             None if self.unknown.is_empty() => return,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use leasehold::PauseEnd;
-use leasehold::input::shown;
+use leasehold::internal::input::shown;
 use leasehold_operations::json::Pause;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use leasehold::{Contention, Key, Line, Moment, clock};
+use leasehold::internal::Contention;
+use leasehold::{Key, Line, Moment, clock};
 
 use crate::gateway::Gateway;
 use crate::request::input::{LineOrder, LinesWanted};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::input::{read_bytes, shown};
+use leasehold::internal::input::{read_bytes, shown};
 use leasehold_store::clock;
 use leasehold_store::tls::{conversion, explicit_curve, provider};
 use parking_lot::RwLock;

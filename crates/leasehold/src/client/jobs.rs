@@ -107,9 +107,6 @@ impl Client {
     /// While paused, the job starts no runs ([`Begin::Paused`](crate::Begin::Paused)) and raises no
     /// alerts. A run in progress continues. Pausing again replaces the reason and end time.
     ///
-    /// **Releases up to 0.1.0 ignore pauses and run the job**, as does a runner without permission
-    /// to read keys that start with `leasehold:`.
-    ///
     /// # Cancel safety
     ///
     /// If the future is dropped, the job may or may not be paused.

@@ -31,6 +31,7 @@
 //! key.
 
 use leasehold_core::Fence;
+use leasehold_store::block;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;

@@ -1,8 +1,7 @@
 //! The log of operator actions: pauses, freezes, retries and `forget`.
 //!
-//! It has its own records, because older releases drop unknown fields from a key's history and
-//! reject unknown kinds of incident. The records are shared between keys, so that one read covers
-//! the whole store and a forgotten key leaves no record of its own.
+//! Its records are shared between keys, so that one read covers the whole store and a forgotten key
+//! leaves no record of its own.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -1,5 +1,4 @@
-//! Stores each key's hold times and renewal delays, which are used to recommend a TTL. They are
-//! separate from the history, because older releases drop unknown fields when they rewrite it.
+//! Stores each key's hold times and renewal delays, which are used to recommend a TTL.
 
 use std::time::Duration;
 

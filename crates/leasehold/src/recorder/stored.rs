@@ -149,7 +149,7 @@ pub(crate) struct StoredHold {
     /// When the hold was last seen active, if its end was noticed later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seen: Option<u64>,
-    /// An active hold's TTL. Release 0.1.0 drops this field and `seen` when it rewrites the record.
+    /// An active hold's TTL. Records from release 0.1.0 lack this field and `seen`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) ttl: Option<u64>,
     pub(crate) state: HoldState,
@@ -252,7 +252,7 @@ pub(crate) struct StoredRun {
     /// The start and count of the periods missed before this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) missed: Option<(u64, u64)>,
-    /// Why the run failed. Releases up to 0.2.2 drop this field and `after`.
+    /// Why the run failed. Records up to release 0.2.2 lack this field and `after`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) reason: String,
     /// The previous run's fencing token, or zero for the first run. Used to detect missing runs.
@@ -300,7 +300,7 @@ pub(crate) struct StoredHistory {
     pub(crate) was_hot: bool,
     #[serde(default)]
     paid: Pace,
-    /// All omitted holds had ended by this time. 0.1.0 drops this field.
+    /// All omitted holds had ended by this time. Records from release 0.1.0 lack this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cut: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -11,13 +11,14 @@ use leasehold_core::{
     Claim, ClaimId, Enter, Fences, Key, Left, Line, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Table, Taken, Terms, Timing, Together,
 };
+use leasehold_store::Descriptor;
 use leasehold_store::error::{Error, Result};
 use leasehold_store::findings::{Examination, Finding};
 use leasehold_store::mailbox::Mailbox;
 use leasehold_store::property::{Properties, Property};
 use leasehold_store::random;
 use leasehold_store::store::{Examine, Guarantees, LeaseScope, Store};
-use leasehold_store::{Descriptor, text};
+use leasehold_store::text;
 
 use crate::clock;
 

@@ -12,8 +12,9 @@ use leasehold_store::credentials::CredentialsProvider;
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Properties;
 use leasehold_store::store::Store;
+use leasehold_store::text;
+use leasehold_store::url;
 pub use leasehold_store::{CredentialsOpener, Descriptor, Opener};
-use leasehold_store::{text, url};
 pub use memory::Memory;
 use prefixed::Prefixed;
 pub use shard::Shards;
@@ -136,6 +137,7 @@ pub fn shards_with(url: &str, provider: Option<&CredentialsProvider>) -> Result<
 
 /// Returns a Cargo feature that `url` needs and this build lacks, if any.
 #[must_use]
+#[doc(hidden)]
 pub fn missing_feature(url: &str) -> Option<&'static str> {
     let url = leasehold_store::input::trimmed(url);
     if let Some(urls) = url.strip_prefix(SHARD) {
@@ -149,6 +151,7 @@ pub fn missing_feature(url: &str) -> Option<&'static str> {
 
 /// Returns the store features that this build lacks.
 #[must_use]
+#[doc(hidden)]
 pub fn absent_features() -> Vec<&'static str> {
     FEATURES.iter().filter(|(_, is_built)| !is_built).map(|(names, _)| names[0]).collect()
 }
@@ -234,6 +237,7 @@ fn foreign_url_advice(url: &str) -> Option<&'static str> {
 /// Returns whether `url` contains a password, either in its user info or as an option. Never
 /// display or forward such a URL. The [`Store`]'s `Display` output omits the password.
 #[must_use]
+#[doc(hidden)]
 pub fn has_password(url: &str) -> bool {
     if let Some(urls) = leasehold_store::input::trimmed(url).strip_prefix(SHARD) {
         return shard::urls(urls).into_iter().any(has_password);

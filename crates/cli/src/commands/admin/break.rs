@@ -70,7 +70,9 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
 
 async fn is_recorded(backend: &Backend, args: &BreakArgs, line: &Line, output: Output) -> bool {
     let is_ours = |hold: &leasehold_operations::json::PastHold| {
-        let is_holder = |it: &leasehold::Party| it.fence.is_none() || it.fence.map(leasehold::Fence::get) == hold.fence;
+        let is_holder = |it: &leasehold::Party| {
+            it.fence.is_none() || it.fence.map(leasehold::Fence::get) == hold.fence
+        };
         hold.state == HoldState::Broken && line.holders.iter().any(is_holder)
     };
     let why = match backend.history(&args.key, None).await {

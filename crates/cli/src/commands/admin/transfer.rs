@@ -87,7 +87,7 @@ async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, Trans
     if let Some(file) = &args.restore {
         let (new, name) =
             (new.map_or_else(|| plain_client(common), Ok)?, file.display().to_string());
-        let text = std::fs::read(file).and_then(|bytes| leasehold::input::decode(&bytes));
+        let text = std::fs::read(file).and_then(|bytes| leasehold::internal::input::decode(&bytes));
         let text = text.map_err(|error| {
             let advice = "Pass the path of an undo file saved by `leasehold move`";
             Failure::new(exit::USAGE, format!("cannot read {name}: {error}. {advice}"))

@@ -1,6 +1,6 @@
 //! `leasehold jobs --nagios`: prints one status line and exits like a Nagios or Icinga plugin.
 
-use leasehold::input::message;
+use leasehold::internal::input::message;
 use leasehold::{JobHealth, JobVerdict};
 
 use super::health::{self, verdict};

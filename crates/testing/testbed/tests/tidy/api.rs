@@ -1,4 +1,4 @@
-//! The public API of the published libraries, as a text in the repository. A change of the API is
+//! The public API of the stable crates, as a text in the repository. A change of the API is
 //! then seen in the diff.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,17 +6,14 @@ use std::fmt::Write as _;
 
 use syn::spanned::Spanned;
 
-use super::tree::{Definition, ModulePath, Tree, attributes, is_grafted, is_hidden, name_of};
+use super::tree::{Definition, ModulePath, Tree, attributes, is_hidden, name_of};
 use super::{crates, root};
 
-/// The crates whose API the releases have, each with its name.
+/// The crates with a stable API, each with its name.
 pub(crate) const LIBRARIES: &[(&str, &str)] = &[
-    ("core", "leasehold_core"),
     ("store", "leasehold_store"),
     ("register", "leasehold_register"),
     ("leasehold", "leasehold"),
-    ("gateway", "leasehold_gateway"),
-    ("proxy", "leasehold_proxy"),
     ("contract", "leasehold_contract"),
 ];
 
@@ -26,7 +23,7 @@ const WRITE: &str = "WRITE_PUBLIC_API";
 /// The items of a crate by the paths that its users write.
 struct Api<'a> {
     tree: &'a Tree,
-    /// For each definition, its shortest path that is not deprecated.
+    /// For each definition, its shortest path.
     paths: BTreeMap<Definition, String>,
     /// The other lines: names of other crates, and second paths.
     others: BTreeSet<String>,
@@ -47,28 +44,23 @@ impl<'a> Api<'a> {
                 syn::Item::Mod(inner) => (is_public(&inner.vis), inner.ident.to_string()),
                 item => (is_public_item(item), name_of(item).unwrap_or_default()),
             };
-            // Released programs use the hidden modules.
-            let is_module = matches!(item, syn::Item::Mod(_)) && !is_grafted(path);
-            if !is_public || (is_hidden(attributes(item)) && !is_module) {
+            if !is_public || is_hidden(attributes(item)) {
                 continue;
             }
             let child = [path.as_slice(), std::slice::from_ref(&name)].concat();
             let public = format!("{public}::{name}");
             match item {
                 syn::Item::Mod(_) => self.add_module(&child, &public),
-                _ => self.add((path.clone(), Some(name)), public, false),
+                _ => self.add((path.clone(), Some(name)), public),
             }
         }
-        // The deprecated names come last, so that an item is listed under its present name.
-        let mut imports: Vec<_> = module.imports.iter().filter(|import| import.is_public).collect();
-        imports.sort_by_key(|import| import.path[0] == "deprecated");
-        for import in imports {
+        for import in module.imports.iter().filter(|import| import.is_public) {
             let is_glob = import.name == "*";
             let public =
                 if is_glob { public.to_owned() } else { format!("{public}::{}", import.name) };
             match tree.resolve(path, &import.path) {
                 Some((module, None)) => self.add_module(&module, &public),
-                Some(definition) => self.add(definition, public, *path == ["deprecated"]),
+                Some(definition) => self.add(definition, public),
                 None => {
                     self.others.insert(format!("use {public} = {}", import.path.join("::")));
                 }
@@ -76,7 +68,7 @@ impl<'a> Api<'a> {
         }
     }
 
-    fn add(&mut self, definition: Definition, public: String, is_deprecated: bool) {
+    fn add(&mut self, definition: Definition, public: String) {
         let length = |path: &str| (path.matches("::").count(), path.len());
         let Some(known) = self.paths.get_mut(&definition) else {
             self.paths.insert(definition, public);
@@ -85,7 +77,7 @@ impl<'a> Api<'a> {
         if *known == public {
             return;
         }
-        let is_better = length(&public) < length(known) && !is_deprecated;
+        let is_better = length(&public) < length(known);
         let longer = if is_better { std::mem::replace(known, public) } else { public };
         self.others.insert(format!("use {longer} = {known}"));
     }

@@ -16,7 +16,7 @@ pub(crate) type ModulePath = Vec<String>;
 const GRAFT: &str = "leasehold_";
 
 /// Whether a module belongs to [another crate](Tree::graft).
-pub(crate) fn is_grafted(path: &ModulePath) -> bool {
+fn is_grafted(path: &ModulePath) -> bool {
     path.first().is_some_and(|first| first.starts_with(GRAFT))
 }
 
@@ -95,10 +95,8 @@ impl Tree {
                     module.imports.extend(built_in(&called.mac.tokens));
                 }
                 syn::Item::Use(import) => {
-                    // The hidden imports of a store are there for the crate `leasehold`.
-                    let is_internal = is_grafted(&path) && is_hidden(&import.attrs);
-                    let is_public =
-                        matches!(import.vis, syn::Visibility::Public(_)) && !is_internal;
+                    let is_public = matches!(import.vis, syn::Visibility::Public(_))
+                        && !is_hidden(&import.attrs);
                     let is_passed_on = !matches!(import.vis, syn::Visibility::Inherited);
                     leaves(&import.tree, &[], &mut |name, path| {
                         module.imports.push(Import { name, path, is_public, is_passed_on });
@@ -196,14 +194,11 @@ fn built_in(lines: &TokenStream) -> Vec<Import> {
     names.chunks(3).flat_map(both).collect()
 }
 
-/// A deprecated item is hidden from new users, but it stays part of the API.
 pub(crate) fn is_hidden(attributes: &[syn::Attribute]) -> bool {
-    let is_deprecated = attributes.iter().any(|one| one.path().is_ident("deprecated"));
-    !is_deprecated
-        && attributes.iter().any(|one| {
-            one.path().is_ident("doc")
-                && one.parse_args::<syn::Path>().is_ok_and(|what| what.is_ident("hidden"))
-        })
+    attributes.iter().any(|one| {
+        one.path().is_ident("doc")
+            && one.parse_args::<syn::Path>().is_ok_and(|what| what.is_ident("hidden"))
+    })
 }
 
 /// Calls `found` with the name and the path of each import in a `use`.
