@@ -137,6 +137,10 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         Some(token) => (token, true),
         None => (token, false),
     };
+    // A 0.2.1 client would revoke the hold that results from such a queue position.
+    if is_place && token.starts_with("short.") {
+        return None;
+    }
     let short = token.strip_prefix(SHORT_LEASE_PREFIX).filter(|_| is_place);
     let (token, has_short_lease) = (short.unwrap_or(token), short.is_some());
     let (rest, claim) = token.rsplit_once('.')?;
@@ -198,6 +202,7 @@ mod tests {
             ".",
             "...",
             hex,
+            &format!("place.short.s.60000.0.{hex}"),
             "48f6a2af5679415d.000102030405060708090a7f80abfeff",
             &format!("place.9000.900.{hex}"),
             &format!("s.{hex}"),

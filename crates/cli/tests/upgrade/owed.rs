@@ -89,10 +89,18 @@ fn check_hold(lab: &Lab, grant: &Value, hold: Hold) {
         assert!(holder["owner"].as_str().unwrap().contains(':'), "{holder}");
         assert!(hold != Hold::Lasts || has_fence_of(holder, grant), "{holder}: {grant}");
     }
+    // A 0.0.1 token has no TTL or checksum. It is rejected, and its lock is left to expire.
+    if grant["token"].as_str().unwrap().split('.').count() < 5 {
+        for verb in ["check", "renew", "release"] {
+            exits(64, lab, &with_token(verb), None);
+        }
+        exits(if hold == Hold::Ended { 0 } else { 75 }, lab, "run held --try", Some("true"));
+        return;
+    }
     if hold == Hold::Lasts {
         for verb in ["check", "renew"] {
             let said = exits(0, lab, &with_token(verb), None).json();
-            assert!(has_fence_of(&said, grant), "{verb}: {said}");
+            assert_eq!(said["fence"], grant["fence"], "{verb}: {said}");
             assert!(said["left_ms"].as_u64() <= Some(45_000), "{verb}: {said}");
         }
         exits(0, lab, &with_token("release"), None);

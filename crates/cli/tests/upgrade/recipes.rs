@@ -105,6 +105,11 @@ pub(crate) fn check_place(lab: &Lab, expected: &Value, hold: Hold) {
     };
     let checked = with("check", "place_of_queued");
     assert_ne!(checked.code, Some(0), "{checked:?}");
+    // A 0.2.1 queue position is rejected, and is left to expire.
+    if expected["place_of_queued"].as_str().unwrap().starts_with("place.short.") {
+        assert_eq!(with("release", "place_of_queued").code, Some(64));
+        return;
+    }
     for name in ["place_of_queued", "token_of_queued"] {
         let released = with("release", name);
         assert!(matches!(released.code, Some(0 | 97)), "{name}: {released:?}");

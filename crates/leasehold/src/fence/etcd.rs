@@ -31,7 +31,6 @@
 //! key.
 
 use leasehold_core::Fence;
-use leasehold_store::block;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
