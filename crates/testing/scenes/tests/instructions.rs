@@ -130,7 +130,9 @@ fn a_pair_through_the_pipe_costs_no_more_than_before() {
                     ask(format!("{{\"id\":2,\"op\":\"release\",\"hold\":{n}}}\n"), "true").await;
                 }
             };
-            let child = leasehold_binding::pipe::serve(input, output, || Ok(String::new()));
+            let child = leasehold_binding::pipe::serve(input, output, || {
+                unreachable!("`open` names the store")
+            });
             tokio::join!(child, parent).0.unwrap();
         });
     });
