@@ -91,8 +91,8 @@ pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
              store's page"
         }
         ErrorKind::Corrupt | ErrorKind::Invalid => {
-            "If the record is damaged, pass its name (not the job's) to `leasehold forget`, which \
-             also lifts any pause"
+            "Upgrade leasehold if a newer version wrote it. If it is damaged, pass its name (not \
+             the job's) to `leasehold forget`, which also lifts any pause"
         }
         _ => return Err(error),
     };
