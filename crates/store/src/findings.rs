@@ -149,6 +149,7 @@ pub struct Examination {
     /// Whether the test lock needs a detached session. Otherwise the store would remember its TTL,
     /// and grant nothing for that long after every later crash. A detached session's timings may
     /// include disk writes.
+    #[doc(hidden)]
     pub detaches_probe: bool,
 }
 

@@ -50,7 +50,7 @@ built_in! {
     "mysql" | "mariadb" | "mysql2" | "trilogy": mysql = leasehold_mysql::Mysql;
     "mongodb": mongodb = leasehold_mongodb::Mongodb;
     "kubernetes-any-version" | "k8s": kubernetes = leasehold_kubernetes::Kubernetes;
-    "s3" | "gs" | "az" | "s3a" | "gcs" | "abfss": s3 = leasehold_s3::S3;
+    "s3" | "gs" | "az" | "s3a" | "gcs" | "abfss": s3 = leasehold_s3::S3 in api;
     "dynamodb": dynamodb = leasehold_dynamodb::Dynamodb;
 }
 

@@ -1,4 +1,5 @@
-#![doc = include_str!("../README.md")]
+//! The store for S3, Google Cloud Storage and Azure. Only [`api`] is stable, and the DynamoDB store
+//! uses the rest.
 
 mod conditions;
 mod config;
@@ -22,6 +23,11 @@ pub use self::config::Access;
 use self::config::Config;
 pub use self::wire::{Answer, AwsClient, environment};
 use self::wire::{Variables, Wire};
+
+#[doc = include_str!("../README.md")]
+pub mod api {
+    pub use crate::{Bucket, DESCRIPTOR, S3};
+}
 
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,

@@ -183,6 +183,7 @@ impl Store<'_> {
 }
 
 fn pause() -> tokio::time::Sleep {
+    // sleep: the polling interval.
     tokio::time::sleep(Duration::from_millis(50))
 }
 

@@ -283,6 +283,11 @@ fn one_file_reads_a_clock_and_one_draws_randomness() {
             _ if !source.is_in_library() => {}
             "crates/store/src/clock.rs" => breaches.extend(uses_of(&source, RANDOMNESS)),
             "crates/store/src/random.rs" => breaches.extend(uses_of(&source, CLOCKS)),
+            // These convert the expiry time that the AWS SDK reports.
+            "crates/stores/s3/src/wire/sdk.rs" | "crates/stores/s3/src/wire/refresh.rs" => {
+                let reads = ["Instant", "SystemTime::now", ".elapsed()", "clock_gettime"];
+                breaches.extend(uses_of(&source, &[&reads, RANDOMNESS].concat()));
+            }
             _ => breaches.extend(uses_of(&source, &[CLOCKS, RANDOMNESS].concat())),
         }
     }

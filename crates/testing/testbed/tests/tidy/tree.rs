@@ -180,18 +180,24 @@ fn backends(module: &syn::ItemMod) -> impl Iterator<Item = String> {
     })
 }
 
-/// The re-exports of the lines `"FEATURE": MODULE = CRATE::TYPE;` in the list of the stores.
+/// The re-exports of the lines `"FEATURE": MODULE = CRATE::TYPE [in API];` in the list of stores.
 fn built_in(lines: &TokenStream) -> Vec<Import> {
-    let names = lines.clone().into_iter().filter(|token| matches!(token, TokenTree::Ident(_)));
-    let names: Vec<_> = names.map(|name| name.to_string()).collect();
+    let tokens: Vec<_> = lines.clone().into_iter().collect();
     let import = |name: &String, path: &[String]| Import {
         name: name.clone(),
         path: path.to_vec(),
         is_public: true,
         is_passed_on: true,
     };
-    let both = |line: &[String]| [import(&line[0], &line[1..2]), import(&line[2], &line[1..])];
-    names.chunks(3).flat_map(both).collect()
+    let mut imports = Vec::new();
+    for line in tokens.split(|token| token.to_string() == ";").filter(|line| !line.is_empty()) {
+        let names = line.iter().filter(|token| matches!(token, TokenTree::Ident(_)));
+        let names: Vec<_> = names.map(ToString::to_string).collect();
+        let module: Vec<_> = [&names[1]].into_iter().chain(names.get(4)).cloned().collect();
+        imports.push(import(&names[0], &module));
+        imports.push(import(&names[2], &[&module, &names[2..3]].concat()));
+    }
+    imports
 }
 
 pub(crate) fn is_hidden(attributes: &[syn::Attribute]) -> bool {
