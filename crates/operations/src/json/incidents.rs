@@ -12,7 +12,6 @@ use super::as_millis;
 /// The incidents across all keys. Times are Unix time in milliseconds, according to the store's
 /// clock.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[expect(clippy::struct_field_names, reason = "the names are those of the JSON")]
 pub struct Incidents {
     /// When the incidents were read.
     #[serde(rename = "now_unix_ms", with = "as_millis")]
