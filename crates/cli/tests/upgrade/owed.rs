@@ -167,7 +167,12 @@ fn check_jobs(lab: &Lab, jobs: &Value) {
                 && (*field != "overdue" || then["key"] != "job/cron")
         };
         for (field, value) in then.as_object().unwrap().iter().filter(is_stored) {
-            assert_eq!(now.get(field), Some(value), "{field} of {now}");
+            // 0.0.1 printed the start of a period in milliseconds.
+            let millis =
+                value.as_str().filter(|_| field == "period").and_then(|it| it.parse().ok());
+            let start = millis.map(|it| jiff::Timestamp::from_millisecond(it).unwrap().to_string());
+            let value = start.map_or_else(|| value.clone(), Value::from);
+            assert_eq!(now.get(field), Some(&value), "{field} of {now}");
         }
     }
     for (line, code, output) in [
