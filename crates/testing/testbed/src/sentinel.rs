@@ -131,7 +131,8 @@ impl RedisSentinel {
         let reports = |name, value| has(&leader.cli(&["SENTINEL", "MASTER", GROUP]), name, value);
         leader.cli(&["SENTINEL", "SET", GROUP, "failover-timeout", FAILURE_TIMEOUT_MS]);
         leader.cli(&["SENTINEL", "DEBUG", "SLAVE-RECONF-TIMEOUT", FAILURE_TIMEOUT_MS]);
-        self.set_periods("100", "100");
+        // With frequent announcements, the other sentinels would soon undo the promotion.
+        self.set_periods("100", "2000");
         until(self, "the leader is connected to both replicas", || {
             let replicas = leader.cli(&["SENTINEL", "REPLICAS", GROUP]);
             reports("num-slaves", "2") && !replicas.contains("disconnected")
