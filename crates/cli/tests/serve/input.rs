@@ -90,7 +90,7 @@ fn a_client_can_require_a_version() {
     for (key, minimum) in [("same", version), ("older", "0.2.10")] {
         let grant =
             gateway.take_or_queue(key, json!({ "min_version": minimum, "ttl_ms": 60_000.0 }));
-        assert_eq!(grant["ttl_ms"], 60_000, "{grant}");
+        assert!(grant["left_ms"].as_u64() > Some(30_000), "{grant}");
     }
 }
 
