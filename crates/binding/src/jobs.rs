@@ -51,7 +51,7 @@ impl Engine {
                     )
                     .await;
                 }
-                begun => return Ok(to_reply(request, &job, begun?).await),
+                begun => return Ok(to_reply(&job, begun?).await),
             }
         }
     }
@@ -82,7 +82,7 @@ impl Engine {
     }
 }
 
-async fn to_reply(request: &JobRequest, job: &Job, begun: Begin) -> Reply {
+async fn to_reply(job: &Job, begun: Begin) -> Reply {
     let key = job.lock().key();
     let holder = match begun {
         Begin::Turn(turn) => {
@@ -100,7 +100,7 @@ async fn to_reply(request: &JobRequest, job: &Job, begun: Begin) -> Reply {
         }
         _ => None,
     };
-    let mut answer = json!(JobAnswer { holder, ..request.not_now(job, begun, times) });
+    let mut answer = json!(JobAnswer { holder, ..JobAnswer::not_now(job, begun, times) });
     // Unlike the gateway, the engine omits the `turn` field instead of sending `null`.
     answer.as_object_mut().map(|fields| fields.remove("turn"));
     Reply::Value(answer)

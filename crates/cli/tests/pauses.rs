@@ -85,6 +85,19 @@ fn a_frozen_migration_is_paused_rather_than_running() {
         assert_eq!(served["holder"]["note"], "frozen: an audit", "{served}");
         (request["op"], request["key"]) = ("begin".into(), "schema".into());
         request["wait_ms"] = 0.into();
-        assert_eq!(fields(&pipe.ask(request)["value"]), expected);
+        assert_eq!(
+            fields(&pipe.ask(request)["value"]),
+            json!(["missed", "paused", "error", "job-missed"])
+        );
     }
+}
+
+/// A caller that only reads `outcome` must not continue as if the migration were done.
+#[test]
+fn a_migration_that_an_operator_paused_is_missed() {
+    let lab = Lab::new();
+    pause(&lab);
+    let request = json!({ "version": "2", "migration": true });
+    let served = lab.gateway(&[]).post("/v1/jobs/report/begin", &request).body;
+    assert_eq!(json!([served["outcome"], served["reason"]]), json!(["missed", "paused"]));
 }

@@ -105,47 +105,6 @@ impl JobRequest {
         let job = if self.trigger { job.purpose(Purpose::Periodic) } else { job };
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
-
-    /// Builds the response for a caller that must not run the job now.
-    #[must_use]
-    pub fn not_now(
-        &self,
-        job: &leasehold::Job,
-        begin: Begin,
-        times: Option<leasehold::Times>,
-    ) -> JobAnswer {
-        let key = job.lock().key();
-        let Some(no_turn) = job.no_turn(&begin) else {
-            return JobAnswer::run(key.to_string(), None);
-        };
-        let outcome = match (no_turn.reason, no_turn.error) {
-            (Reason::Done, _) => "ran",
-            (Reason::Paused, _) if self.migration => "paused",
-            (_, Some(ErrorKind::JobMissed)) => "missed",
-            (reason, _) => reason.as_str(),
-        };
-        let shown = times.as_ref().filter(|_| no_turn.reason == Reason::Missed).map(show);
-        let (run, pause) = match begin {
-            Begin::Ran(run) | Begin::Failed(run) | Begin::TooSoon(run) => (Some(run), None),
-            Begin::Paused(pause) => (None, Some(pause)),
-            _ => (None, None),
-        };
-        JobAnswer {
-            outcome,
-            action: if no_turn.error.is_some() { "error" } else { "skip" },
-            reason: Some(no_turn.reason.as_str()),
-            message: Some(format!(
-                "the job {key:?} {}{}",
-                no_turn.detail,
-                shown.unwrap_or_default()
-            )),
-            error: no_turn.error.map(|kind| ErrorCodes::of_kind(kind).engine.name()),
-            run: run.map(|run| Job::new(key, run)),
-            pause: pause.map(Pause::from),
-            times: times.map(Times::from),
-            ..JobAnswer::run(key.to_string(), None)
-        }
-    }
 }
 
 /// Whether the caller should run the job now.
@@ -156,9 +115,9 @@ pub struct JobAnswer {
     pub key: String,
     /// `turn`: the caller runs the job now. `ran`: the job has already run. `failed`: it failed and
     /// will not be retried in this period. `too_soon` and `missed`: outside the limits in the
-    /// request. `running`: another client is running it. `paused`: an operator paused or froze it.
-    /// A `version` is reported as `missed` if it is too soon, or if it is paused and not a
-    /// `migration`, because its caller must not continue as if it were done.
+    /// request. `running`: another client is running it. `paused`: an operator paused it. A
+    /// `version` that is paused or too soon is reported as `missed`, because its caller must not
+    /// continue as if it were done. A gateway reports a frozen `migration` as `paused`.
     pub outcome: &'static str,
     /// What the caller does next: `run` the work, `skip` it and continue, or fail with an `error`.
     pub action: &'static str,
@@ -187,6 +146,39 @@ pub struct JobAnswer {
 }
 
 impl JobAnswer {
+    /// Builds the response for a caller that must not run the job now.
+    #[must_use]
+    pub fn not_now(job: &leasehold::Job, begin: Begin, times: Option<leasehold::Times>) -> Self {
+        let key = job.lock().key();
+        let Some(no_turn) = job.no_turn(&begin) else { return Self::run(key.to_string(), None) };
+        let outcome = match (no_turn.reason, no_turn.error) {
+            (Reason::Done, _) => "ran",
+            (_, Some(ErrorKind::JobMissed)) => "missed",
+            (reason, _) => reason.as_str(),
+        };
+        let shown = times.as_ref().filter(|_| no_turn.reason == Reason::Missed).map(show);
+        let (run, pause) = match begin {
+            Begin::Ran(run) | Begin::Failed(run) | Begin::TooSoon(run) => (Some(run), None),
+            Begin::Paused(pause) => (None, Some(pause)),
+            _ => (None, None),
+        };
+        Self {
+            outcome,
+            action: if no_turn.error.is_some() { "error" } else { "skip" },
+            reason: Some(no_turn.reason.as_str()),
+            message: Some(format!(
+                "the job {key:?} {}{}",
+                no_turn.detail,
+                shown.unwrap_or_default()
+            )),
+            error: no_turn.error.map(|kind| ErrorCodes::of_kind(kind).engine.name()),
+            run: run.map(|run| Job::new(key, run)),
+            pause: pause.map(Pause::from),
+            times: times.map(Times::from),
+            ..Self::run(key.to_string(), None)
+        }
+    }
+
     /// Builds the response for a caller that must run the job now.
     #[must_use]
     pub fn turn(turn: Granted) -> Self {

@@ -94,7 +94,7 @@ pub(crate) async fn begin(
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
     let not_due = async |begin| {
         let times = gateway.call_store(job.times()).await.ok().flatten();
-        Json(body.not_now(&job, begin, times))
+        Json(JobAnswer::not_now(&job, begin, times))
     };
     // The request may have to wait for the job to become due.
     let _slot = gateway.admission.reserve(&caller.name)?;
@@ -109,8 +109,10 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
-                let answer = body.not_now(&job, Begin::behind(ahead), None);
-                return Ok(Json(JobAnswer { holder, ..answer }));
+                let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
+                // A migration waits while the key is `running` or `paused`, so it is not `missed`.
+                let outcome = answer.reason.filter(|_| body.migration).unwrap_or(answer.outcome);
+                return Ok(Json(JobAnswer { outcome, holder, ..answer }));
             }
         };
         let mut undelivered = UndeliveredGrant::new(&gateway.sessions, &grant);
