@@ -74,6 +74,17 @@ test("close releases a crowd over few connections, and closes them", async (cont
   await isFreed(keys);
 });
 
+test("a connection that is in use during close is closed afterward", async (context) => {
+  const relay = await relayed(context);
+  const client = patient(relay.address);
+  const listing = client.jobs();
+  await client.close();
+  await listing.catch(() => {});
+  const open = () => relay.connections() - relay.hangUps;
+  for (let turns = 0; open() > 0 && turns < 1_000; turns += 1) await sleep(10);
+  assert.deepEqual([relay.connections(), open()], [1, 0]);
+});
+
 test("close says how many holds are left", async () => {
   for (const key of keysOf("left", 50)) await first.acquire(key, { ttl });
   gateways[0].freeze();

@@ -34,6 +34,8 @@ class Pool {
   #kept;
   /** How many open clients need the renewal connection. */
   #keepers = 0;
+  /** How often the pool was closed. A connection that was in use at that time is not kept. */
+  #closeCount = 0;
   /** @type {Map<boolean, any[]>} The last result of a lookup, with and without `all`. */
   #found = new Map();
 
@@ -64,6 +66,7 @@ class Pool {
   /** Closes the connections that no other client needs. @param {boolean} wasKeeper */
   close(wasKeeper) {
     this.#keepers -= Number(wasKeeper);
+    this.#closeCount += 1;
     for (const agent of this.#idle.splice(0)) agent.destroy();
     if (this.#keepers === 0) this.#take(true)?.destroy();
   }
@@ -78,7 +81,9 @@ class Pool {
     const method = body ? "POST" : "GET";
     const options = { ...this.#tls, method, path, headers, agent, lookup: this.#lookup };
     const request = this.#module.request(this.#url, options);
-    const exchange = new Exchange(request, (isReusable) => {
+    const closeCount = this.#closeCount;
+    const exchange = new Exchange(request, (isIntact) => {
+      const isReusable = isIntact && (closeCount === this.#closeCount || (isRenewal && this.#keepers > 0));
       if (isReusable && isRenewal && !this.#kept) this.#kept = agent;
       else if (isReusable && this.#idle.length < MAX_IDLE_CONNECTIONS) this.#idle.push(agent);
       else agent.destroy();
