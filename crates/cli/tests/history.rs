@@ -24,8 +24,13 @@ pub(crate) fn write_record(lab: &Lab, key: &str, value: &Value) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
         let (client, key) = (Client::open(lab.direct_store()).unwrap(), Key::new(key).unwrap());
-        let version = client.store().read(&key).await.unwrap().written.map(|it| it.version);
-        assert!(client.store().write(&key, Provided::Unchanged(version), &record).await.unwrap());
+        // The record that `forget` leaves behind may expire between the read and the write.
+        loop {
+            let version = client.store().read(&key).await.unwrap().written.map(|it| it.version);
+            if client.store().write(&key, Provided::Unchanged(version), &record).await.unwrap() {
+                break;
+            }
+        }
     });
 }
 
