@@ -30,6 +30,9 @@ pub(crate) const DIRECTORY_KIND: &str = "list-directory/1";
 const PAGE_COUNT: u64 = 1024;
 const PAGE_CAPACITY: usize = Record::MAX_BYTES - 128;
 pub(crate) const FIRST_RECORD_CAPACITY: usize = 14 * 1024;
+/// A larger first record was stored by a release without pages, which dropped the keys that did not
+/// fit. The list is reported as incomplete until some of its keys have moved to pages.
+const SPILL_THRESHOLD: usize = 15 * 1024;
 const MAX_FIRST_RECORD_ATTEMPTS: usize = 4;
 /// Checking this many keys on each insertion keeps stale keys to at most a quarter.
 const PRUNE_SAMPLE_SIZE: usize = 4;
@@ -151,6 +154,10 @@ impl ListPart {
         serde_json::to_vec(&self.listed.keys).map_or(0, |bytes| bytes.len())
     }
 
+    fn longest(&self) -> Option<&String> {
+        self.listed.keys.iter().max_by_key(|key| key.len())
+    }
+
     /// Returns `false` if the record has changed since it was read.
     async fn write(&self, handle: &Handle) -> Result<bool> {
         let Some(record) = records::record(self.kind, &self.listed, Record::MAX_KEEP) else {
@@ -234,9 +241,10 @@ impl KeyList {
     }
 
     pub(crate) async fn add(self, handle: &Handle, key: &Key, options: AddOptions) -> Result<()> {
-        let mut added = AddResult::Conflict;
+        let (mut added, mut is_crowded) = (AddResult::Conflict, false);
         for _ in 0..MAX_FIRST_RECORD_ATTEMPTS {
             let mut first = self.first(handle).await?;
+            is_crowded = first.size() > SPILL_THRESHOLD;
             added = self.add_to(handle, &mut first, key, options).await?;
             if added != AddResult::Conflict {
                 break;
@@ -245,7 +253,7 @@ impl KeyList {
         if added != AddResult::Added && !self.add_to_page(handle, key, options).await? {
             tracing::warn!(?key, list = self.key, "a list is full, so this key will not be listed");
         }
-        Ok(())
+        if is_crowded { self.make_room(handle).await } else { Ok(()) }
     }
 
     async fn add_to(
@@ -310,6 +318,18 @@ impl KeyList {
         }
     }
 
+    /// Moves the first record's longest key to its page. Readers read pages last, so they cannot
+    /// miss a moving key.
+    async fn make_room(self, handle: &Handle) -> Result<()> {
+        let mut first = self.first(handle).await?;
+        let Some(key) = first.longest().and_then(|key| Key::new(key).ok()) else { return Ok(()) };
+        if self.add_to_page(handle, &key, AddOptions::default()).await? {
+            first.listed.keys.remove(key.as_str());
+            first.write(handle).await?;
+        }
+        Ok(())
+    }
+
     pub(crate) async fn remove(self, handle: &Handle, key: &Key) -> Result<()> {
         self.remove_from_first(handle, key).await?;
         loop {
@@ -335,6 +355,15 @@ impl KeyList {
 
     pub(crate) async fn keys(self, handle: &Handle) -> Result<(BTreeSet<String>, Vec<Gap>)> {
         let (first, mut reasons) = (self.first(handle).await?, Vec::new());
+        let longest = first.longest().map_or(0, |key| size_of_key(key));
+        let room = Record::MAX_BYTES - r#"{"leasehold":"","keys":}"#.len() - self.kind.len();
+        if first.size() > SPILL_THRESHOLD.max(room.saturating_sub(longest)) {
+            reasons.push(format!(
+                "an earlier release filled {}, so keys may be missing until they are next \
+                 used",
+                quoted(self.key)
+            ));
+        }
         let (mut keys, directory) = (first.listed.keys, self.name(handle, ":pages")?);
         let (directory, _) = records::read::<Directory>(handle, &directory, DIRECTORY_KIND).await?;
         let numbers = stream::iter(directory.unwrap_or_default().pages);
