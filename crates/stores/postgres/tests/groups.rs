@@ -367,11 +367,11 @@ async fn added_functions_get_the_owner_and_rights_of_the_others() {
     Node::new(&server.url()).await;
     server.psql(
         "DROP FUNCTION leasehold.enter_group, leasehold.leave_group; \
-         CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void LANGUAGE sql AS ''; \
+         UPDATE leasehold.state SET version = 6; \
          CREATE ROLE guest; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA leasehold TO guest; \
          REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA leasehold FROM PUBLIC; \
          CREATE ROLE login LOGIN PASSWORD 'hush-4712' IN ROLE app; \
-         ALTER DEFAULT PRIVILEGES FOR ROLE login REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC",
+         ALTER DEFAULT PRIVILEGES FOR ROLE login, app REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC",
     );
     let url = server.url_as("login", "hush-4712", &format!("127.0.0.1:{}", server.port()), "locks");
     Node::new(&format!("{url}?owner=app")).await;
