@@ -159,8 +159,9 @@ class Gateways {
       }
       lastError = errorOf(status, answer);
       if (FINAL_STATUSES.includes(status)) throw lastError;
-      // This gateway may lack a token or path that the others have.
-      if (!OUTAGE_STATUSES.includes(status)) rejection = lastError;
+      // This gateway may lack a token, path or store login that the others have.
+      const isDenied = problemOf(answer) === "store-failed" || answer.reason === "login-rejected";
+      if (!OUTAGE_STATUSES.includes(status) || isDenied) rejection = lastError;
       // Keep the queue position at the next gateway.
       if (answer.place && body && "place" in body) body.place = answer.place;
       delete answer.place; // it is a secret, and callers log the error

@@ -44,6 +44,9 @@ function lengthOf(period) {
   return length;
 }
 
+/** @param {ReturnType<typeof requestError>} error */
+const isTransient = ({ status, answer }) => OUTAGE_STATUSES.includes(status) && problemOf(answer) !== "store-failed";
+
 /** The local limiter (GCRA) that this process uses while the store is unreachable. */
 class LocalLimiter {
   #each;
@@ -117,7 +120,7 @@ class RateLimiter {
           decision = await this.#send(key, body, until, signal, fallback, waits);
         } catch (thrown) {
           const error = requestError(thrown, signal);
-          if (!OUTAGE_STATUSES.includes(error.status) || now() >= until) throw error;
+          if (!isTransient(error) || now() >= until) throw error;
           this.#context.gateways.noteOutage(error);
           due = Math.min(now() + backoff.next(), until);
           place ??= join();
@@ -167,9 +170,8 @@ class RateLimiter {
         this.#pollsUntil = now() + MAX_POLL;
         return this.#send(key, body, until, signal, fallback, false);
       }
-      // Do not fail open if the store rejects the gateway's credentials, as that will not recover.
-      const isOutage = OUTAGE_STATUSES.includes(error.status) && problemOf(error.answer) !== "store-failed";
-      if (!fallback || !isOutage) throw error;
+      // While credentials are rotated, a rejected login is retried but never fails open.
+      if (!fallback || !isTransient(error) || error.answer.reason === "login-rejected") throw error;
       this.#context.gateways.noteOutage(error);
       this.#failOpenUntil = now() + FAIL_OPEN_PERIOD;
       return fallback.take(body.permits);

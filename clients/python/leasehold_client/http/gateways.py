@@ -380,8 +380,9 @@ class Gateways:
             failure = error_of(response, status or 500)
             if status in FINAL_STATUSES:
                 raise failure
-            if status not in OUTAGE_STATUSES:
-                rejection = failure  # this gateway may lack a token or path that others have
+            is_denied = failure._is("store-failed") or response.get("reason") == "login-rejected"
+            if status not in OUTAGE_STATUSES or is_denied:
+                rejection = failure  # this gateway may lack a token, path or login that others have
             place = response.pop("place", None)  # it is a secret, and callers log the error
             if place is not None and body is not None:
                 body["place"] = place  # keep the queue position at the next gateway

@@ -109,12 +109,14 @@ class RateLimiter:
                 if left and (error.status == 429 or error._is("overloaded")):
                     self._polls_until = now() + RATE_POLL
                     continue
-                if error.status not in (None, *OUTAGE_STATUSES) or (
-                    now() >= until and not request.is_open
-                ):
+                if error.status not in (None, *OUTAGE_STATUSES) or error._is("store-failed"):
+                    raise
+                # While credentials are rotated, a rejected login is retried but never fails open.
+                is_open = request.is_open and error.answer.get("reason") != "login-rejected"
+                if now() >= until and not is_open:
                     raise
                 self._gateways.note_outage(error)
-            if request.is_open:
+            if is_open:
                 self._fail_open_until = now() + FAIL_OPEN_PERIOD
                 break
             yield backoff.sleep(until)

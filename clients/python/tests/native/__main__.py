@@ -11,7 +11,7 @@ from test_leasehold_client import FILES, HERE, run
 
 from tests.site import kept_port
 
-ABOUT_HTTP = ("answers.py", "garbage.py", "gateways.py", "limits.py", "versions.py")
+ABOUT_HTTP = ("answers.py", "fail_open.py", "garbage.py", "gateways.py", "limits.py", "versions.py")
 
 
 def main():

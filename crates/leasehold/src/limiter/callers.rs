@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use leasehold_core::backoff::Backoff;
 use leasehold_core::rate::{
-    Batch, Booking, Crowd, Drawn, Meter, Order, RECHECK, Reservation, Turn,
+    ANSWER, Batch, Booking, Crowd, Drawn, Meter, Order, RECHECK, Reservation, Turn,
 };
 use leasehold_core::{Decision, Key, Moment, Quota, Rate};
-use leasehold_store::error::{Error, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use leasehold_store::store::Store;
 use parking_lot::Mutex;
@@ -30,7 +30,7 @@ const REFUND_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// What a limiter does during a store outage.
 ///
 /// An outage means that the store is unreachable, does not respond within
-/// [`ANSWER`](super::ANSWER), or is out of space. Other failures, such as bad credentials or an
+/// [`ANSWER`], or is out of space. Other failures, such as bad credentials or an
 /// incompatible record, are always errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Away {
@@ -58,6 +58,9 @@ pub(super) struct LimiterState {
     /// Whether a task is serving the queue. Only that task takes permits from the store.
     pub(super) served: bool,
     pub(super) last_error: Option<Error>,
+    /// Set if the last completed request was rejected for its credentials. A server may take longer
+    /// than the timeout to reject a login, and that must not look like an outage.
+    rejection: Option<Error>,
     /// During an outage: its cause, and when to retry.
     pub(super) outage: Option<(Error, Moment)>,
     backoff: Backoff,
@@ -100,6 +103,7 @@ impl Callers {
             queue: VecDeque::new(),
             served: false,
             last_error: None,
+            rejection: None,
             outage: None,
             backoff: random::backoff(OUTAGE_BACKOFF),
             alone: Meter::new(quota, 0),
@@ -120,6 +124,23 @@ impl Callers {
 
     pub(super) fn last_error(&self) -> Option<Error> {
         self.state.lock().last_error.clone()
+    }
+
+    /// Records the result of a store request, even one that has already timed out.
+    pub(super) fn note_response<T>(&self, response: &Result<T>) {
+        let mut state = self.state.lock();
+        let error = response.as_ref().err();
+        state.rejection = error.filter(|error| error.kind() == ErrorKind::Denied).cloned();
+        if state.rejection.is_some() {
+            state.outage = None;
+        }
+    }
+
+    /// Returns the error for a request that got no response in time.
+    pub(super) fn timeout_error(&self) -> Error {
+        self.state.lock().rejection.clone().unwrap_or_else(|| {
+            Error::new(ErrorKind::Unavailable, "limit", format!("no response within {ANSWER:?}"))
+        })
     }
 
     /// Plans the next store request: permits for the queued calls, plus some to prefetch.

@@ -194,10 +194,12 @@ async fn run_exchange(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>>
         let (order, shared) = (callers.plan(), Arc::clone(callers));
         let booking = callers.state.lock().booking(clock::now());
         let taking = async move {
-            match booking {
+            let response = match booking {
                 Some(booking) => reserve(&shared, booking, contended).await,
                 None => take(&shared, order).await,
-            }
+            };
+            shared.note_response(&response);
+            response
         };
         let response = with_timeout(timeout, metrics::request(ATTEMPT, taking)).await;
         // After a process pause, a response may be ready but too old for its permits to be valid.
@@ -224,7 +226,7 @@ async fn run_exchange(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>>
             }
             None if contended => return Ok(None),
             None => {
-                let error = callers.with_context(timeout_error().outcome_unknown());
+                let error = callers.with_context(callers.timeout_error().outcome_unknown());
                 callers.state.lock().last_error = Some(error.clone());
                 return Err(error);
             }
@@ -248,10 +250,6 @@ async fn with_timeout<T: Send + 'static>(
 ) -> Option<Result<T>> {
     let response = tokio::time::timeout(timeout, tokio::spawn(request)).await;
     response.ok()?.ok()
-}
-
-fn timeout_error() -> Error {
-    Error::new(ErrorKind::Unavailable, ATTEMPT, format!("no response within {ANSWER:?}"))
 }
 
 /// Takes the planned permits atomically or by compare-and-set. Returns `None` on a conflict.
@@ -336,8 +334,13 @@ fn normalize_rate(meter: Meter, ours: Rate) -> Meter {
 
 async fn read_meter(callers: &Arc<Callers>) -> Result<Meter> {
     let reading = Arc::clone(callers);
-    let result = with_timeout(ANSWER, async move { read(&reading).await }).await;
-    let result = result.unwrap_or_else(|| Err(timeout_error()));
+    let result = with_timeout(ANSWER, async move {
+        let response = read(&reading).await;
+        reading.note_response(&response);
+        response
+    })
+    .await;
+    let result = result.unwrap_or_else(|| Err(callers.timeout_error()));
     let (_, written, now) = result.map_err(|error| callers.with_context(error))?;
     Ok(Meter::opened(callers.quota, written, now).0)
 }
