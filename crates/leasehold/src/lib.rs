@@ -84,6 +84,7 @@ pub mod internal {
     pub use leasehold_store::input;
 
     pub use crate::operator::incidents::{RECORDING_STARTED, UNRECORDED};
+    pub use crate::recorder::redact::redacted;
     pub use crate::session::inspect_after;
     pub use crate::why::{Contention, WaitGraph};
 }

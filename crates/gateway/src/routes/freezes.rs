@@ -45,7 +45,8 @@ pub(crate) async fn freeze(
     caller.require(Verb::Break, &key)?;
     let freezing = body.freeze(&gateway.client, key.clone(), &caller.name);
     let frozen = gateway.call_store(Box::pin(freezing)).await?;
-    tracing::warn!(caller = %shown(&caller.name), ?key, reason = ?body.reason, "froze a key");
+    let reason = leasehold::internal::redacted(&body.reason);
+    tracing::warn!(caller = %shown(&caller.name), ?key, ?reason, "froze a key");
     Ok(Json(frozen))
 }
 

@@ -155,13 +155,14 @@ pub(crate) async fn r#break(
             .call_store(gateway.client.revoke(&key, holder, &caller.name, &body.reason))
             .await?
         {
-            let (owner, reason) = (holder.owner.as_str(), body.reason.as_str());
+            let (owner, reason) =
+                (holder.owner.as_str(), leasehold::internal::redacted(&body.reason));
             let fence = holder.fence.map(leasehold::Fence::get);
             tracing::warn!(
                 caller = %shown(&caller.name), ?key, ?owner, fence, ?reason,
                 "broke a hold"
             );
-            gateway.sessions.log.broke(&caller.name, &key, holder, reason);
+            gateway.sessions.log.broke(&caller.name, &key, holder, &reason);
             holders.push(Party::shown(holder));
         }
     }

@@ -72,6 +72,7 @@ pub(crate) async fn pause(
     };
     let pausing = gateway.client.pause_job(key.clone(), &caller.name, &reason, end);
     let pause = gateway.call_store(Box::pin(pausing)).await?;
+    let reason = leasehold::internal::redacted(&reason);
     tracing::warn!(caller = %shown(&caller.name), ?key, ?reason, "paused a job");
     Ok(Json(PauseChange { key: key.to_string(), pause: Some(pause.into()) }))
 }

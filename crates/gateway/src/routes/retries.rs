@@ -57,6 +57,7 @@ pub(crate) async fn retry(
     let leasehold::Retry { is_allowed, detail, .. } =
         gateway.call_store(Box::pin(retrying)).await?;
     if is_allowed {
+        let reason = leasehold::internal::redacted(&reason);
         tracing::warn!(caller = %shown(&caller.name), ?key, ?version, ?reason, "retried a job");
     }
     Ok(Json(Retry { key: key.to_string(), is_allowed, detail }))

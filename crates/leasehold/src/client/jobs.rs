@@ -10,6 +10,8 @@ use super::Client;
 use crate::job::{self, JobStatus, Pause, PauseEnd, Retry, Run};
 use crate::key_list::{Gap, KeyList, Listing};
 use crate::recorder::action_log::{self, ActionKind, StoredAction};
+use crate::recorder::redact::redacted;
+use crate::recorder::stored::truncated;
 use crate::records;
 use crate::session::Handle;
 
@@ -124,7 +126,8 @@ impl Client {
     ) -> Result<Pause> {
         let key = self.key(key)?;
         self.check_reason(reason, "pause the job", &key)?;
-        let (pause, now) = job::pause(self.handle_of(&key), &key, by, reason, end).await?;
+        let masked = truncated(&redacted(reason), Note::MAX_BYTES);
+        let (pause, now) = job::pause(self.handle_of(&key), &key, by, &masked, end).await?;
         let action = StoredAction::new(ActionKind::Pause, &key, by, reason);
         self.record(&key, action.during(now, pause.until)).await;
         Ok(pause)

@@ -20,6 +20,8 @@ use crate::client::Client;
 use crate::clock;
 use crate::lock::Lock;
 use crate::recorder::action_log::{ActionKind, StoredAction};
+use crate::recorder::redact::redacted;
+use crate::recorder::stored::truncated;
 use crate::session::frozen::MAX_MISMATCH_RETRIES;
 
 const ATTEMPT: &str = "freeze";
@@ -76,7 +78,8 @@ impl Client {
             );
             return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
         }
-        let lock = lock.note(&[Party::FREEZE_NOTE, reason].concat())?;
+        let lock =
+            lock.note(&[Party::FREEZE_NOTE, &truncated(&redacted(reason), MAX_REASON)].concat())?;
         let guarantees = self.store().guarantees();
         if !guarantees.freezes {
             let detail = "this store cannot keep a request queued without a running process. Use \

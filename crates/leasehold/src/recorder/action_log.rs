@@ -16,6 +16,7 @@ use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 
+use super::redact::redacted;
 use super::store_wide::{self, CONFLICT_BACKOFF, ReadResult};
 use super::stored::{RUN_RETENTION_MS, truncated};
 use crate::key_list::default_if_unusable;
@@ -131,7 +132,7 @@ pub(crate) struct StoredAction {
 impl StoredAction {
     /// An action without a time, which [`append`] then takes from the store's clock.
     pub(crate) fn new(kind: ActionKind, key: &Key, by: &str, reason: &str) -> Self {
-        let [by, reason] = [by, reason].map(|text| truncated(text, MAX_TEXT_BYTES));
+        let [by, reason] = [by, &redacted(reason)].map(|text| truncated(text, MAX_TEXT_BYTES));
         Self {
             kind: kind.as_str().to_owned(),
             key: key.to_string(),

@@ -8,6 +8,7 @@ pub(crate) mod action_log;
 pub(crate) mod budget;
 pub(crate) mod incident_log;
 mod pace;
+pub(crate) mod redact;
 mod reporter;
 pub(crate) mod statistics;
 mod store_wide;
@@ -150,7 +151,7 @@ impl Recorder {
     }
 
     pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
-        let (state, by, reason) = (HoldState::Broken, by.to_owned(), reason.to_owned());
+        let (state, by, reason) = (HoldState::Broken, by.to_owned(), redact::redacted(reason));
         let hold = hold_from_party(holder, local(clock::now()));
         self.report(key, StoredHold { state, by, reason, ..hold }, None);
     }
