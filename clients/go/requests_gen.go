@@ -66,7 +66,7 @@ func For(d time.Duration) Option {
 }
 
 // Keep is an option for an idempotency key. How long to remember the id after its work is done.
-// Default: one day.
+// Default: seven days.
 func Keep(d time.Duration) Option {
 	return Option{"idempotent", "keep_ms", millis(d)}
 }

@@ -31,6 +31,7 @@ type sqlRules struct {
 	minKeepMs         int64
 	defaultKeepMs     int64
 	maxKeepMs         int64
+	missingIdPattern  string
 }
 
 type sqlDialect struct {
@@ -471,6 +472,12 @@ var sqlProblems = []sqlProblem{
 		"this transaction does not support the option `{detail}`. It always takes exclusive locks, and `newest` and `sequence` need exactly one lock",
 	},
 	{
+		"missing-id",
+		"invalid",
+		"missing-id",
+		"the id {id} ends in a missing value, so different messages would share one result. End it with the message's own id, as in `webhooks/evt_42`, and reject messages that have none",
+	},
+	{
 		"bad-keep",
 		"invalid",
 		"bad-keep",
@@ -498,6 +505,7 @@ var transactionRules = sqlRules{
 	30_000,
 	3_600_000,
 	100,
-	86_400_000,
+	604_800_000,
 	315_619_200_000,
+	"(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object [^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
 }

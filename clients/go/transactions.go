@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -132,11 +133,16 @@ func newTransaction(from source, keys []string) (*transaction, error) {
 	}, nil
 }
 
+var missingID = regexp.MustCompile(transactionRules.missingIdPattern)
+
 // configure sets the statement parameters from the options, and returns the options for the locks.
 func (t *transaction) configure(options []Option) (forLocks []Option, err error) {
 	limits, locks := transactionRules, len(t.ids)+len(t.otherKeys())
 	if locks == 0 {
 		return nil, t.newError("no-keys", "", "", nil)
+	}
+	if slices.ContainsFunc(t.ids, missingID.MatchString) {
+		return nil, t.newError("missing-id", "", "", nil)
 	}
 	ttl, keep := limits.defaultTtlMs, limits.defaultKeepMs
 	for _, option := range options {

@@ -696,7 +696,7 @@ export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
 }
 
 export interface IdempotencyOptions extends Omit<HoldOptions, "failOnDeadlock"> {
-  /** How long to remember the id after its work is done. Default: one day. */
+  /** How long to remember the id after its work is done. Default: seven days. */
   keep?: number;
 }
 

@@ -28,6 +28,7 @@ RECORDS = {
         "min_keep_ms": "number",
         "default_keep_ms": "number",
         "max_keep_ms": "number",
+        "missing_id_pattern": "text",
     },
     "Dialect": {
         "name": "text",

@@ -11,6 +11,7 @@ mod errors;
 mod fences;
 #[cfg(all(feature = "cron", feature = "simulation"))]
 mod garbage;
+mod idempotency;
 #[cfg(feature = "simulation")]
 mod job_history;
 mod limiter;
@@ -25,6 +26,9 @@ mod outage;
 mod partitions;
 #[cfg(feature = "simulation")]
 mod quotas;
+mod reasons;
+#[cfg(feature = "simulation")]
+mod rejected_login;
 #[cfg(feature = "simulation")]
 mod response;
 mod session;

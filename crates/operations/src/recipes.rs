@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 #[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdempotentRequest {
-    /// How long to remember the id after its work is done. Default: one day.
+    /// How long to remember the id after its work is done. Default: seven days.
     pub keep_ms: Option<u64>,
     /// The SHA-256 hash of the payload, in lowercase hex. Reusing the id with a different
     /// fingerprint fails with `payload-mismatch`.

@@ -716,6 +716,14 @@ const SQL_PROBLEMS = [
       + "lock",
   },
   {
+    name: "missing-id",
+    kind: "invalid",
+    code: "missing-id",
+    message: "the id {id} ends in a missing value, so different messages would share "
+      + "one result. End it with the message's own id, as in `webhooks/evt_42`, "
+      + "and reject messages that have none",
+  },
+  {
     name: "bad-keep",
     kind: "invalid",
     code: "bad-keep",
@@ -745,8 +753,11 @@ const SQL_RULES = {
   defaultTtlMs: 30_000,
   maxRowWaitMs: 3_600_000,
   minKeepMs: 100,
-  defaultKeepMs: 86_400_000,
+  defaultKeepMs: 604_800_000,
   maxKeepMs: 315_619_200_000,
+  missingIdPattern: "(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object "
+    + "[^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|"
+    + "(?:[^/]{4})*[^/]{0,2})/$",
 };
 
 module.exports = { SQL_DIALECTS, SQL_PROBLEMS, SQL_RULES };

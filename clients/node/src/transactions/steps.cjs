@@ -114,6 +114,7 @@ class TransactionCall {
       fingerprint: fingerprintOf(payload) ?? "",
       keep_ms: Math.round(keep),
     });
+    if (id !== undefined && RegExp(SQL_RULES.missingIdPattern).test(id)) throw this.#statements.problem("missing-id");
     if (keep < SQL_RULES.minKeepMs || keep > SQL_RULES.maxKeepMs) throw this.#statements.problem("bad-keep");
     const { size } = new Set(id === undefined ? this.#keys : [id, ...this.#keys]);
     if (size === 0) throw this.#mistake("no-keys");

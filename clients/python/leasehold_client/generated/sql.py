@@ -35,6 +35,7 @@ class SqlRules(NamedTuple):
     min_keep_ms: int
     default_keep_ms: int
     max_keep_ms: int
+    missing_id_pattern: str
 
 
 class SqlDialect(NamedTuple):
@@ -748,6 +749,14 @@ SQL_PROBLEMS = [
         "lock",
     ),
     SqlProblem(
+        name="missing-id",
+        kind="invalid",
+        code="missing-id",
+        message="the id {id} ends in a missing value, so different messages would share "
+        "one result. End it with the message's own id, as in `webhooks/evt_42`, "
+        "and reject messages that have none",
+    ),
+    SqlProblem(
         name="bad-keep",
         kind="invalid",
         code="bad-keep",
@@ -777,6 +786,9 @@ SQL_RULES = SqlRules(
     default_ttl_ms=30_000,
     max_row_wait_ms=3_600_000,
     min_keep_ms=100,
-    default_keep_ms=86_400_000,
+    default_keep_ms=604_800_000,
     max_keep_ms=315_619_200_000,
+    missing_id_pattern="(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object "
+    "[^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|"
+    "(?:[^/]{4})*[^/]{0,2})/$",
 )

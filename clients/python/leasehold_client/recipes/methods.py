@@ -115,7 +115,7 @@ class Recipes:
         in addition to `ttl`, `owner`, `cancel` and `max_hold` from `acquire`.
 
             payload     bytes, a string or JSON-serializable data that identifies the request
-            keep        seconds to remember the id. Default: one day
+            keep        seconds to remember the id. Default: seven days
             wait        seconds to wait for another caller's work. Default: forever, even in outages
             serializer  an object with `dumps` and `loads`, for other result types
             on_replay   called with the id if the work was already done

@@ -4,6 +4,7 @@ has the database check the fencing tokens, commits and releases."""
 from __future__ import annotations
 
 import contextlib
+import re
 import threading
 from collections.abc import Callable, Coroutine, Iterable
 from typing import Any
@@ -180,6 +181,8 @@ class IdempotentTransaction(TransactionBlock):
         keep_ms = SQL_RULES.default_keep_ms if keep is None else keep * 1000
         if not SQL_RULES.min_keep_ms <= keep_ms <= SQL_RULES.max_keep_ms:
             raise Invalid(message_of("bad-keep", [key]), 422)
+        if isinstance(key, str) and re.search(SQL_RULES.missing_id_pattern, key):
+            raise Invalid(message_of("missing-id", [key]), 422)
         self._ids, self._keep_ms = [key], str(round(keep_ms))
         self._fingerprint = fingerprint_of(payload) or ""
 

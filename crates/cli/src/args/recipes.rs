@@ -28,7 +28,7 @@ pub(crate) struct IdempotentArgs {
     /// The id: 1 to 512 bytes of UTF-8
     pub(crate) key: Key,
     /// How long to remember the id after the command succeeds
-    #[arg(long, value_name = "DURATION", default_value = "1d", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = duration::parse)]
     pub(crate) keep: Duration,
     /// A file containing the payload, or - for stdin. Reusing the id with a different payload exits
     /// with 65

@@ -30,7 +30,7 @@ pub(crate) struct BeginOnce {
     wait_ms: Option<u64>,
     /// The caller's name, shown to other users.
     owner: Option<String>,
-    /// How long to remember the id after its work is done. Default: one day.
+    /// How long to remember the id after its work is done. Default: seven days.
     keep_ms: Option<u64>,
     /// The SHA-256 hash of the payload, in lowercase hex.
     fingerprint: Option<String>,

@@ -5,6 +5,7 @@
 //! releases the lock in one step.
 
 mod detached;
+mod missing_id;
 
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+pub(crate) use self::missing_id::reject_missing_id;
 use crate::client::Client;
 use crate::guard::{Guard, Released};
 use crate::lock::outer_holds::{self, Polled};
@@ -118,13 +120,15 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for an invalid or reserved key, or [`ErrorKind::Unsupported`] as for
-    /// [`Client::job`].
+    /// - [`ErrorKind::Invalid`] for an invalid or reserved key, or one that ends in a missing
+    ///   value, such as `webhooks/None` or `webhooks/`.
+    /// - [`ErrorKind::Unsupported`] as for [`Client::job`].
     pub fn idempotency_key(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<IdempotencyKey> {
         let lock = self.mutex(key)?.recorded_by(None).without_handoff().unless_recorded();
+        reject_missing_id(&lock)?;
         records::ensure_records(self.store(), ATTEMPT, lock.key())?;
         records::ensure_not_internal(self.store(), ATTEMPT, lock.key())?;
         self.check_record(ATTEMPT, lock.key())?;
@@ -139,8 +143,9 @@ impl Client {
 }
 
 impl IdempotencyKey {
-    /// How long a result is kept by default.
-    pub const DEFAULT_KEEP: Duration = Duration::from_hours(24);
+    /// How long a result is kept by default: seven days, because common senders retry for three
+    /// or four.
+    pub const DEFAULT_KEEP: Duration = Duration::from_hours(7 * 24);
     /// The maximum size of a result, in bytes.
     pub const MAX_RESULT: usize = 8000;
     /// The maximum size of a fingerprint, in bytes.

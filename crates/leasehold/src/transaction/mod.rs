@@ -37,7 +37,7 @@ use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Lock, outer_holds};
 use crate::metrics::{self, IdOutcome};
-use crate::recipes::idempotency::{Delivery, IdempotencyKey};
+use crate::recipes::idempotency::{Delivery, IdempotencyKey, reject_missing_id};
 
 /// A fenced transaction on a set of keys.
 #[derive(Debug, Clone)]
@@ -86,12 +86,14 @@ impl Transaction {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `id` is not a valid key.
+    /// [`ErrorKind::Invalid`] if `id` is not a valid key, or ends in a missing value as in
+    /// `transfers/None`.
     pub fn idempotent(
         self,
         id: impl TryInto<Key, Error: fmt::Display>,
     ) -> Result<IdempotentTransaction> {
         let id = self.client.mutex(id)?.recorded_by(None);
+        reject_missing_id(&id)?;
         let (keep, fingerprint) = (IdempotencyKey::DEFAULT_KEEP, String::new());
         Ok(IdempotentTransaction { transaction: self, id, keep, fingerprint })
     }

@@ -31,6 +31,7 @@ pub(super) struct Rules {
     pub(super) min_keep_ms: u64,
     pub(super) default_keep_ms: u64,
     pub(super) max_keep_ms: u64,
+    pub(super) missing_id_pattern: &'static str,
 }
 
 pub(super) struct Dialect {
@@ -564,6 +565,12 @@ pub(super) const PROBLEMS: &[Problem] = &[
         message: "this transaction does not support the option `{detail}`. It always takes exclusive locks, and `newest` and `sequence` need exactly one lock",
     },
     Problem {
+        name: "missing-id",
+        kind: "invalid",
+        code: "missing-id",
+        message: "the id {id} ends in a missing value, so different messages would share one result. End it with the message's own id, as in `webhooks/evt_42`, and reject messages that have none",
+    },
+    Problem {
         name: "bad-keep",
         kind: "invalid",
         code: "bad-keep",
@@ -592,6 +599,7 @@ pub(super) const RULES: Rules = Rules {
     default_ttl_ms: 30_000,
     max_row_wait_ms: 3_600_000,
     min_keep_ms: 100,
-    default_keep_ms: 86_400_000,
+    default_keep_ms: 604_800_000,
     max_keep_ms: 315_619_200_000,
+    missing_id_pattern: "(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object [^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|(?:[^/]{4})*[^/]{0,2})/$",
 };

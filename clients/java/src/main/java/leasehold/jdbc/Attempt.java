@@ -17,6 +17,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.BaseStream;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import leasehold.FencedLock;
 import leasehold.Hold;
@@ -33,6 +34,7 @@ import leasehold.internal.ResultText;
 
 /** One call on a {@link Database}, following the steps in crates/operations/TRANSACTIONS.md. */
 final class Attempt<T> {
+    private static final Pattern MISSING_ID = Pattern.compile(Sql.RULES.missingIdPattern());
     private static final Bridge BRIDGE = Bridge.get();
     private static final List<Class<?>> LAZY = List.of(Future.class, CompletionStage.class, Flow.Publisher.class,
             BaseStream.class, Iterator.class, ResultSet.class);
@@ -69,6 +71,7 @@ final class Attempt<T> {
                 "row_wait_ms", Math.max(1, Math.min(ttl, Sql.RULES.maxRowWaitMs()))));
         all = Stream.concat(this.keys.stream(), ids.stream()).distinct().toList();
         require(!all.isEmpty(), "no-keys", "");
+        require(ids.stream().noneMatch(MISSING_ID.asPredicate()), "missing-id", "");
         require(keep >= Sql.RULES.minKeepMs() && keep <= Sql.RULES.maxKeepMs(), "bad-keep", "");
         ofLock.names().forEach(name -> require(Sql.RULES.options().contains(name)
                 || all.size() == 1 && Sql.RULES.singleLockOptions().contains(name), "bad-option", name));

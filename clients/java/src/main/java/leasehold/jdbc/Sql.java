@@ -635,6 +635,14 @@ final class Sql {
                 + "lock"
         ),
         new Problem(
+            "missing-id",
+            "invalid",
+            "missing-id",
+            "the id {id} ends in a missing value, so different messages would share "
+                + "one result. End it with the message's own id, as in `webhooks/evt_42`, "
+                + "and reject messages that have none"
+        ),
+        new Problem(
             "bad-keep",
             "invalid",
             "bad-keep",
@@ -665,8 +673,11 @@ final class Sql {
         30_000L,
         3_600_000L,
         100L,
-        86_400_000L,
-        315_619_200_000L
+        604_800_000L,
+        315_619_200_000L,
+        "(?:^|[/:])(?:None|undefined|null|<nil>|%!s\\(<nil>\\)|\\[object "
+            + "[^/:]*\\])$|^[^:]*:$|^(?:[A-Z]?[a-z]*|[A-Za-z0-9+]*[^A-Za-z0-9+/][^/]*|"
+            + "(?:[^/]{4})*[^/]{0,2})/$"
     );
 
     private Sql() {
@@ -700,7 +711,8 @@ final class Sql {
             long maxRowWaitMs,
             long minKeepMs,
             long defaultKeepMs,
-            long maxKeepMs) {
+            long maxKeepMs,
+            String missingIdPattern) {
     }
 
     record Dialect(

@@ -37,7 +37,7 @@ public @interface Idempotent {
      */
     String payload() default "";
 
-    /** How long the id is remembered after its work is done. The default is one day. */
+    /** How long the id is remembered after its work is done. The default is seven days. */
     String keep() default "";
 
     /**

@@ -1,0 +1,42 @@
+//! Rejects idempotency keys that were built from a missing ID, such as `webhooks/None`. All such
+//! messages would share one key, and get the first message's result.
+//!
+//! Fenced transactions in other languages never send their ID to the engine as an idempotency key.
+//! They use `missing_id_pattern` in `transactions.toml`, which must match the same keys.
+
+use leasehold_store::error::{ErrorKind, Result};
+
+use crate::lock::Lock;
+
+/// How Python, JavaScript, Java and Go format a missing value.
+const PLACEHOLDERS: [&str; 5] = ["None", "undefined", "null", "<nil>", "%!s(<nil>)"];
+
+pub(crate) fn reject_missing_id(lock: &Lock) -> Result<()> {
+    if !lacks_id(lock.key().as_str()) {
+        return Ok(());
+    }
+    let detail = "the key ends in a missing value, so different messages would share one result. \
+                  End it with the message's own id, as in `webhooks/evt_42`, and reject messages \
+                  that have none";
+    Err(lock.error(ErrorKind::Invalid, "process", detail))
+}
+
+fn lacks_id(key: &str) -> bool {
+    let last = key.rsplit(['/', ':']).next().unwrap_or(key);
+    let is_object = last.starts_with("[object ") && last.ends_with(']');
+    let prefix_before =
+        |separator: char| key.strip_suffix(separator).filter(|it| !it.contains(separator));
+    PLACEHOLDERS.contains(&last)
+        || is_object
+        || prefix_before(':').is_some()
+        || prefix_before('/').is_some_and(|prefix| !starts_base64(prefix))
+}
+
+/// Whether `prefix` and a slash form a Base64 ID. One in 64 random IDs ends in a slash. A plain word
+/// such as `charges` can have the right length too, but is taken as a name.
+fn starts_base64(prefix: &str) -> bool {
+    let rest = prefix.strip_prefix(|first: char| first.is_ascii_uppercase()).unwrap_or(prefix);
+    prefix.len() % 4 == 3
+        && prefix.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'+')
+        && !rest.bytes().all(|byte| byte.is_ascii_lowercase())
+}
