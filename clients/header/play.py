@@ -6,7 +6,8 @@
 `COMMAND VARIANT STORE FOLDER` starts an app, which prints its port. SOURCE is its code, and must
 contain the example of docs/idempotency-header.md. The header X-User stands for a login. The handler
 follows the JSON in X-Plan: it adds the request's body as a line to FOLDER/runs, waits while
-FOLDER/gate exists, and answers with the bytes of FOLDER/answer. At /late, its time is over.
+FOLDER/gate exists, and answers with the bytes of FOLDER/answer.
+The middleware at /lenient stores no 5xx and replays to any host.
 
 A step is a method of `Player`, the fields that differ from `REQUEST`, and the words of `check`.
 In a field, `a,b` repeats the step, `a*3` is `aaa`, `a|b` is two headers, and `none` is no header.
@@ -193,11 +194,11 @@ class Player:
         assert (record := self.record(request, work)) == request["text"], record
 
     def stored_body(self, request: Request) -> None:
-        """The record has this format number, and the body of the last answer."""
-        name, _, _, content = self.record(request, "false").split(" ")
-        assert name == f"leasehold-response/{request['format']}", name
-        body = b64decode(content)
-        assert (gzip.decompress(body) if request["format"] == "2" else body) == self.answer
+        """The record is in format 3, with the last response's body and the hash of `text`."""
+        name, _, _, content, host = self.record(request, "false").split(" ")
+        assert name == "leasehold-response/3", name
+        assert gzip.decompress(b64decode(content)) == self.answer
+        assert host == hashlib.sha256(request["text"].encode()).hexdigest(), host
 
     def record(self, request: Request, work: str) -> str:
         path, _, query = request["path"].partition("?")

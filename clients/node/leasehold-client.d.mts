@@ -140,8 +140,10 @@ export interface MiddlewareOptions extends Pick<IdempotencyOptions, "keep" | "tt
   caller(req: any, res: any): string | number | null | undefined | Promise<string | number | null | undefined>;
   /** Refuses a POST, PUT, PATCH or DELETE without the header. */
   required?: boolean;
-  /** Whether a response is stored. Others free the key, except after a timeout or a 504: by default 401, 403, 408, 409, 421, 425, 429 and 5xx. */
+  /** Whether a response is stored. Others free the key, except a 504. Default: all but 401, 403, 409, 421, 425, 429 and 504. */
   stores?: (status: number) => boolean;
+  /** Replays a response to every host name, instead of only the original one. */
+  anyHost?: boolean;
   /** Further names of headers to replay. */
   headers?: readonly string[];
   /** The bytes of the largest request. Default: 1 MiB. */

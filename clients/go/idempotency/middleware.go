@@ -11,7 +11,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,11 +28,14 @@ type Config struct {
 	Required bool
 	// Stores reports whether to store a response with this status. A response that is not stored
 	// frees the key, so a retry runs the handler again. By default, every status is stored except
-	// 401, 403, 408, 409, 421, 425, 429, and 500 and above.
+	// 401, 403, 409, 421, 425, 429 and 504, so a 5xx keeps the key.
 	//
-	// A 504 or another recognized timeout never frees the key. If it is not stored, retries get a 500
-	// outcome-unknown response.
+	// A 504, or a handler whose context was canceled, never frees the key. If its response is not
+	// stored, retries get a 500 outcome-unknown response.
 	Stores func(status int) bool
+	// AnyHost replays a response to every host name, instead of only the original one. Set it only if
+	// the host name does not select a tenant, or if Caller includes the tenant.
+	AnyHost bool
 	// Headers lists additional response headers to replay.
 	Headers []string
 	// MaxBody is the maximum request body size in bytes. The default is 1 MiB.
@@ -71,7 +73,7 @@ func Middleware(client *leasehold.Client, config Config) (func(http.Handler) htt
 		}
 	}
 	if config.Stores == nil {
-		config.Stores = func(status int) bool { return status < 500 && !slices.Contains(retryStatuses, status) }
+		config.Stores = func(status int) bool { return !slices.Contains(unstoredStatuses, status) }
 	}
 	if config.MaxBody == 0 {
 		config.MaxBody = defaultMaxBody
@@ -151,8 +153,8 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 }
 
 func (h *handler) serveOnce(w http.ResponseWriter, r *http.Request, key string, at address) *response {
-	// Delay cancellation when the client disconnects. A handler that is canceled during its commit
-	// responds with 500, and the retry would then repeat the work.
+	// Delay cancellation when the client disconnects. A canceled handler responds with 500, and the
+	// retry would then get that error instead of the result.
 	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(r.Context()), runningKey(key), true))
 	defer cancel()
 	defer context.AfterFunc(r.Context(), func() { time.AfterFunc(graceSeconds*time.Second, cancel) })()
@@ -173,7 +175,7 @@ func (h *handler) serveOnce(w http.ResponseWriter, r *http.Request, key string, 
 			}
 			return "", errNotStored
 		})
-		ended <- h.responseFor(hasRun, stored, accepted, err)
+		ended <- h.responseFor(at, hasRun, stored, accepted, err)
 	}()
 	select {
 	case resp := <-ended:
@@ -251,26 +253,27 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, at address, result
 		}
 		if h.Stores(rec.status) {
 			result <- text
-		} else if r.Context().Err() != nil || rec.status == timeoutStatus ||
-			rec.status == http.StatusServiceUnavailable && reflect.TypeOf(h.next) == timeoutHandler {
-			result <- storedFormat // after a timeout, the handler or its commit may still be running
+		} else if r.Context().Err() != nil || rec.status == timeoutStatus {
+			result <- storedFormat // the handler or its commit may still be running
 		}
 	}()
 	h.next.ServeHTTP(rec, r)
 	if rec.begin(); rec.remaining <= 0 {
 		rec.headers = append(rec.headers, at.redirectMarker(rec.response)...)
-		text = rec.encode()
+		text = rec.encode(at.hosts[0])
 	}
 }
 
-func (h *handler) responseFor(hasRun bool, stored, accepted string, err error) *response {
+func (h *handler) responseFor(at address, hasRun bool, stored, accepted string, err error) *response {
 	isDone := err == nil || errors.Is(err, leasehold.ErrNoResult)
-	switch {
+	switch host := hostOf(stored); {
 	case hasRun:
 		if !isDone && !errors.Is(err, errNotStored) {
 			h.Logger.Warn("leasehold: "+notRecorded, "error", err)
 		}
 		return nil
+	case isDone && host != "" && !h.AnyHost && !slices.Contains(at.hosts, host):
+		return &hostMismatch
 	case isDone:
 		replay := decode(stored, accepted)
 		replay.headers = slices.DeleteFunc(slices.Clone(replay.headers), func(f field) bool { return f.name == redirectHeader })
@@ -284,7 +287,3 @@ func (h *handler) responseFor(hasRun bool, stored, accepted string, err error) *
 	h.Logger.Warn("leasehold: "+notBegun, "error", err)
 	return &storeAway
 }
-
-// timeoutHandler is http.TimeoutHandler's type, which responds with 503 while its inner handler
-// keeps running.
-var timeoutHandler = reflect.TypeOf(http.TimeoutHandler(nil, 0, ""))

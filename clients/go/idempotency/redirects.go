@@ -1,7 +1,7 @@
 package idempotency
 
-// This file tells a request that follows a stored redirect from a retry of the redirected request.
-// crates/operations/idempotency-header.toml explains the rule.
+// This file contains a request's address, which decides whether it follows a stored redirect and may
+// get a replay. crates/operations/idempotency-header.toml explains the rules.
 
 import (
 	"crypto/sha256"
@@ -19,6 +19,7 @@ var (
 	authoritySyntax = regexp.MustCompile("(?s)" + authorityPattern)
 	schemeSyntax    = regexp.MustCompile(schemePattern)
 	hostSyntax      = regexp.MustCompile(hostPattern)
+	addressSyntax   = regexp.MustCompile(addressPattern)
 	escapeSyntax    = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
 )
 
@@ -27,6 +28,8 @@ type address struct {
 	schemes                 []string
 	name, port, path, query string
 	body                    []byte
+	// The stored hosts that this request matches. Its own response is stored with the first.
+	hosts []string
 }
 
 func addressOf(r *http.Request, path, query string, body []byte) address {
@@ -36,11 +39,41 @@ func addressOf(r *http.Request, path, query string, body []byte) address {
 	} else if a.schemes == nil {
 		a.schemes = []string{"http"}
 	}
-	if hosts := forwardedValues(r, hostSyntax); hosts != nil {
-		host = hosts[0]
+	forwarded := forwardedValues(r, hostSyntax)
+	if forwarded != nil {
+		host = forwarded[0]
 	}
 	a.name, a.port = splitHost(host)
+	a.hosts = hostsOf(r.Host, forwarded)
 	return a
+}
+
+func hostsOf(authority string, forwarded []string) (hashes []string) {
+	own := hostName(authority)
+	name, kinds := own, []string{"direct", "forwarded"}
+	if forwarded != nil {
+		var names []string
+		for _, host := range forwarded {
+			names = append(names, hostName(host))
+		}
+		slices.Sort(names)
+		name, kinds = strings.Join(slices.Compact(names), ","), []string{"forwarded"}
+		if own == name || !strings.Contains(own, ".") {
+			kinds = append(kinds, "direct")
+		}
+	}
+	for _, kind := range kinds {
+		hashes = append(hashes, fmt.Sprintf("%x", sha256.Sum256([]byte(kind+" "+name))))
+	}
+	return hashes
+}
+
+func hostName(authority string) string {
+	name, _ := splitHost(authority)
+	if name = strings.TrimSuffix(name, "."); addressSyntax.MatchString(name) {
+		return ""
+	}
+	return name
 }
 
 func forwardedValues(r *http.Request, syntax *regexp.Regexp) (found []string) {

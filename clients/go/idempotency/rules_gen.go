@@ -8,6 +8,8 @@ const replayedHeader = "idempotent-replayed"
 
 const omittedHeader = "idempotent-body-omitted"
 
+const statusHeader = "idempotent-status"
+
 var methods = []string{"POST", "PUT", "PATCH", "DELETE"}
 
 const keyPattern = "^(?:\"((?:[ !#-\\[\\]-~]|\\\\[\"\\\\]){1,255})\"|([!#-+\\--\\[\\]-~]{1,255}))$"
@@ -22,7 +24,7 @@ const graceSeconds = 300
 
 const recordSeconds = 5
 
-var retryStatuses = []int{401, 403, 408, 409, 421, 425, 429}
+var unstoredStatuses = []int{401, 403, 409, 421, 425, 429, 504}
 
 const timeoutStatus = 504
 
@@ -32,19 +34,21 @@ var safeHeaders = []string{"cache-control", "content-disposition", "content-enco
 
 var forbiddenHeaders = []string{"set-cookie", "connection", "content-length", "transfer-encoding"}
 
-const storedFormat = "leasehold-response/1"
+const storedFormat = "leasehold-response/3"
 
-const compressedFormat = "leasehold-response/2"
+const plainFormat = "leasehold-response/1"
 
 const maxStoredBody = 262144
 
 const maxDecompressedBody = 8388608
 
-const storedPattern = "^leasehold-response/[12] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)$"
+const storedPattern = "^leasehold-response/[123] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)(?: ([0-9a-f]{64}))?$"
+
+const addressPattern = "^(?:[0-9.]*|\\[.*\\]|localhost)$"
 
 var redirectStatuses = []int{307, 308}
 
-const redirectPattern = "^leasehold-response/[12] 30[78] "
+const redirectPattern = "^leasehold-response/[123] 30[78] "
 
 const redirectHeader = "leasehold-redirect"
 
@@ -79,6 +83,10 @@ var inProgress = response{409, []field{{"content-type", "application/problem+jso
 var bodyTooLarge = response{413, []field{{"content-type", "application/problem+json"}}, []byte(`{"status": 413, "title": "Content Too Large", "detail": "The body is too large for a request with an Idempotency-Key, so the request was not processed. Send a smaller body.", "code": "body-too-large"}`)}
 
 var payloadMismatch = response{422, []field{{"content-type", "application/problem+json"}}, []byte(`{"status": 422, "title": "Unprocessable Content", "detail": "This Idempotency-Key was already used with a different query or body. Use a new key for a new request.", "code": "payload-mismatch"}`)}
+
+var hostMismatch = response{422, []field{{"content-type", "application/problem+json"}}, []byte(`{"status": 422, "title": "Unprocessable Content", "detail": "This Idempotency-Key was already used with a different host name. Send a retry to the original host, and use a new key only for a new request.", "code": "host-mismatch"}`)}
+
+var responseUnavailable = response{500, []field{{"content-type", "application/problem+json"}}, []byte(`{"status": 500, "title": "Internal Server Error", "detail": "The request with this Idempotency-Key succeeded, but its response is too large to replay or has an encoding that you do not accept. Fetch the result instead of repeating the request with a new key.", "code": "response-unavailable"}`)}
 
 var outcomeUnknown = response{500, []field{{"content-type", "application/problem+json"}}, []byte(`{"status": 500, "title": "Internal Server Error", "detail": "The request with this Idempotency-Key has run or is still running, but its outcome is unknown. Check whether it took effect before you retry with a new key.", "code": "outcome-unknown"}`)}
 

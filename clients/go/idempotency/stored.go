@@ -10,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"leasehold"
 )
@@ -40,34 +42,47 @@ func onlyLocation(headers []field) []field {
 }
 
 // encode returns the most complete form of the response that fits in a result.
-func (r response) encode() string {
-	text := func(format string, kept []field, content string) (string, bool) {
+func (r response) encode(host string) string {
+	text := func(kept []field, content string) (string, bool) {
 		var lines []byte
 		for _, f := range kept { // net/http also replaces line breaks with spaces
 			lines = fmt.Appendf(lines, "%s:%s\n", f.name, strings.NewReplacer("\n", " ", "\r", " ").Replace(f.value))
 		}
-		form := fmt.Sprintf("%s %d %s %s", format, r.status, base64.StdEncoding.EncodeToString(lines), content)
+		form := fmt.Sprintf("%s %d %s %s %s", storedFormat, r.status, base64.StdEncoding.EncodeToString(lines), content, host)
 		return form, len(form)+len(`""`) <= leasehold.MaxResultBytes
 	}
 	if len(r.body) <= maxStoredBody { // the recorder truncates a longer body
-		if form, fits := text(storedFormat, r.headers, base64.StdEncoding.EncodeToString(r.body)); fits {
-			return form
-		}
-		if form, fits := text(compressedFormat, r.headers, base64.StdEncoding.EncodeToString(compress(r.body))); fits {
+		if form, fits := text(r.headers, base64.StdEncoding.EncodeToString(compress(r.body))); fits {
 			return form
 		}
 	}
-	form, fits := text(storedFormat, onlyLocation(r.headers), "-")
+	form, fits := text(onlyLocation(r.headers), "-")
 	if !fits {
-		form, _ = text(storedFormat, nil, "-")
+		form, _ = text(nil, "-")
 	}
 	return form
 }
 
+// hostOf returns the hash of the host name that a stored response was sent to, if it has one.
+func hostOf(stored string) string {
+	if parts := storedSyntax.FindStringSubmatch(stored); parts != nil {
+		return parts[4]
+	}
+	return ""
+}
+
+// compressors are reused, because each one allocates about a megabyte.
+var compressors = sync.Pool{New: func() any {
+	writer, _ := gzip.NewWriterLevel(nil, gzip.BestCompression)
+	return writer
+}}
+
 // compress cannot fail, because the level is valid and the output is a buffer.
 func compress(body []byte) []byte {
 	var packed bytes.Buffer
-	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression)
+	writer := compressors.Get().(*gzip.Writer)
+	defer compressors.Put(writer)
+	writer.Reset(&packed)
 	_, _ = writer.Write(body)
 	_ = writer.Close()
 	return packed.Bytes()
@@ -107,12 +122,12 @@ func decode(stored, accepted string) (r response) {
 		return match != nil && match[1] == coding
 	})
 	if parts[3] == "-" || !isAccepted && coding != "gzip" {
-		return response{r.status, append(onlyLocation(r.headers), field{omittedHeader, "true"}), nil}
+		return r.withoutBody()
 	}
 	if err == nil {
 		r.body, err = base64.StdEncoding.DecodeString(parts[3])
 	}
-	if err == nil && strings.HasPrefix(stored, compressedFormat) {
+	if err == nil && !strings.HasPrefix(stored, plainFormat) {
 		r.body, err = decompress(r.body)
 	}
 	if err == nil && !isAccepted {
@@ -123,4 +138,15 @@ func decode(stored, accepted string) (r response) {
 		return outcomeUnknown
 	}
 	return r
+}
+
+// withoutBody returns the replay of a response whose body cannot be sent. A success becomes an
+// error, because the client would take the empty body for its result.
+func (r response) withoutBody() response {
+	kept := append(onlyLocation(r.headers), field{omittedHeader, "true"})
+	if r.status >= http.StatusMultipleChoices {
+		return response{r.status, kept, nil}
+	}
+	kept = append(kept, field{statusHeader, strconv.Itoa(r.status)})
+	return response{responseUnavailable.status, append(kept, responseUnavailable.headers...), responseUnavailable.body}
 }

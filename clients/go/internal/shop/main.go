@@ -111,11 +111,8 @@ func main() {
 	mux.Handle("/", once(orders))
 	mux.Handle("/mounted/", http.StripPrefix("/mounted", once(orders)))
 	mux.Handle("/twice", once(once(orders)))
-	mux.HandleFunc("/late", func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), 0)
-		defer cancel()
-		once(orders).ServeHTTP(w, r.WithContext(ctx))
-	})
+	lenient := idempotency.Config{Caller: userID, Stores: func(status int) bool { return status < 500 }, AnyHost: true}
+	mux.Handle("/lenient", must(idempotency.Middleware(client, lenient))(orders))
 	strict := idempotency.Config{Caller: userID, Required: true, Stores: func(int) bool { return true }, Headers: []string{"X-Receipt"}, MaxBody: 100}
 	mux.Handle("/strict", must(idempotency.Middleware(client, strict))(orders))
 	for _, wrong := range []idempotency.Config{{}, {Caller: userID, Headers: []string{"Set-Cookie"}}} {

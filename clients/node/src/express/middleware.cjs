@@ -13,7 +13,7 @@ const { bodyOf } = require("./body.cjs");
 const { Recorder } = require("./recorder.cjs");
 const { Address } = require("./redirects.cjs");
 const rules = require("./rules.cjs");
-const { decode, encode, netstrings } = require("./stored.cjs");
+const { decode, encode, hostOf, netstrings } = require("./stored.cjs");
 
 /** @typedef {import("./body.cjs").Request} Request */
 /** @typedef {import("./recorder.cjs").Response} Response */
@@ -30,12 +30,12 @@ class NotStored extends Error {}
 const running = new WeakMap();
 
 /** @param {number} status */
-const isFinal = (status) => status < 500 && !rules.RETRY_STATUSES.includes(status);
+const isFinal = (status) => !rules.UNSTORED_STATUSES.includes(status);
 
 /** @param {Client} client @param {Options} options */
 function settingsOf(client, options) {
   if (typeof options?.caller !== "function") throw new TypeError(rules.NEEDS_CALLER);
-  checkOptions(options, ["caller", "required", "stores", "headers", "maxBody", "prefix", "keep", "ttl"]);
+  checkOptions(options, ["caller", "required", "stores", "anyHost", "headers", "maxBody", "prefix", "keep", "ttl"]);
   const { stores = isFinal, headers = [], maxBody = rules.DEFAULT_MAX_BODY, prefix = rules.DEFAULT_PREFIX } = options;
   if (typeof stores !== "function" || !Array.isArray(headers) || !(maxBody >= 0)) {
     throw new TypeError("`stores` must be a function, `headers` an array, and `maxBody` a number of bytes");
@@ -98,17 +98,16 @@ async function serve(settings, req, res, next) {
       next();
     });
     const { status, headers, body: sent } = /** @type {InstanceType<typeof Recorder>} */ (recorder);
-    // The handler keeps running after a timeout. connect-timeout sets `timedout`, but no status.
-    const isTimeout = status === rules.TIMEOUT_STATUS || Reflect.get(req, "timedout");
     // After a disconnect, a body parser gets no body and responds with a 4xx, which must not be
     // replayed to a retry.
     const isUnread = status >= 400 && status < 500 && body.length > 0 && !req.socket.readable && !req.readableEnded;
     if (isUnread || (status && !stores(status))) {
-      if (isTimeout) return rules.STORED_FORMAT;
+      if (status === rules.TIMEOUT_STATUS) return rules.STORED_FORMAT;
       throw new NotStored();
     }
+    if (!isComplete) return rules.STORED_FORMAT;
     const kept = headers.filter(([it]) => names.includes(it));
-    return isComplete ? encode(status, [...kept, ...address.mark(status, kept)], sent) : rules.STORED_FORMAT;
+    return encode(status, [...kept, ...address.mark(status, kept)], sent, address.hosts[0]);
   };
   try {
     stored = await follow(settings, key, netstrings(query, body), address, work);
@@ -117,6 +116,8 @@ async function serve(settings, req, res, next) {
     if (!(error instanceof NotStored || error instanceof NoResult)) warn(`${rules.NOT_RECORDED}: ${error}`);
   }
   if (recorder) return recorder.flush();
+  const host = hostOf(stored);
+  if (host && !settings.anyHost && !address.hosts.includes(host)) return rules.HOST_MISMATCH;
   const answer = decode(stored, String(req.headers["accept-encoding"] ?? ""));
   const headers = answer.headers.filter(([name]) => name !== rules.REDIRECT_HEADER);
   return { ...answer, headers: [...headers, [rules.REPLAYED_HEADER, "true"]] };

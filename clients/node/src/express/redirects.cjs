@@ -1,5 +1,5 @@
-// Distinguishes a request that follows a stored redirect from a retry of the original request. See
-// crates/operations/idempotency-header.toml for the rule.
+// A request's address, which decides whether it follows a stored redirect and may get a replay. See
+// crates/operations/idempotency-header.toml for the rules.
 "use strict";
 
 const { fingerprintOf } = require("../payloads.cjs");
@@ -18,6 +18,23 @@ const unescape = (text) => text.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.f
 /** @param {string[][]} headers @param {string} name */
 const valueOf = (headers, name) => headers.flatMap(([it, value]) => (it === name ? value : [])).join(", ");
 
+/** @param {string} authority */
+function hostName(authority) {
+  const name = groups(rules.AUTHORITY_PATTERN, authority)[0].replace(/\.$/, "");
+  return name.match(rules.ADDRESS_PATTERN) ? "" : name;
+}
+
+/** @param {string} authority @param {string[]} forwarded */
+function hostsOf(authority, forwarded) {
+  const own = hostName(authority);
+  let [name, kinds] = [own, ["direct", "forwarded"]];
+  if (forwarded.length > 0) {
+    name = [...new Set(forwarded.map(hostName))].sort().join();
+    kinds = own.includes(".") && own !== name ? ["forwarded"] : ["forwarded", "direct"];
+  }
+  return kinds.map((it) => String(fingerprintOf(Buffer.from(`${it} ${name}`, "latin1"))));
+}
+
 /** The URL that the client requested, as far as the app can see it. */
 class Address {
   #path;
@@ -25,6 +42,8 @@ class Address {
   #body;
   #schemes;
   #host;
+  /** The stored hosts that this request matches. Its own response is stored with the first. */
+  hosts;
 
   /** @param {import("./body.cjs").Request} req @param {string} path @param {string} query @param {Buffer} body */
   constructor(req, path, query, body) {
@@ -36,7 +55,10 @@ class Address {
     const reported = (pattern) => lines.map((it) => it.match(pattern)).flatMap((it) => (it ? it[1] ?? "https" : [])).sort();
     const schemes = reported(rules.SCHEME_PATTERN);
     this.#schemes = schemes.length > 0 ? schemes : [Reflect.get(req.socket, "encrypted") ? "https" : "http"];
-    this.#host = groups(rules.AUTHORITY_PATTERN, reported(rules.HOST_PATTERN)[0] ?? (req.headers.host ?? "").toLowerCase());
+    const own = String(req.headers.host ?? req.headers[":authority"] ?? "").toLowerCase();
+    const forwarded = reported(rules.HOST_PATTERN);
+    this.#host = groups(rules.AUTHORITY_PATTERN, forwarded[0] ?? own);
+    this.hosts = hostsOf(own, forwarded);
   }
 
   get #mark() {

@@ -17,7 +17,6 @@ async function handle(req, res) {
   fs.appendFileSync(`${folder}/runs`, `${Array.isArray(req.body) ? JSON.stringify(req.body) : ""}\n`);
   while (fs.existsSync(`${folder}/gate`)) await sleep(10);
   const answer = fs.readFileSync(`${folder}/answer`);
-  req.timedout = req.path === "/late"; // as connect-timeout does
   if (mode === "throw") throw new Error("planned");
   if (mode === "whole") return res.status(status).set(headers).send(answer);
   await new Promise((resolve) => {
@@ -39,6 +38,7 @@ app.use((req, _, next) => {
 const caller = async (req) => req.user?.id;
 const strict = { caller, required: true, stores: () => true, headers: ["X-Receipt"], maxBody: 100 };
 app.use("/strict", idempotencyMiddleware(client, strict), route);
+app.use("/lenient", idempotencyMiddleware(client, { caller, stores: (status) => status < 500, anyHost: true }), route);
 app.use("/mounted", idempotencyMiddleware(client, { caller }), route);
 app.use("/twice", idempotencyMiddleware(client, { caller }));
 app.use(idempotencyMiddleware(client, { caller: (req) => req.user?.id }));

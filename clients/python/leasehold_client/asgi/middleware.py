@@ -21,9 +21,9 @@ from ..errors import Cancelled, Error, InProgress, NoResult, PayloadMismatch
 from ..generated import header as rules
 from ..logs import warn
 from ..wishes import DEFAULT_TTL, Duration, check_times, in_seconds
-from .recorder import Message, Receive, Recorder, Send, is_timeout
+from .recorder import Message, Receive, Recorder, Send
 from .redirects import Address
-from .stored import Response, decode, decode_headers, encode, netstrings, value_of
+from .stored import Response, decode, decode_headers, encode, host_of, netstrings, value_of
 
 #: These ASGI extensions let the app send a file by path or descriptor. They are hidden from the
 #: app, because `Recorder` could not copy such a response body for replay.
@@ -39,7 +39,7 @@ async def do_nothing(_held: object) -> str:
 
 
 def is_final(status: int) -> bool:
-    return status < 500 and status not in rules.RETRY_STATUSES
+    return status not in rules.UNSTORED_STATUSES
 
 
 class IdempotencyMiddleware:
@@ -52,7 +52,8 @@ class IdempotencyMiddleware:
         caller    a sync or async function that returns the authenticated user's id for a scope
         required  reject a POST, PUT, PATCH or DELETE that lacks the header
         stores    returns whether to store a response with this status. Other responses release
-                  the key, except after a timeout, where retries get a 500 (outcome unknown)
+                  the key, except after a 504 or a cancellation. By default, a 5xx keeps the key
+        any_host  replay a response to every host name, instead of only the original one
         headers   additional response headers to replay
         max_body  the maximum request body size, in bytes
         prefix    the prefix for keys in the store
@@ -68,6 +69,7 @@ class IdempotencyMiddleware:
         caller: Callable[[Message], str | int | None | Awaitable[str | int | None]],
         required: bool = False,
         stores: Callable[[int], bool] = is_final,
+        any_host: bool = False,
         headers: Iterable[str] = (),
         max_body: int = rules.DEFAULT_MAX_BODY,
         prefix: str = rules.DEFAULT_PREFIX,
@@ -86,7 +88,7 @@ class IdempotencyMiddleware:
             raise ValueError(f"{rules.BAD_HEADER}: {min(forbidden)}")
         self.app, self._client, self._caller, self._stores = app, client, caller, stores
         self._required, self._max_body, self._prefix = required, max_body, prefix
-        self._keep, self._ttl = keep, ttl
+        self._keep, self._ttl, self._any_host = keep, ttl, any_host
         self._tasks: set[asyncio.Future[Response | None]] = set()
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
@@ -154,17 +156,18 @@ class IdempotencyMiddleware:
             runs.append(self._start(self.app(inner, recorder.receive, recorder.send)))
             runs[0].add_done_callback(lambda _: recorder.ended.set())
             await recorder.ended.wait()
-            is_begun = recorder.status is not None
-            if not is_begun and (runs[0].cancelled() or not runs[0].exception()):
+            is_cancelled = recorder.is_cancelled or runs[0].cancelled()
+            if recorder.status is None and (is_cancelled or not runs[0].exception()):
                 return rules.STORED_FORMAT  # one of the app's threads may still be running
             if not self._stores(status := recorder.status or 500):
-                error = None if is_begun else runs[0].exception()
-                if recorder.is_timeout or is_timeout(status, error):
+                if is_cancelled or status == rules.TIMEOUT_STATUS:
                     return rules.STORED_FORMAT
                 raise NotStored
+            if not recorder.is_complete:
+                return rules.STORED_FORMAT
             kept = [it for it in recorder.headers if it[0] in self._headers]
-            whole = encode(status, kept + address.mark(status, kept), bytes(recorder.body))
-            return whole if recorder.is_complete else rules.STORED_FORMAT
+            kept += address.mark(status, kept)
+            return encode(status, kept, bytes(recorder.body), address.hosts[0])
 
         async def record() -> Response | None:
             try:
@@ -177,7 +180,10 @@ class IdempotencyMiddleware:
                 warn("%s: %s", rules.NOT_RECORDED, error)
             finally:
                 recorder.ended.set()
-            return None if runs else replay(stored, scope)
+            if runs:
+                return None
+            is_own = self._any_host or host_of(stored) in (None, *address.hosts)
+            return replay(stored, scope) if is_own else rules.HOST_MISMATCH
 
         recording = self._start(record())
         await recorder.ended.wait()

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import Awaitable, Callable, MutableMapping
-from http import HTTPStatus
 from typing import Any
 
 from ..generated import header as rules
@@ -14,15 +12,6 @@ from .stored import Headers, decode_headers, value_of
 Message = MutableMapping[str, Any]
 Receive = Callable[[], Awaitable[Message]]
 Send = Callable[[Message], Awaitable[None]]
-INTERRUPTIONS = (TimeoutError, asyncio.TimeoutError, asyncio.CancelledError)
-
-
-def is_timeout(status: int, error: BaseException | None) -> bool:
-    """Whether the response reports a timeout. `error` is the exception that caused it."""
-    if error and (status >= 500 or status == HTTPStatus.REQUEST_TIMEOUT):
-        # As in `except TimeoutError: raise HTTPException(503)`.
-        error = error.__context__ if isinstance(error.__context__, INTERRUPTIONS) else error
-    return status == rules.TIMEOUT_STATUS or isinstance(error, INTERRUPTIONS)
 
 
 class Recorder:
@@ -37,8 +26,8 @@ class Recorder:
         self.headers: Headers = []
         self.body = bytearray()
         self.is_complete = self.is_client_gone = False
-        #: Whether the app timed out, in which case one of its threads may still be running.
-        self.is_timeout = False
+        #: Whether the app was told to stop, in which case one of its threads may still be running.
+        self.is_cancelled = False
         self.ended, self.recorded = asyncio.Event(), asyncio.Event()
 
     async def receive(self) -> Message:
@@ -50,7 +39,7 @@ class Recorder:
         # Report a disconnect only after the response or a grace period, because Django and
         # Starlette would cancel the work but not stop its thread.
         await self._delivered.wait()
-        self.is_timeout |= not self.is_complete
+        self.is_cancelled |= not self.is_complete
         return {"type": "http.disconnect"}
 
     def lose_client(self) -> None:
@@ -68,7 +57,6 @@ class Recorder:
         if message["type"] == "http.response.start":
             message = {**message, "headers": list(message.get("headers", ()))}
             self.status, self.headers = int(message["status"]), decode_headers(message["headers"])
-            self.is_timeout |= is_timeout(self.status, sys.exc_info()[1])  # sent in an `except`
             is_empty = self.status in rules.BODILESS_STATUSES
             self._length = "0" if is_empty else value_of(self.headers, "content-length")
         elif message["type"] == "http.response.body":

@@ -1,6 +1,6 @@
-"""Distinguishes a request that follows a stored redirect from a retry of the original request.
+"""A request's address, which decides whether it follows a stored redirect and may get a replay.
 
-See crates/operations/idempotency-header.toml for the rule.
+See crates/operations/idempotency-header.toml for the rules.
 """
 
 from __future__ import annotations
@@ -24,6 +24,11 @@ def unescape(text: str) -> str:
     return unquote(text, "latin-1")
 
 
+def host_name(authority: str) -> str:
+    name = groups(rules.AUTHORITY_PATTERN, authority)[0].removesuffix(".")
+    return "" if re.match(rules.ADDRESS_PATTERN, name) else name
+
+
 class Address:
     """The URL that the client requested, as far as the app can see it."""
 
@@ -45,6 +50,16 @@ class Address:
     def _host(self) -> str:
         own = value_of(self._headers, "host").lower()
         return min(self._reported(rules.HOST_PATTERN), default=own)
+
+    @cached_property
+    def hosts(self) -> list[str]:
+        """The stored hosts that this request matches. Its own response is stored with the first."""
+        name = own = host_name(value_of(self._headers, "host").lower())
+        kinds = ["direct", "forwarded"]
+        if forwarded := self._reported(rules.HOST_PATTERN):
+            name = ",".join(sorted(set(map(host_name, forwarded))))
+            kinds = ["forwarded"] if "." in own and own != name else ["forwarded", "direct"]
+        return [hashlib.sha256(f"{it} {name}".encode("latin-1")).hexdigest() for it in kinds]
 
     @cached_property
     def _mark(self) -> str:

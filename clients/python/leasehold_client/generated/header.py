@@ -5,6 +5,7 @@
 KEY_HEADER = "idempotency-key"
 REPLAYED_HEADER = "idempotent-replayed"
 OMITTED_HEADER = "idempotent-body-omitted"
+STATUS_HEADER = "idempotent-status"
 METHODS = ["POST", "PUT", "PATCH", "DELETE"]
 KEY_PATTERN = "^(?:\"((?:[ !#-\\[\\]-~]|\\\\[\"\\\\]){1,255})\"|([!#-+\\--\\[\\]-~]{1,255}))$"
 ACCEPTED_PATTERN = "^\\s*([\\w-]+)\\s*(?:;\\s*q=[0.]*[1-9][0-9.]*\\s*)?$"
@@ -12,18 +13,19 @@ DEFAULT_PREFIX = "http/"
 DEFAULT_MAX_BODY = 1048576
 GRACE_SECONDS = 300
 RECORD_SECONDS = 5
-RETRY_STATUSES = [401, 403, 408, 409, 421, 425, 429]
+UNSTORED_STATUSES = [401, 403, 409, 421, 425, 429, 504]
 TIMEOUT_STATUS = 504
 BODILESS_STATUSES = [204, 304]
 SAFE_HEADERS = ["cache-control", "content-disposition", "content-encoding", "content-language", "content-location", "content-security-policy", "content-type", "etag", "last-modified", "link", "location", "vary", "x-content-type-options"]
 FORBIDDEN_HEADERS = ["set-cookie", "connection", "content-length", "transfer-encoding"]
-STORED_FORMAT = "leasehold-response/1"
-COMPRESSED_FORMAT = "leasehold-response/2"
+STORED_FORMAT = "leasehold-response/3"
+PLAIN_FORMAT = "leasehold-response/1"
 MAX_STORED_BODY = 262144
 MAX_DECOMPRESSED_BODY = 8388608
-STORED_PATTERN = "^leasehold-response/[12] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)$"
+STORED_PATTERN = "^leasehold-response/[123] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)(?: ([0-9a-f]{64}))?$"
+ADDRESS_PATTERN = "^(?:[0-9.]*|\\[.*\\]|localhost)$"
 REDIRECT_STATUSES = [307, 308]
-REDIRECT_PATTERN = "^leasehold-response/[12] 30[78] "
+REDIRECT_PATTERN = "^leasehold-response/[123] 30[78] "
 REDIRECT_HEADER = "leasehold-redirect"
 MAX_REDIRECTS = 20
 LOCATION_PATTERN = "^(?:([A-Za-z]+):)?(?://([^/?#]*))?([^?#]*)(\\?[^#]*)?"
@@ -41,5 +43,7 @@ BODY_INCOMPLETE = (400, [('content-type', 'application/problem+json')], b'{"stat
 IN_PROGRESS = (409, [('content-type', 'application/problem+json'), ('retry-after', '1')], b'{"status": 409, "title": "Conflict", "detail": "A request with this Idempotency-Key is still in progress. Retry later with the same key.", "code": "in-progress"}')
 BODY_TOO_LARGE = (413, [('content-type', 'application/problem+json')], b'{"status": 413, "title": "Content Too Large", "detail": "The body is too large for a request with an Idempotency-Key, so the request was not processed. Send a smaller body.", "code": "body-too-large"}')
 PAYLOAD_MISMATCH = (422, [('content-type', 'application/problem+json')], b'{"status": 422, "title": "Unprocessable Content", "detail": "This Idempotency-Key was already used with a different query or body. Use a new key for a new request.", "code": "payload-mismatch"}')
+HOST_MISMATCH = (422, [('content-type', 'application/problem+json')], b'{"status": 422, "title": "Unprocessable Content", "detail": "This Idempotency-Key was already used with a different host name. Send a retry to the original host, and use a new key only for a new request.", "code": "host-mismatch"}')
+RESPONSE_UNAVAILABLE = (500, [('content-type', 'application/problem+json')], b'{"status": 500, "title": "Internal Server Error", "detail": "The request with this Idempotency-Key succeeded, but its response is too large to replay or has an encoding that you do not accept. Fetch the result instead of repeating the request with a new key.", "code": "response-unavailable"}')
 OUTCOME_UNKNOWN = (500, [('content-type', 'application/problem+json')], b'{"status": 500, "title": "Internal Server Error", "detail": "The request with this Idempotency-Key has run or is still running, but its outcome is unknown. Check whether it took effect before you retry with a new key.", "code": "outcome-unknown"}')
 STORE_AWAY = (503, [('content-type', 'application/problem+json'), ('retry-after', '1')], b'{"status": 503, "title": "Service Unavailable", "detail": "The Idempotency-Key could not be checked, so this attempt was not processed. Retry later with the same key.", "code": "store-away"}')

@@ -79,17 +79,12 @@ def with_django() -> tuple[Any, Any]:
     return app, app.app
 
 
-async def late(_scope: Any, receive: Any, _send: Any) -> None:
-    with (folder / "runs").open("ab") as runs:
-        runs.write((await receive())["body"] + b"\n")
-    await asyncio.wait_for(asyncio.Future(), 0)
-
-
 usual, bare = with_django() if variant == "django" else with_fastapi()
 strict = {"required": True, "stores": lambda _: True, "headers": ["X-Receipt"], "max_body": 100}
+lenient = {"stores": lambda status: status < 500, "any_host": True}
 apps = {
     "/strict": IdempotencyMiddleware(bare, client=client, caller=user_id, **strict),
-    "/late": IdempotencyMiddleware(late, client=client, caller=user_id),
+    "/lenient": IdempotencyMiddleware(bare, client=client, caller=user_id, **lenient),
     "/twice": IdempotencyMiddleware(usual, client=client, caller=user_id),
 }
 

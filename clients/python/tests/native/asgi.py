@@ -60,21 +60,19 @@ class Asgi(unittest.IsolatedAsyncioTestCase):
         await ended.wait()
         self.assertEqual(await post(app, "/cancelled"), 201)
 
-    async def test_the_answer_to_a_timeout_does_not_free_the_key(self) -> None:
-        async def handler(_scope: Any, _receive: Any, send: Any) -> None:
-            try:
-                await asyncio.wait_for(asyncio.Future(), 0)
-            except asyncio.TimeoutError:
-                await send({"type": "http.response.start", "status": 502})
-                await send({"type": "http.response.body"})
-
-        self.assertEqual(await post(app := guarded(handler), "/late"), 502)
-        self.assertEqual(await post(app, "/late"), 500)
+    async def test_a_cancelled_handler_never_frees_the_key(self) -> None:
+        handler = mock.AsyncMock(side_effect=asyncio.CancelledError)
+        with self.assertRaises(asyncio.CancelledError):
+            await post(app := guarded(handler, stores=lambda _: False), "/stopped")
+        self.assertEqual((await post(app, "/stopped"), handler.call_count), (500, 1))
 
     async def test_an_http_exception_for_a_timeout_keeps_the_key(self) -> None:
         from fastapi import FastAPI, HTTPException
 
+        runs: list[int] = []
+
         async def charge(status: int) -> None:
+            runs.append(status)
             try:
                 await asyncio.wait_for(asyncio.Future(), 0)
             except asyncio.TimeoutError:
@@ -82,8 +80,9 @@ class Asgi(unittest.IsolatedAsyncioTestCase):
 
         (api := FastAPI()).post("/{status}")(charge)
         app = guarded(api)
-        for first, retry in {504: 500, 503: 500, 408: 500, 409: 409}.items():
+        for first, retry in {504: 500, 503: 503, 408: 408, 409: 409}.items():
             self.assertEqual([await post(app, f"/{first}") for _ in "12"], [first, retry])
+        self.assertEqual(runs, [504, 503, 408, 409, 409])
 
     async def test_a_handler_that_fails_after_its_grace_is_unknown(self) -> None:
         async def handler(_scope: Any, receive: Any, _send: Any) -> None:
@@ -91,7 +90,7 @@ class Asgi(unittest.IsolatedAsyncioTestCase):
 
         with mock.patch("leasehold_client.generated.header.GRACE_SECONDS", 0):
             with self.assertRaises(EOFError):
-                await post(app := guarded(handler), "/failed")
+                await post(app := guarded(handler, stores=lambda _: False), "/failed")
             self.assertEqual(await post(app, "/failed"), 500)
 
     async def test_a_handler_that_gives_up_does_not_run_again(self) -> None:
