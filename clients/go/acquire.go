@@ -100,7 +100,7 @@ func (c *Client) requestHold(ctx, parent context.Context, r *request, options []
 			return nil, err
 		}
 		exclusive := r.get("shared") == nil && r.get("slots") == nil && r.get("stored_slots") == nil
-		h := &Hold{pipe: p, keys: keys, exclusive: exclusive, outer: holdOf(parent)}
+		h := &Hold{pipe: p, keys: keys, exclusive: exclusive, outer: holdOf(parent), storesMessages: c.config.FailureMessages}
 		if !several {
 			h.keys = append(h.inline.keys[:0], r.key)
 		}

@@ -73,6 +73,9 @@ type Config struct {
 	History bool
 	// NoHistory records nothing, not even job runs. It takes precedence over History.
 	NoHistory bool
+	// FailureMessages adds an error's message to a job's failure reason. It is off by default, because
+	// messages can contain secrets and only those in URLs are masked.
+	FailureMessages bool
 	// Linger caches a released lock for this long, so that reacquiring it needs no store request.
 	Linger time.Duration
 	// ResponseTimeout is how long to wait for a response from the store or the child process after a

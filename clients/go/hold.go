@@ -41,8 +41,9 @@ type Hold struct {
 		numbers [1]int64
 	}
 
-	isRun         bool        // the hold is a job run
-	isContextUsed atomic.Bool // the work has used the context, so it may notice a loss
+	isRun          bool        // the hold is a job run
+	storesMessages bool        // see Config.FailureMessages
+	isContextUsed  atomic.Bool // the work has used the context, so it may notice a loss
 
 	endOnce  sync.Once
 	ended    chan struct{} // job runs only; closed when end has finished

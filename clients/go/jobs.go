@@ -38,8 +38,8 @@ func (s *Skip) Unwrap() error { return ErrSkipped }
 // A skipped job returns false and a nil error, and [OnSkip] reports the reason. A skip does not
 // always mean that the work is done, so use [Client.Migrate] if your code depends on a version.
 //
-// If work returns an error or panics, the run is recorded as failed, with the error's type and
-// message as the reason. However, if work returns after its context was canceled, the job is
+// If work returns an error or panics, the run is recorded as failed, with the reason described
+// for [Run.FailWith]. However, if work returns after its context was canceled, the job is
 // released so that another client can run it. This applies even if work returns nil, unless it
 // never used the context. A run that reaches [MaxHold] is always recorded as failed.
 //
@@ -95,10 +95,10 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 		// Any error from recording is returned again by withHold's call to Release.
 		defer func() {
 			if cause := recover(); cause != nil {
-				_ = (&Run{h}).record(false, int32(1), fmt.Sprint("panic: ", cause))
+				_ = (&Run{h}).record(false, int32(1), describePanic(cause, h.storesMessages))
 				panic(cause)
 			}
-			_ = (&Run{h}).record(false, int32(1), describeError(err))
+			_ = (&Run{h}).record(false, int32(1), describeError(err, h.storesMessages))
 		}()
 		err = work(h.Context(), h.Fence())
 		mayHaveSeenCancel := h.isContextUsed.Load() || r.get("migration") != nil && ctx.Err() != nil
@@ -173,27 +173,11 @@ func (r *Run) Succeed() error { return r.record(true, nil, "") }
 // same errors as [Run.Succeed].
 func (r *Run) Fail(code int) error { return r.record(false, int32(code), "") }
 
-// FailWith records the run as failed and releases the lock. The type of cause and the first line of
-// its message appear in the job's status and history. It returns the same errors as [Run.Succeed].
-func (r *Run) FailWith(cause error) error { return r.record(false, nil, describeError(cause)) }
-
-// maxReasonLength is how many characters of a failure reason are sent. The child truncates it
-// further.
-const maxReasonLength = 4000
-
-// describeError returns an error's type and message. It uses fmt, which recovers if the Error method
-// panics.
-func describeError(err error) string {
-	if err == nil {
-		return ""
-	}
-	kind := fmt.Sprintf("%T: ", err)
-	if strings.HasPrefix(kind, "*errors.") || strings.HasPrefix(kind, "*fmt.") {
-		// The types behind errors.New and fmt.Errorf are not informative. The empty first line tells
-		// the engine that there is no type to store if history is off.
-		kind = "\n"
-	}
-	return kind + fmt.Sprint(err)
+// FailWith records the run as failed and releases the lock. The types of cause and of the errors that
+// it wraps appear in the job's status and history. See Config.FailureMessages to store its message.
+// It returns the same errors as [Run.Succeed].
+func (r *Run) FailWith(cause error) error {
+	return r.record(false, nil, describeError(cause, r.storesMessages))
 }
 
 func (r *Run) record(ok bool, code any, reason string) error {

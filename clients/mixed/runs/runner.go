@@ -39,6 +39,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	config := leasehold.Config{Store: store, ResponseTimeout: time.Minute} // the machine may stall
+	config.FailureMessages = true
 	config.NoHistory = os.Getenv("RUN_HISTORY") != ""
 	client, err := config.Open(ctx)
 	if err != nil {
