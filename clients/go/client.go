@@ -168,6 +168,13 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 	if config.ResponseTimeout < 0 {
 		return nil, fmt.Errorf("%w: Config.ResponseTimeout is negative. Use a positive duration, or zero for the default", ErrInvalid)
 	}
+	if err := errors.Join(checkUnit("Config.ResponseTimeout", config.ResponseTimeout, time.Millisecond),
+		checkUnit("Config.Linger", config.Linger, minShortDuration)); err != nil {
+		return nil, err
+	}
+	if err := checkBubble(); err != nil {
+		return nil, err
+	}
 	config.Command = slices.Clone(config.Command)
 	config.CredentialsCommand, config.MetricKeys = slices.Clone(config.CredentialsCommand), slices.Clone(config.MetricKeys)
 	if len(config.Command) == 0 {

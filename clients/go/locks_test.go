@@ -177,7 +177,6 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 		errOf(c.Acquire(background, "k", Retries(1))),
 		errOf(c.Acquire(background, "k", Option{})),
 		errOf(c.Acquire(background, "k", TTL(-time.Second))),
-		errOf(c.Acquire(background, "k", TTL(30))),
 		errOf(c.Acquire(background, "k", Slots(-1))),
 		errOf(c.AcquireAll(background, nil)),
 		errOf(c.AcquireAll(background, []string{})),
@@ -192,6 +191,32 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 	}
 	want(t, errOf(Open(background, "http://"+redisAddr)), errors.ErrUnsupported)
 	want(t, h.Release(), nil)
+}
+
+func TestADurationWithoutAUnitMentionsNanoseconds(t *testing.T) {
+	t.Parallel()
+	c := open(t, "memory:")
+	errs := []error{
+		errOf(Config{Store: "memory:", ResponseTimeout: 5}.Open(background)),
+		errOf(Config{Store: "memory:", Linger: 500}.Open(background)),
+		errOf(c.Freeze(background, "k", "a test", For(3600))),
+		errOf(Idempotent(background, c, "k", returning(1), Keep(604800))),
+		c.OwnPartitions(background, "k", Numbered(1), nil, TTL(30)),
+	}
+	for _, option := range []Option{TTL(30), TTL(30000), Wait(10), Wait(60000), Wait(-1), MaxHold(60)} {
+		errs = append(errs, errOf(c.Acquire(background, "k", option)))
+	}
+	for _, option := range []Option{Every(60), AtLeast(60), NoLaterThan(60), AlarmAfter(60), TooLongAfter(60)} {
+		errs = append(errs, errOf(c.RunJob(background, "k", Every(time.Hour), nothing, option)))
+	}
+	for i, err := range errs {
+		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "nanoseconds") {
+			t.Errorf("call %d: got %v", i, err)
+		}
+	}
+	for _, wait := range []time.Duration{0, -time.Second, 500 * time.Microsecond, time.Second / 3} {
+		want(t, c.WithLock(background, "k", nothing, Wait(wait), long), nil)
+	}
 }
 
 func TestAMigrationIsRepeatedAsOftenAsAllowed(t *testing.T) {

@@ -28,6 +28,9 @@ func Wait(d time.Duration) Option {
 	if d == Forever {
 		return Option{waitOps, "wait_ms", nil}
 	}
+	if err := checkUnit("Wait", d, minShortDuration); err != nil {
+		return Option{waitOps, "wait_ms", err}
+	}
 	return Option{waitOps, "wait_ms", millis(max(d, 0))}
 }
 
@@ -35,6 +38,26 @@ func Wait(d time.Duration) Option {
 // returns.
 func OnSkip(listener func(Skip)) Option {
 	return Option{"begin", "on_skip", &listener} // a pointer keeps Option comparable
+}
+
+// minShortDuration is the minimum for settings where a fraction of a millisecond is plausible, such as
+// the time left until a deadline.
+const minShortDuration = 100 * time.Microsecond
+
+// checkUnit rejects a duration that is so short that its unit must be missing, as in TTL(30).
+func checkUnit(name string, d, minimum time.Duration) error {
+	if d == 0 || d.Abs() >= minimum {
+		return nil
+	}
+	return fmt.Errorf("%w: %s is only %d nanoseconds, which is the unit of a time.Duration. Multiply by a unit, as in 30*time.Second", ErrInvalid, name, d)
+}
+
+// durationValue returns the value of a duration option, or an error that the call will return.
+func durationValue(name string, d time.Duration) any {
+	if err := checkUnit(name, d, time.Millisecond); err != nil {
+		return err
+	}
+	return millis(d)
 }
 
 // millis rounds up, so that a short duration does not become zero.

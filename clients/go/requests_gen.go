@@ -17,13 +17,13 @@ const payloadOps = "idempotent"
 // AlarmAfter is an option for a job. Raise an alarm only if no run has succeeded for this long, or
 // after [TooLongAfter]. Default: every failure and every missed period raises an alarm.
 func AlarmAfter(d time.Duration) Option {
-	return Option{"begin", "alarm_after_ms", millis(d)}
+	return Option{"begin", "alarm_after_ms", durationValue("AlarmAfter", d)}
 }
 
 // AtLeast is an option for a job. The minimum time from the start of a successful run to the start
 // of the next run. Default: 0.
 func AtLeast(d time.Duration) Option {
-	return Option{"begin", "at_least_ms", millis(d)}
+	return Option{"begin", "at_least_ms", durationValue("AtLeast", d)}
 }
 
 // At is an option for a history. Only holds and runs that were, or may have been, active at this
@@ -57,25 +57,25 @@ func Detached() Option {
 // Every is an option for a job. Run once per period of this length. Periods are aligned to the
 // Unix epoch.
 func Every(d time.Duration) Option {
-	return Option{"begin", "every_ms", millis(d)}
+	return Option{"begin", "every_ms", durationValue("Every", d)}
 }
 
 // For is an option for a freeze. How long the freeze lasts. Default and maximum: 366 days.
 func For(d time.Duration) Option {
-	return Option{"freeze", "for_ms", millis(d)}
+	return Option{"freeze", "for_ms", durationValue("For", d)}
 }
 
 // Keep is an option for an idempotency key. How long to remember the id after its work is done.
 // Default: seven days.
 func Keep(d time.Duration) Option {
-	return Option{"idempotent", "keep_ms", millis(d)}
+	return Option{"idempotent", "keep_ms", durationValue("Keep", d)}
 }
 
 // MaxHold is an option for a lock, several locks, a pool, an election, a job or an idempotency
 // key. The maximum hold time. After it the hold is lost, so hung work cannot keep the lock. Its
 // context is canceled a twentieth of the TTL earlier.
 func MaxHold(d time.Duration) Option {
-	return Option{"acquire acquire_all acquire_any campaign begin idempotent", "max_hold_ms", millis(d)}
+	return Option{"acquire acquire_all acquire_any campaign begin idempotent", "max_hold_ms", durationValue("MaxHold", d)}
 }
 
 // Newest is an option for a lock. Among waiters that set this option, only the newest gets the
@@ -89,7 +89,7 @@ func Newest() Option {
 // differs from "leasehold once --cron", whose "--no-later-than" defaults to 5 minutes. A missed
 // period returns [ErrJobMissed].
 func NoLaterThan(d time.Duration) Option {
-	return Option{"begin", "no_later_than_ms", millis(d)}
+	return Option{"begin", "no_later_than_ms", durationValue("NoLaterThan", d)}
 }
 
 // Note is an option for a lock, several locks or a pool. A note shown next to the holder's name. A
@@ -155,13 +155,13 @@ func StoredSlots() Option {
 // TooLongAfter is an option for a job. Report the job as "too_long" when a run takes longer than
 // this. The run is not stopped. Default: estimated from the period and earlier runs.
 func TooLongAfter(d time.Duration) Option {
-	return Option{"begin", "too_long_after_ms", millis(d)}
+	return Option{"begin", "too_long_after_ms", durationValue("TooLongAfter", d)}
 }
 
 // TTL is an option for a lock, several locks, a pool, an election, a job or an idempotency key.
 // How long the hold lasts after each renewal. Default: 30 seconds.
 func TTL(d time.Duration) Option {
-	return Option{"acquire acquire_all acquire_any campaign begin idempotent", "ttl_ms", millis(d)}
+	return Option{"acquire acquire_all acquire_any campaign begin idempotent", "ttl_ms", durationValue("TTL", d)}
 }
 
 // Units is an option for a lock, several locks or a pool. How many slots to take. Default: 1.

@@ -271,7 +271,7 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 		ctx, t.holds = h.Context(), append(t.holds, h)
 		maps.Copy(t.fences, h.Fences())
 		if waitDeadline := waitDeadlineOf(r, began); !waitDeadline.IsZero() {
-			options = append(options, Wait(time.Until(waitDeadline)))
+			options = append(options, Option{waitOps, "wait_ms", millis(max(time.Until(waitDeadline), 0))})
 		}
 	}
 	var pairs []string

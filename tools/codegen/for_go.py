@@ -107,7 +107,7 @@ def go_type(schema: Schema, field: Field, own: Schema, wide: str) -> str:
     return f"[]{kind}" if field.is_list else kind
 
 
-def parameter(schema: Schema, op: str, field: Field) -> tuple[str, str]:
+def parameter(schema: Schema, op: str, field: Field, option: str) -> tuple[str, str]:
     """The parameter of an option, and the value of its field."""
     if field.name in CHOICES:
         return "", json.dumps(CHOICES[field.name][0])
@@ -118,7 +118,7 @@ def parameter(schema: Schema, op: str, field: Field) -> tuple[str, str]:
     if field.name.endswith("_unix_ms"):
         return "t time.Time", "t.UnixMilli()"
     if field.name.endswith("_ms"):
-        return "d time.Duration", "millis(d)"
+        return "d time.Duration", f'durationValue("{option}", d)'
     own = next(it for it in schema["operations"] if it["op"] == op)["fields"][field.name]
     kind = go_type(schema, field, own, "uint64")
     name = "text" if kind == "string" else "n"
@@ -146,7 +146,7 @@ def options(schema: Schema) -> list[str]:
         meaning = CHOICES[key][1] if key in CHOICES else fields[key].description
         # Drop examples in milliseconds, since a Go duration counts nanoseconds.
         meaning = re.sub(r"Pass \d+ to match", "This differs from", meaning)
-        declared, value = parameter(schema, ops[key][0], fields[key])
+        declared, value = parameter(schema, ops[key][0], fields[key], name)
         parts.append(
             comment(f"{name} is an option for {calls}. {meaning} {REMARKS.get(key, '')}", links)
             + f"func {name}({declared}) Option {{\n"
