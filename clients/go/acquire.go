@@ -46,7 +46,7 @@ func (c *Client) acquire(ctx context.Context, r *request, options []Option) (*Ho
 // registerCallback registers a callback for Close to wait for. On success, the caller must call
 // c.callbacks.Done.
 func (c *Client) registerCallback() error {
-	if err := c.checkBubble(); err != nil {
+	if err := checkBubble(); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -110,10 +110,6 @@ func (c *Client) requestHold(ctx, parent context.Context, r *request, options []
 		if err := h.addOuterHolds(ctx, r); err != nil {
 			return nil, err
 		}
-		if r.isNested && r.get("wait_ms") != int64(0) {
-			c.warnOnce(r.key, "Idempotent is waiting inside a hold of its own key, and will time out if that hold waits for it. "+
-				"Use a different key for nested work")
-		}
 		h.ctx, h.cancel = context.WithCancelCause(parent)
 		if err = h.await(ctx, r); err == nil {
 			return h, nil
@@ -150,9 +146,8 @@ func (h *Hold) addOuterHolds(ctx context.Context, r *request) error {
 		if own >= 0 && r.isID && r.get("wait_ms") != int64(0) {
 			return fmt.Errorf("%w: this call's context already holds %q. Use a different id for nested work", ErrNested, h.keys[own])
 		}
-		if own >= 0 && (r.isID || r.op == "idempotent") { // the outer work may not be waiting for this call
-			r.isNested = true
-		} else if outer.pipe == h.pipe {
+		isSameID := own >= 0 && (r.isID || r.op == "idempotent") // the outer work may not be waiting for this call
+		if !isSameID && outer.pipe == h.pipe {
 			within = append(within, outer.numbers...)
 		}
 	}

@@ -122,12 +122,10 @@ type Client struct {
 	env   []string
 	store string // the store's name, as reported by the first child
 
-	inSynctest bool        // opened inside a testing/synctest bubble
-	isLogging  atomic.Bool // Client.log has a message in flight
+	isLogging atomic.Bool // Client.log has a message in flight
 
 	callbacks  sync.WaitGroup // calls that run a callback under a hold
 	lockerKeys sync.Map       // keys held by a Locker
-	warned     sync.Map       // messages that warnOnce has logged
 	closing    chan struct{}
 	idle       chan struct{} // closed once Close was called and all callbacks have returned
 	closed     chan struct{} // closed once all children have exited
@@ -187,10 +185,6 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 		config: config, env: os.Environ(),
 		closing: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{}),
 	}
-	if c.inSynctest = inBubble(); c.inSynctest {
-		config.Logger.Warn("leasehold: the testing/synctest clock cannot advance while this client is open, " +
-			"so sleeps and timeouts in the bubble will hang. " + bubbleAdvice)
-	}
 	c.dir, _ = os.Getwd()
 	p, err := c.connect(ctx)
 	if err != nil {
@@ -224,29 +218,15 @@ func (c *Client) log(level slog.Level, text string) {
 	}
 }
 
-// warnOnce logs each distinct message once per client.
-func (c *Client) warnOnce(key, text string) {
-	if _, isKnown := c.warned.LoadOrStore(text, nil); !isKnown {
-		c.config.Logger.Warn("leasehold: "+text, "key", key)
-	}
-}
-
-// The client cannot work with synctest, because the child uses the real clock and the goroutine
-// that reads from it is never "durably blocked".
-const bubbleAdvice = "Use the client outside synctest.Test, and run only your callback inside it"
-
-// inBubble reports whether the caller runs under testing/synctest, whose clock has no monotonic
-// reading. The real clock has one between the years 1885 and 2157 (see package time).
-func inBubble() bool {
-	now := time.Now()
-	return now == now.Round(0) && now.Year() >= 2000 && now.Year() < 2157
-}
-
-// checkBubble rejects a call from inside a bubble if the client was opened outside it. Delivering
-// the response into the bubble would crash the process.
-func (c *Client) checkBubble() error {
-	if !c.inSynctest && inBubble() {
-		return fmt.Errorf("%w: the client was opened outside this testing/synctest bubble. %s", ErrInvalid, bubbleAdvice)
+// checkBubble rejects a call under testing/synctest. The child uses the real clock, and the goroutine
+// that reads from it would either stop the bubble's clock or crash the process by responding into it.
+//
+// A bubble's clock has no monotonic reading. The real clock has one between the years 1885 and 2157
+// (see package time).
+func checkBubble() error {
+	if now := time.Now(); now == now.Round(0) && now.Year() >= 2000 && now.Year() < 2157 {
+		return fmt.Errorf("%w: the client cannot run on the clock of testing/synctest. "+
+			"Use it outside synctest.Test, and run only your callback inside", ErrInvalid)
 	}
 	return nil
 }
@@ -278,7 +258,7 @@ func (c *Client) connect(ctx context.Context) (*pipe, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if err := c.checkBubble(); err != nil {
+	if err := checkBubble(); err != nil {
 		return nil, err
 	}
 	c.mu.Lock()

@@ -1,7 +1,6 @@
 package leasehold
 
-// This file encodes and decodes idempotency results and payloads as JSON. It also deals with the
-// cases where encoding/json silently omits data or rounds numbers.
+// This file encodes and decodes idempotency results and payloads as JSON, without rounding numbers.
 
 import (
 	"bytes"
@@ -29,6 +28,16 @@ func decode(text []byte, target any) bool {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	return json.Valid(text) && decoder.Decode(target) == nil
+}
+
+// sortKeys returns nil if text is not JSON. It round-trips through a map, because encoding/json sorts
+// map keys but not struct fields.
+func sortKeys(text []byte) []byte {
+	var plain any
+	if !decode(text, &plain) {
+		return nil
+	}
+	return encode(plain)
 }
 
 // restoreFloats converts each [json.Number] in an interface value to a float64, unless that would
@@ -84,59 +93,11 @@ func isEmptyReplay(decoded any, text string) bool {
 	v := reflect.Indirect(reflect.ValueOf(decoded))
 	strict := json.NewDecoder(strings.NewReader(text))
 	strict.DisallowUnknownFields()
-	return v.Kind() == reflect.Struct && v.NumField() > 0 && v.IsZero() && strict.Decode(reflect.New(v.Type()).Interface()) != nil
-}
-
-func implements[I any](t reflect.Type) bool { return t.Implements(reflect.TypeOf(new(I)).Elem()) }
-
-func encodesItself(v reflect.Value) bool {
-	t := v.Type()
-	if v.CanAddr() && v.Kind() != reflect.Pointer {
-		t = reflect.PointerTo(t)
-	}
-	return implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
+	return v.Kind() == reflect.Struct && v.NumField() > 0 && v.IsZero() && string(encode(decoded)) != text &&
+		strict.Decode(reflect.New(v.Type()).Interface()) != nil
 }
 
 func decodesItself(v reflect.Value) bool {
 	t := reflect.PointerTo(v.Type())
 	return implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
-}
-
-// maxInspected bounds the cost of findOmitted, and makes it terminate on cyclic values.
-const maxInspected = 1000
-
-// findOmitted describes a part of value that JSON drops, or returns "" if it finds none. That part
-// may be just a cache or a logger, so callers must not fail because of it. isCustom is
-// encodesItself or decodesItself.
-func findOmitted(value any, isCustom func(reflect.Value) bool) string {
-	queue := []reflect.Value{reflect.ValueOf(value)}
-	for next := 0; next < min(len(queue), maxInspected); next++ {
-		switch v := queue[next]; {
-		case v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface:
-			queue = append(queue, v.Elem())
-		case !v.IsValid() || isCustom(v):
-		case v.Kind() == reflect.String && !utf8.ValidString(v.String()):
-			return "the invalid UTF-8 in a string"
-		case v.Kind() == reflect.Slice || v.Kind() == reflect.Array:
-			for i := 0; i < v.Len() && len(queue) < maxInspected; i++ {
-				queue = append(queue, v.Index(i))
-			}
-		case v.Kind() == reflect.Map:
-			for entries := v.MapRange(); len(queue) < maxInspected && entries.Next(); {
-				queue = append(queue, entries.Key(), entries.Value())
-			}
-		case v.Kind() == reflect.Struct:
-			_, isProtobuf := v.Type().FieldByName("sizeCache") // its unexported fields are bookkeeping
-			for i := 0; i < v.NumField(); i++ {
-				switch field := v.Type().Field(i); {
-				case field.Tag.Get("json") == "-" || field.Name == "_" || field.Type.PkgPath() == "sync":
-				case field.IsExported() || field.Anonymous:
-					queue = append(queue, v.Field(i))
-				case !isProtobuf:
-					return "the unexported field " + v.Type().String() + "." + field.Name
-				}
-			}
-		}
-	}
-	return ""
 }

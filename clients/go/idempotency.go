@@ -36,12 +36,13 @@ import (
 //     cannot be decoded. The caller that ran the work gets the result along with this error, and
 //     later callers get only the error.
 //
-// The result is stored with [encoding/json], unless you pass a [Serializer]. Unexported fields are
-// not replayed, and the client logs a warning about them. A number in an interface value is
-// replayed as a float64, or as an [encoding/json.Number] if a float64 would change its digits.
+// The result is stored with [encoding/json], unless you pass a [Serializer]. A replay has the same
+// exported data, or returns [ErrNoResult] if JSON cannot restore it. An interface value is replayed
+// as generic JSON, with an [encoding/json.Number] wherever a float64 would change the digits. T must
+// not be a function or a channel, because the work would be recorded before it has finished.
 func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx context.Context, fence uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
-	d, options, err := newIdempotentCall[T](c, key, options)
+	d, options, err := newIdempotentCall[T](key, options)
 	if err != nil {
 		return none, err
 	}
@@ -67,33 +68,29 @@ func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx
 // are hashed as they are, so every language's client computes the same hash. Any other value is
 // hashed as JSON with sorted keys.
 //
-// Unexported fields and a reader's contents are not hashed, so payloads that differ only there are
-// treated as equal. The client logs one warning, unless the field has the tag `json:"-"`.
+// The call returns [ErrInvalid] if JSON would omit data, such as an unexported field or a reader's
+// contents. Tag a field with `json:"-"` to exclude it from the comparison.
 func Payload(payload any) Option {
 	var data []byte
-	var omitted string
+	var err error
 	switch value := reflect.ValueOf(payload); {
 	case value.Kind() == reflect.String:
 		data = []byte(value.String())
 	case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Uint8:
 		data = value.Bytes()
 	default:
-		// Round-trip through a map, because encoding/json sorts map keys but not struct fields.
-		var plain any
-		if !decode(encode(payload), &plain) {
-			err := fmt.Errorf("%w: cannot encode a payload of type %T as JSON. Pass its raw bytes instead", ErrInvalid, payload)
-			return Option{payloadOps, "fingerprint", err}
+		if data = sortKeys(encode(payload)); data == nil {
+			err = fmt.Errorf("%w: cannot encode a payload of type %T as JSON. Pass its raw bytes instead", ErrInvalid, payload)
+		} else if omitted := findOmitted(payload, true); omitted != "" {
+			err = fmt.Errorf("%w: JSON omits %s, so different payloads would be treated as equal. "+
+				"Pass the raw bytes, as in Payload(body), or tag a field that does not matter with `json:\"-\"`", ErrInvalid, omitted)
 		}
-		data, omitted = encode(plain), findOmitted(payload, encodesItself)
 	}
-	hash := fmt.Sprintf("%x", sha256.Sum256(data))
-	if omitted != "" {
-		return Option{payloadOps, "fingerprint", partialHash{hash, omitted}}
+	if err != nil {
+		return Option{payloadOps, "fingerprint", err}
 	}
-	return Option{payloadOps, "fingerprint", hash}
+	return Option{payloadOps, "fingerprint", fmt.Sprintf("%x", sha256.Sum256(data))}
 }
-
-type partialHash struct{ hash, omitted string }
 
 // OnReplay sets a function to call when the work for an idempotency key was already done. It runs
 // before the call returns, even if the call returns [ErrNoResult].
@@ -114,22 +111,16 @@ type serializer[T any] struct {
 // An idempotentCall is one call with an idempotency key. It encodes a new result or replays the
 // stored one.
 type idempotentCall[T any] struct {
-	client     *Client
 	key        string
 	onReplay   func()
 	serializer *serializer[T]
-	omitted    string // the part of the result that JSON drops, if any
+	isLossy    bool // the result was not stored, because its replay would differ
 }
 
 // newIdempotentCall consumes the options that the client handles itself, and returns the rest.
-func newIdempotentCall[T any](c *Client, key string, options []Option) (d *idempotentCall[T], others []Option, err error) {
-	d = &idempotentCall[T]{client: c, key: key}
+func newIdempotentCall[T any](key string, options []Option) (d *idempotentCall[T], others []Option, err error) {
+	d = &idempotentCall[T]{key: key}
 	for _, option := range options {
-		if partial, ok := option.value.(partialHash); ok {
-			c.warnOnce(key, "the payload hash ignores "+partial.omitted+", so a change there is not detected. "+
-				"Pass the raw bytes to Payload, "+tagAdvice)
-			option.value = partial.hash
-		}
 		switch option.name {
 		case "on_replay":
 			d.onReplay = *option.value.(*func())
@@ -142,12 +133,14 @@ func newIdempotentCall[T any](c *Client, key string, options []Option) (d *idemp
 			others = append(others, option)
 		}
 	}
+	if v := reflect.ValueOf(new(T)).Elem(); (v.Kind() == reflect.Func || v.Kind() == reflect.Chan) && d.serializer == nil && !encodesItself(v) {
+		return nil, nil, fmt.Errorf("%w: the work for %q returns a %v, so it would be recorded as done before it has finished. "+
+			"Call, iterate or receive inside the work, and return the data", ErrInvalid, key, v.Type())
+	}
 	return d, others, nil
 }
 
-const tagAdvice = "or tag the field with `json:\"-\"` if it does not matter"
-
-// encode returns nil if the result cannot be encoded.
+// encode returns nil if the result cannot be encoded, or if its replay would differ.
 func (d *idempotentCall[T]) encode(result T) []byte {
 	if d.serializer != nil {
 		if text, err := d.serializer.marshal(result); err == nil && utf8.ValidString(text) {
@@ -155,34 +148,40 @@ func (d *idempotentCall[T]) encode(result T) []byte {
 		}
 		return nil
 	}
-	text := encode(result)
-	if text == nil {
-		return nil
-	}
-	// Retry with a pointer: a type such as big.Int encodes as {}, because MarshalJSON has a pointer
+	// Try a pointer second: a type such as big.Int encodes as {}, because MarshalJSON has a pointer
 	// receiver.
-	if d.omitted = findOmitted(result, encodesItself); d.omitted != "" && bytes.Contains(text, []byte("{}")) {
-		if whole := encode(&result); !bytes.Equal(whole, text) && decode(whole, new(T)) {
-			text, d.omitted = whole, findOmitted(&result, encodesItself)
+	forms := []func(T) any{func(value T) any { return value }, func(value T) any { return &value }}
+	if reflect.TypeOf(&result).Elem().Kind() == reflect.Interface {
+		forms = forms[1:] // only the pointer shows findOmitted that a replay will lack the concrete type
+	}
+	for _, form := range forms {
+		text := encode(form(result))
+		if text == nil {
+			return nil
+		}
+		// Store a text that T cannot decode, because another type may read it and T gets ErrNoResult.
+		var replayed T
+		isChanged := decode(text, &replayed) && !bytes.Equal(sortKeys(text), sortKeys(encode(form(replayed))))
+		if d.isLossy = isChanged || findOmitted(form(result), false) != ""; !d.isLossy {
+			return text
 		}
 	}
-	return text
+	return nil
 }
 
 // resolve computes the call's return values, replaying the stored result if the key was already
 // done. It runs after the lock is released.
 func (d *idempotentCall[T]) resolve(result T, err error) (T, error) {
 	var done *alreadyDone
-	if errors.As(err, &done) {
+	if d.isLossy && errors.Is(err, ErrNoResult) { // only replays lack the result
+		err = nil
+	} else if errors.As(err, &done) {
 		if d.onReplay != nil {
 			d.onReplay()
 		}
 		if result, err = d.replay(done); err != nil {
 			result = *new(T)
 		}
-	}
-	if err == nil && d.omitted != "" {
-		d.client.warnOnce(d.key, "replays of this result lose "+d.omitted+". Use a Serializer, "+tagAdvice)
 	}
 	return result, err
 }
@@ -221,12 +220,9 @@ func (d *idempotentCall[T]) replay(done *alreadyDone) (result T, err error) {
 			*target = text
 		}
 	default:
-		if !isRead {
+		if !isRead || isEmptyReplay(result, text) {
 			return result, fmt.Errorf("%w: cannot decode the stored result for %q as %v. Use the same result type for all callers",
 				ErrNoResult, d.key, reflect.TypeOf(target).Elem())
-		}
-		if d.omitted = findOmitted(target, decodesItself); d.omitted == "" && isEmptyReplay(result, text) {
-			d.client.warnOnce(d.key, fmt.Sprintf("a stored result was replayed as an empty %T. Check that all callers use the same result type", result))
 		}
 	}
 	return result, err
@@ -252,8 +248,8 @@ func (h *Hold) finish(result []byte) error {
 }
 
 func notStoredError(key string) error {
-	return fmt.Errorf("%w: the work for %q is done, but its result was not stored because it could not be encoded in %d bytes. "+
-		"Return a small, serializable value, such as the id of the created record", ErrNoResult, key, MaxResultBytes)
+	return fmt.Errorf("%w: the work for %q is done, but its result was not stored because it exceeds %d bytes or JSON cannot restore it. "+
+		"Return a small value with exported fields, such as the id of the created record, or pass a Serializer", ErrNoResult, key, MaxResultBytes)
 }
 
 // alreadyDone is the internal error that stops a call whose idempotency key is already done.

@@ -72,12 +72,11 @@ func millis(d time.Duration) int64 {
 type request struct {
 	op string
 	// Most requests refer to a key or a hold. Keeping those out of fields avoids an allocation.
-	subject  string // "key", "hold", or empty
-	key      string
-	hold     int64
-	fields   []field
-	isID     bool // key is an idempotent transaction's id
-	isNested bool // the caller's context already holds this idempotency key
+	subject string // "key", "hold", or empty
+	key     string
+	hold    int64
+	fields  []field
+	isID    bool // key is an idempotent transaction's id
 }
 
 // A field is a request parameter. It is omitted if its value is nil.

@@ -61,12 +61,12 @@ func TestAStoredResultIsReadAsItsType(t *testing.T) {
 	want(t, errOf(Idempotent(background, c, "k", returning(1))), ErrNoResult)
 
 	for stored, wanted := range map[string]string{"charged": "charged", "42": "42", "null": "null", `""`: "", `"a"`: "a"} {
-		h := check(c.acquire(background, onKey("idempotent", stored), []Option{long}))
+		h := check(c.acquire(background, onKey("idempotent", stored+"/1"), []Option{long}))
 		want(t, h.finish([]byte(stored)), nil)
-		equal(t, check(Idempotent(background, c, stored, returning("again"))), wanted)
+		equal(t, check(Idempotent(background, c, stored+"/1", returning("again"))), wanted)
 	}
-	equal(t, check(Idempotent(background, c, "charged", returning[any](nil))), any("charged"))
-	want(t, errOf(Idempotent(background, c, "charged", returning(charge{}))), ErrNoResult)
+	equal(t, check(Idempotent(background, c, "charged/1", returning[any](nil))), any("charged"))
+	want(t, errOf(Idempotent(background, c, "charged/1", returning(charge{}))), ErrNoResult)
 }
 
 func TestPayloadsAgreeWithOtherLanguages(t *testing.T) {

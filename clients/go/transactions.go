@@ -69,7 +69,7 @@ func Transaction[Tx any](ctx context.Context, c *Client, db Database[Tx], keys [
 //		})
 func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Database[Tx], id string, keys []string, work func(ctx context.Context, tx Tx, fences map[string]uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
-	d, options, err := newIdempotentCall[T](c, id, options)
+	d, options, err := newIdempotentCall[T](id, options)
 	if err != nil {
 		return none, err
 	}

@@ -8,7 +8,6 @@ package bubble_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,35 +15,20 @@ import (
 	"leasehold"
 )
 
-func open(t *testing.T) (client *leasehold.Client, log string) {
-	var said strings.Builder
-	client, err := leasehold.Config{Store: "memory:", Logger: slog.New(slog.NewTextHandler(&said, nil))}.Open(t.Context())
+func nothing(context.Context, uint64) error { return nil }
+
+func TestTheClientIsRejectedInABubble(t *testing.T) {
+	client, err := leasehold.Open(t.Context(), "memory:")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { client.Close() })
-	return client, said.String()
-}
-
-func nothing(context.Context, uint64) error { return nil }
-
-// A test that never waits for the clock works, so Open does not refuse.
-func TestAClientInABubbleWarnsAndWorks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		client, log := open(t)
-		if err := client.WithLock(t.Context(), "k", nothing); err != nil || !strings.Contains(log, "outside synctest.Test") {
-			t.Errorf("got the error %v and the log %q", err, log)
-		}
-	})
-}
-
-func TestAClientFromOutsideIsRefusedInABubble(t *testing.T) {
-	client, log := open(t)
-	err := client.WithLock(t.Context(), "outside", func(context.Context, uint64) error {
+	defer client.Close()
+	err = client.WithLock(t.Context(), "outside", func(context.Context, uint64) error {
 		synctest.Test(t, func(t *testing.T) {
+			_, opened := leasehold.Open(t.Context(), "memory:")
 			_, acquired := client.Acquire(t.Context(), "k")
 			_, inspected := client.Inspect(t.Context(), "k")
-			for _, err := range []error{acquired, inspected, client.WithLock(t.Context(), "k", nothing)} {
+			for _, err := range []error{opened, acquired, inspected, client.WithLock(t.Context(), "k", nothing)} {
 				if !errors.Is(err, leasehold.ErrInvalid) || !strings.Contains(err.Error(), "outside synctest.Test") {
 					t.Errorf("got %v", err)
 				}
@@ -52,7 +36,7 @@ func TestAClientFromOutsideIsRefusedInABubble(t *testing.T) {
 		})
 		return nil
 	})
-	if err != nil || log != "" {
-		t.Errorf("got the error %v and the log %q", err, log)
+	if err != nil {
+		t.Error(err)
 	}
 }
