@@ -49,6 +49,10 @@ pack_loader() { # pack_loader NAME FILE…
     done
     mkdir "$stage/loader"
     cp "$@" "$stage/loader"
+    if [[ $name == leasehold-client-native ]]; then
+        node clients/node/native/manifest.mjs "$name" bundle "${platforms[@]}" >"$stage/loader/bundle.cjs"
+        echo 'export {};' >"$stage/loader/bundle.d.cts"
+    fi
     pack "$name" loader "${platforms[@]}"
 }
 

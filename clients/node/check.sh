@@ -29,6 +29,17 @@ printf '#!/bin/sh\nexec "%s" "$@"\n' "$LEASEHOLD" | install /dev/stdin "$work/le
 tools/npm.sh "$work/out" "$work/library" "$(rustc --print host-tuple)" "$work/leasehold"
 wait "$installing"
 
+# Next.js does not follow a link to a node_modules outside its project, so the packages are copied.
+check_bundlers() (
+    provide_node_modules tests/bundlers "${peers%/*}/node-bundlers"
+    mkdir "$work/bundled"
+    cp -R "${peers%/*}/node-bundlers/node_modules" tests REFERENCE.md "$work/bundled"
+    cp -R node_modules/leasehold-client* "$work/bundled/node_modules"
+    cd "$work/bundled"
+    echo '{ "private": true }' >package.json
+    node --test-reporter=tap tests/bundlers/apps.mjs
+)
+
 mkdir "$work/node"
 cp -R clients/cases "$work/"
 cp -R clients/node/{tests,leasehold-client.test.mjs,README.md,REFERENCE.md} docs/recipes/node.md docs/orms.md "$work/node/"
@@ -61,6 +72,7 @@ if [[ -z ${LEASEHOLD_SKIP_NIGHTLY-} ]]; then
     CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=$(type -P false) \
         ../node_modules/.bin/prisma generate --no-hints --schema tests/databases/prisma/schema.prisma
     node --test-reporter=tap tests/databases/orms.mjs
+    check_bundlers
 fi
 cp -R "$examples/node" guides
 "$examples/run.py" node 'guides/{name}.mjs'

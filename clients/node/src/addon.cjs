@@ -14,6 +14,12 @@ const { debuglog } = builtin("util");
 /** @typedef {import("./transport.js").JsonObject} JsonObject */
 
 const PACKAGE = "leasehold-client-native";
+/** Where `import "leasehold-client-native/bundle"` puts the engine. */
+const BUNDLED = Symbol.for(`${PACKAGE}@${version}`);
+const REMEDIES = `Run \`npm install ${PACKAGE}\`, or connect to a gateway (http://…) instead. If it is installed, your build ` +
+  `left it out. With bun build, ncc or Vercel's file tracing, add \`import "${PACKAGE}/bundle"\` to your program. With Next.js, add ` +
+  `\`outputFileTracingIncludes: { "/*": ["./node_modules/${PACKAGE}*/**", "./node_modules/.pnpm/${PACKAGE}*/**"] }\` ` +
+  "to next.config.js. With other bundlers, ship it in a node_modules directory next to the bundle.";
 /** A store that responds within this many ms is local, so calls wait for it synchronously. */
 const LOCAL_STORE_LATENCY = 0.5;
 /** Yield to the event loop after this many ms in synchronous calls. */
@@ -34,12 +40,10 @@ function load(need) {
   if (Bridge) return Bridge;
   let found;
   try {
-    found = installed(PACKAGE).Bridge;
+    found = (/** @type {any} */ (globalThis)[BUNDLED] ?? installed(PACKAGE)).Bridge;
   } catch (error) {
     const [why] = String(/** @type {Error} */ (error).message).split("\n");
-    throw new TypeError(`${need} requires the native engine, which could not be loaded. Run \`npm install ${PACKAGE}\` ` +
-      `next to leasehold-client or your bundle, or connect to a gateway (http://…) instead. (${why})`,
-    { cause: error });
+    throw new TypeError(`${need} requires the native engine, which could not be loaded (${why}). ${REMEDIES}`, { cause: error });
   }
   if (found.version() !== version) {
     throw new TypeError(`${PACKAGE} ${found.version()} does not match this client. Install version ${version}.`);

@@ -1,7 +1,7 @@
 // Loads Node's built-in modules and the native engine in a way that also works in bundles.
 //
-// An ES module bundle has no `require`, and no bundle can contain the engine. All other files
-// therefore load these modules through this one, which hides their names from the bundler.
+// An ES module bundle has no `require`, and most bundlers cannot include the engine. All
+// other files therefore load these modules through this one, which hides their names from the bundler.
 "use strict";
 
 /** @type {typeof import("node:module").createRequire | undefined} */
@@ -39,10 +39,27 @@ function readStack(read) {
   }
 }
 
-/** Loads a package that is installed next to this file or its bundle. */
+/**
+ * The files of every copy of the client in this thread, because only the first copy runs (see
+ * `index.cjs`). Turbopack replaces `__filename` with a made-up path, but the stack has the real one.
+ * @type {unknown[]}
+ */
+const files = (/** @type {any} */ (globalThis)[Symbol.for("leasehold-client.files")] ??= []);
+for (const file of [typeof __filename === "string" && __filename, readStack(([own]) => own.getFileName())]) {
+  if (!files.includes(file)) files.push(file);
+}
+
+/** Loads a package that is installed next to the client, its bundle or the main script. */
 function installed(/** @type {string} */ name) {
-  const file = typeof __filename === "string" ? __filename : readStack(([own]) => own.getFileName());
-  return requireFrom(file ?? process.argv[1])(name);
+  const file = [...files, process.argv[1]].find((it) => {
+    try {
+      return requireFrom(/** @type {string} */ (it)).resolve(name);
+    } catch {
+      return false;
+    }
+  });
+  if (!file) throw new Error(`cannot find the package ${name}`);
+  return requireFrom(String(file))(name);
 }
 
 module.exports = { builtin, installed, readStack, useCreateRequire };

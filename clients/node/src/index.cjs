@@ -1,6 +1,7 @@
 // The CommonJS entry point. `leasehold-client.mjs` exports the same values for `import`.
 "use strict";
 
+const { version } = require("../package.json");
 const { current } = require("./blocks.cjs");
 const { Client } = require("./client.cjs");
 const {
@@ -25,3 +26,7 @@ module.exports = {
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,
 };
+
+// A bundler may load several copies, as Next.js does for routes and pages. They all export the first
+// copy, so that they share its classes, its blocks and its engine.
+Object.assign(module.exports, /** @type {any} */ (globalThis)[Symbol.for(`leasehold-client@${version}`)] ??= { ...module.exports });

@@ -19,6 +19,7 @@ test("the single file works alone", async (context) => {
   const file = path.join(folder, "leasehold-client.mjs");
   const maker = fileURLToPath(new URL("../single-file.mjs", import.meta.url));
   fs.writeFileSync(file, execFileSync(process.execPath, [maker]));
+  assert.match(fs.readFileSync(file, "utf8"), /^\/\*![^]*Permission is hereby granted[^]*?\*\//);
   const child = start(`
     import * as leasehold from ${JSON.stringify(file)};
     await new leasehold.Client("${gateways[0].address}").acquire("alone", { ttl: 3_600_000 });
@@ -32,6 +33,22 @@ test("the single file works alone", async (context) => {
 
 test("`require` and `import` give the same classes", () => {
   assert.deepEqual({ ...createRequire(import.meta.url)("leasehold-client") }, { ...imported });
+});
+
+test("two copies share their errors and blocks", async (context) => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "leasehold-"));
+  context.after(() => fs.rmSync(folder, { recursive: true }));
+  const file = path.join(folder, "copy.mjs");
+  fs.writeFileSync(file, execFileSync(process.execPath, [fileURLToPath(new URL("../single-file.mjs", import.meta.url))]));
+  const copy = await import(file);
+  await first.withLock("copied", async (held) => {
+    assert.equal(copy.current(), held);
+    await assert.rejects(second.acquire("copied", { wait: 0 }), copy.NotAcquired);
+  });
+});
+
+test("package.json is exported", () => {
+  assert.equal(createRequire(import.meta.url)("leasehold-client/package.json").name, "leasehold-client");
 });
 
 test("slow files do not hold up the lookup of a gateway", async (context) => {
