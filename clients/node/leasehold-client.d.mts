@@ -1,4 +1,12 @@
-// The types of leasehold-client.mjs. All times are milliseconds.
+// The types of leasehold-client.mjs. All numeric times are milliseconds.
+
+/** A number of milliseconds, or a string with a unit, such as "500ms", "30s", "1h 30m" or "7d". */
+export type Duration = number | string;
+
+/** The result of work. If it is an array of promises, the call waits for all of them and returns their values. */
+export type Finished<T> = T extends readonly (infer Item)[]
+  ? [Extract<Item, PromiseLike<unknown>>] extends [never] ? T : { -readonly [K in keyof T]: Awaited<T[K]> }
+  : T;
 
 /** A request failed. The message says what to do, and `name` is the name of the error's class. */
 export class LeaseholdError extends Error {
@@ -196,15 +204,15 @@ export type TransactionOptions = HoldOptions & Pick<LockOptions, "note" | "newes
 
 export interface HoldOptions {
   /** How long the lock lasts after its last renewal, or a crash blocks others. Default: 30000. */
-  ttl?: number;
+  ttl?: Duration;
   /** How long to wait; 0 tries once. Default: for ever, also through trouble. */
-  wait?: number;
+  wait?: Duration;
   /** The name of the holder, for others to read. */
   owner?: string;
   /** Ends the wait. It does not end a hold. */
   signal?: AbortSignal;
   /** After this time the hold is lost, so a program that hangs does not keep it. */
-  maxHold?: number;
+  maxHold?: Duration;
   /** Lets a wait that is part of a deadlock throw Deadlock, and not only warn. */
   failOnDeadlock?: boolean;
 }
@@ -215,7 +223,7 @@ export interface RateOptions {
   /** How many permits there are after an idle time. Default: those of one period. */
   burst?: number;
   /** How long to wait for the permits. Default: 0. */
-  wait?: number;
+  wait?: Duration;
   /** Ends the wait. */
   signal?: AbortSignal;
   /**
@@ -225,7 +233,16 @@ export interface RateOptions {
   away?: "open" | "closed";
 }
 
-// The end of this file has the other members of `Decision`, `JobOptions` and `IdempotencyOptions`.
+// The end of this file has the other members of `LockOptions`, `Decision`, `JobOptions` and `IdempotencyOptions`.
+
+export interface LockOptions {
+  /**
+   * Inside the work of a fenced transaction, a lock is kept until the transaction ends, and `wait`
+   * defaults to 30 seconds. Pass `false` for a lock that guards no rows, to release it at once.
+   * A MySQL transaction allows no other locks, because it reads from an older snapshot.
+   */
+  untilCommit?: boolean;
+}
 
 export interface Decision {
   /** Whether this process decided alone, because the store is away. */
@@ -238,7 +255,7 @@ export interface Decision {
  */
 export interface JobOptions {
   /** How long to wait while another client runs the job, also through trouble. Default: 0. */
-  wait?: number;
+  wait?: Duration;
   /** Is told why a call skips the work, before the call returns. */
   onSkip?: (skip: Skip) => void;
 }
@@ -246,14 +263,19 @@ export interface JobOptions {
 export interface IdempotencyOptions {
   /**
    * The same id with another payload throws PayloadMismatch. A string or bytes are compared as they
-   * are, and any other value as JSON with sorted keys. The store gets only the SHA-256. Private
-   * fields and the contents of a stream are not compared. A Map, a Promise or a BigInt is a TypeError.
+   * are, and any other value as JSON with sorted keys. The store gets only the SHA-256. Data that
+   * JSON would omit, such as a Map, a stream or a getter for a private field, is a TypeError.
    */
   payload?: unknown;
   /** Writes and reads the result in place of JSON. If it fails, the caller gets NoResult. */
   serializer?: { stringify(result: any): string; parse(text: string): unknown };
   /** Is called if the work was done before, and so does not run. This includes a NoResult. */
   onReplay?: (key: string) => unknown;
+  /**
+   * Allows the call inside a fenced transaction, for work that a rollback cannot undo, such as a
+   * card payment. The key is recorded at once.
+   */
+  outsideEffect?: boolean;
 }
 
 /** The options of `migrate`. Its `wait` has no end by default. */
@@ -352,8 +374,9 @@ export class Turn extends Held {
   /** Records that the work is done. Throws Lost if another client may also do it. */
   succeed(): Promise<void>;
   /**
-   * Records that the work failed, with a program's exit code or a reason, such as an error or a
-   * string. The first line of the reason appears in the job's status and history.
+   * Records that the work failed, with a program's exit code or a reason, which appears in the job's
+   * status and history. A string is stored with its URLs masked. An error is stored as its type, file,
+   * line and the types of its causes, unless the client has `failureMessages`.
    */
   fail(code?: number | null, reason?: unknown): Promise<void>;
 }
@@ -372,7 +395,7 @@ export interface Decorator<Skipped = never> {
   <This, Values extends any[], T>(
     work: (this: This, ...values: Values) => T,
     context?: { kind: "method" },
-  ): (this: This, ...values: Values) => Promise<Awaited<T> | Skipped>;
+  ): (this: This, ...values: Values) => Promise<Finished<Awaited<T>> | Skipped>;
   (target: object, name: string | symbol, method: PropertyDescriptor): PropertyDescriptor;
 }
 
@@ -392,12 +415,12 @@ export interface ClientOptions {
    * For a store: the client keeps a released lock for this time, so that its next lock needs no
    * request. Others wait longer. It must be shorter than each TTL. Default: 0.
    */
-  linger?: number;
+  linger?: Duration;
   /**
    * After the end of a limited wait, a call throws `Unavailable` once the store or a gateway has
    * been silent for this time. Default: 1 000, and 3 000 until its first answer.
    */
-  responseTimeout?: number;
+  responseTimeout?: Duration;
   /**
    * For a store: gives the present login. The engine caches it, and asks again when it needs to.
    * Clients share their connections only if they have the same function.
@@ -407,6 +430,8 @@ export interface ClientOptions {
   credentialsCommand?: readonly string[];
   /** For a store: the keys or groups, such as "jobs/*", that get their own label in the metrics. */
   metricKeys?: readonly string[];
+  /** Stores a failed job's error message, which may contain secrets. Default: only the error's type and location. */
+  failureMessages?: boolean;
 }
 
 export interface Credentials {
@@ -456,8 +481,8 @@ export class Client {
   settings(): [string[], ClientOptions];
   /**
    * Ends all holds of this client. They are lost first, so their signals abort, and their blocks
-   * throw Lost. The blocks have three seconds to end. Then the holds are released. A call that still
-   * waits throws Lost, and holds nothing. The client can be used again.
+   * throw Lost. A block keeps its lock until it ends, and `close` rejects if that takes more than
+   * three seconds. A call that still waits throws Lost, and holds nothing. The client can be used again.
    */
   close(): Promise<void>;
   /**
@@ -471,7 +496,7 @@ export class Client {
    */
   tryAcquire(key: string, options?: LockOptions): Promise<Held | null>;
   /** Holds the lock while `work` runs. Throws Lost at its end if the lock was lost meanwhile. */
-  withLock<T>(key: string, work: (held: Held) => Promise<T> | T, options?: LockOptions): Promise<T>;
+  withLock<T>(key: string, work: (held: Held) => Promise<T> | T, options?: LockOptions): Promise<Finished<T>>;
   /** Takes several locks, all or none. Two such calls never wait for each other. */
   acquireAll(keys: readonly string[], options?: LocksOptions): Promise<HeldAll>;
   /** Like `withLock`, for several keys. */
@@ -479,7 +504,7 @@ export class Client {
     keys: readonly string[],
     work: (held: HeldAll) => Promise<T> | T,
     options?: LocksOptions,
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /** Takes the first lock of a pool that is free. The `key` of the hold names it. */
   acquireAny(keys: readonly string[], options?: PoolOptions): Promise<Held>;
   /** Like `withLock`, for the first lock of a pool that is free. */
@@ -487,7 +512,7 @@ export class Client {
     keys: readonly string[],
     work: (held: Held) => Promise<T> | T,
     options?: PoolOptions,
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /**
    * Joins a group of workers, and calls `work` for each partition that this worker gains. A number
    * stands for the names from "0" on. Work that ends by itself gives its partition up, and its error
@@ -510,16 +535,16 @@ export class Client {
     connection: D,
     work: (transaction: Transaction<ConnectionOf<D>>) => Promise<T> | T,
     options?: TransactionOptions,
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /** With a `connection`, the id and its result are a row in a `transaction` of the work, which locks `keys`. */
   withIdempotencyKey<T, D extends Database>(
     key: string,
     work: (transaction: Transaction<ConnectionOf<D>>) => Promise<T> | T,
     options: IdempotencyOptions & TransactionOptions & { connection: D; keys?: string | readonly string[] },
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /**
-   * Runs `work` unless it is done for this id, and returns its result. A later caller gets what JSON
-   * keeps of the result, and null for undefined. A BigInt, a Map, a Set and a Uint8Array keep their
+   * Runs `work` unless it is done for this id, and returns its result. A later caller gets the same
+   * public data, and null for undefined. A Date, a BigInt, a Map, a Set and a Buffer keep their
    * types. An error of `work` frees the id.
    *
    * Throws InProgress if another caller still works at the end of `wait`, and Lost if the work may
@@ -530,10 +555,11 @@ export class Client {
     key: string,
     work: (held: Held) => Promise<T> | T,
     options?: IdempotencyOptions,
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /**
    * Each call of the function is a `withIdempotencyKey`. The functions in `payload`, `keys` and
    * `connection` get its arguments. `current<Transaction>()` has the connection of a transaction.
+   * A function with parameters needs a key function, and must not receive an HTTP response.
    */
   idempotent(
     key: KeyOf,
@@ -575,7 +601,7 @@ export class Client {
     note: string,
     work: (leader: Leader) => Promise<T> | T,
     options?: OfficeOptions,
-  ): Promise<T>;
+  ): Promise<Finished<T>>;
   /**
    * Takes permits of a rate that all callers of the key share. Returns whether they were there.
    * `rate` is such as "100/s", "5/min" or "10/500ms". All users of the key give the same.
@@ -661,7 +687,7 @@ export type PoolOptions = Omit<
 
 export type OfficeOptions = Omit<
   LockOptions,
-  "detached" | "newest" | "note" | "sequence" | "shared" | "slots" | "storedSlots" | "units"
+  "detached" | "newest" | "note" | "sequence" | "shared" | "slots" | "storedSlots" | "units" | "untilCommit"
 >;
 
 export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
@@ -669,28 +695,28 @@ export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
    * Raise an alarm only if no run has succeeded for this long, or after `tooLongAfter`. Default:
    * every failure and every missed period raises an alarm.
    */
-  alarmAfter?: number;
+  alarmAfter?: Duration;
   /**
    * The minimum time from the start of a successful run to the start of the next run. Default: 0.
    */
-  atLeast?: number;
+  atLeast?: Duration;
   /** Run once for each time in this cron expression. */
   cron?: string;
   /** Run once per period of this length. Periods are aligned to the Unix epoch. */
-  every?: number;
+  every?: Duration;
   /**
    * Skip a period that started more than this long ago and has not run (`missed`). Default: no
    * limit, so a first request at noon still runs the 3:00 job. Pass 300000 to match `leasehold once
    * --cron`, whose `--no-later-than` defaults to 5 minutes.
    */
-  noLaterThan?: number;
+  noLaterThan?: Duration;
   /** How many times later callers retry a failed run within its period. Default: 0. */
   retries?: number;
   /**
    * Report the job as `too_long` when a run takes longer than this. The run is not stopped.
    * Default: estimated from the period and earlier runs.
    */
-  tooLongAfter?: number;
+  tooLongAfter?: Duration;
   /** Run once for this version. */
   version?: string;
   /** The time zone for `cron`. Default: `UTC`. */
@@ -699,12 +725,12 @@ export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
 
 export interface IdempotencyOptions extends Omit<HoldOptions, "failOnDeadlock"> {
   /** How long to remember the id after its work is done. Default: seven days. */
-  keep?: number;
+  keep?: Duration;
 }
 
 export interface FreezeOptions {
   /** How long the freeze lasts. Default and maximum: 366 days. */
-  for?: number;
+  for?: Duration;
   /** The reason, shown to waiters. At most 1000 bytes. */
   reason?: string;
 }

@@ -104,7 +104,8 @@ def options_interface(schema: Schema, head: str, op: str) -> str:
     for field in options(schema, op):
         if field.name not in TERMS:
             text = re.sub(r"`(\w+_ms)`", lambda found: f"`{camel(found[1])}`", field.description)
-            member = f"  {camel(field.name)}?: {type_of(schema, field)};\n"
+            kind = "Duration" if field.name.endswith("_ms") else type_of(schema, field)
+            member = f"  {camel(field.name)}?: {kind};\n"
             members.append(comment(text, "  ") + member)
     return f"export interface {head} {{\n{''.join(members)}}}\n"
 
@@ -112,6 +113,7 @@ def options_interface(schema: Schema, head: str, op: str) -> str:
 def fewer_options(schema: Schema, name: str, op: str) -> str:
     own = {field.name for field in options(schema, op)}
     others = [f'"{camel(it.name)}"' for it in options(schema, "acquire") if it.name not in own]
+    others += ['"untilCommit"'] if op == "campaign" else []
     return f"export type {name} = Omit<\n  LockOptions,\n  {' | '.join(others)}\n>;\n"
 
 

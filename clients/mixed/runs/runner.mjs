@@ -8,7 +8,7 @@ import { Client } from "leasehold-client";
 const [address, key, work, ...pairs] = process.argv.slice(2);
 const { version, migration, nested, close, ...times } = Object.fromEntries(pairs.map((it) => it.split("=")));
 const history = process.env.RUN_HISTORY ? { history: false } : {};
-const [client, stop, news] = [new Client(address, history), new AbortController(), new EventEmitter()];
+const [client, stop, news] = [new Client(address, { ...history, failureMessages: true }), new AbortController(), new EventEmitter()];
 const options = { signal: stop.signal };
 for (const [name, ms] of Object.entries(times)) {
   options[name.slice(0, -3).replace(/_(.)/g, (_, letter) => letter.toUpperCase())] = Number(ms);

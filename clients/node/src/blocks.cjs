@@ -4,6 +4,7 @@
 
 const { builtin, readStack } = require("./host.cjs");
 const { keepAlive } = require("./time.cjs");
+const { finished } = require("./work.cjs");
 
 const { AsyncLocalStorage } = builtin("async_hooks");
 
@@ -12,7 +13,7 @@ const { AsyncLocalStorage } = builtin("async_hooks");
  * @property {string} store The transport's name.
  * @property {import("./transport.js").Lease[]} leases
  * @property {import("./transport.js").LockOptions} options
- * @property {{ _isRecalled: boolean }} held The value passed to the work.
+ * @property {{ _isRecalled: boolean, _kept?: unknown }} held The value passed to the work.
  * @property {boolean} isJob
  * @property {boolean} [hasEnded]
  */
@@ -31,16 +32,16 @@ const blocks = () => blockStorage.getStore()?.filter((block) => !block.hasEnded)
 /**
  * Runs `work` in a block, and keeps the process alive until it finishes, because the work may be
  * waiting only for its lock's signal.
- * @template T
  * @param {Block} block
- * @param {(held: any) => T} work
- * @returns {Promise<Awaited<T>>}
+ * @param {(held: any) => unknown} work
  */
 async function inside(block, work) {
   keepAlive(1);
   running += 1;
   try {
-    return await blockStorage.run([...blocks(), block], work, block.held);
+    const open = [...blocks(), block];
+    const result = await blockStorage.run(open, work, block.held);
+    return Array.isArray(result) ? await blockStorage.run(open, finished, result) : finished(result);
   } finally {
     block.hasEnded = true;
     keepAlive(-1);

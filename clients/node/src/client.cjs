@@ -5,13 +5,13 @@
 const { UnorderedList } = require("./unordered-list.cjs");
 const { enclosingHolds, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
-  InProgress, JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported,
+  InProgress, JobFailed, JobMissed, LeaseholdError, Nested, NoResult, NotAcquired, Unavailable, Unsupported,
   anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Transaction, Turn } = require("./held.cjs");
 const { GatewayTransport } = require("./http.cjs");
-const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./input.cjs");
+const { OPTIONS, checkKey, checkKeys, checkOptions, checkOwnKey, share, whole } = require("./input.cjs");
 const { NativeTransport, defaultStore } = require("./native.cjs");
 const { Worker, namesOrCount } = require("./partitions.cjs");
 const { fingerprintOf } = require("./payloads.cjs");
@@ -19,15 +19,16 @@ const { encode, notDone, replay, withValue, withoutResult } = require("./results
 const { DECISION, LINE } = require("./schema.cjs");
 const { traced } = require("./spans.cjs");
 const { now, sleep } = require("./time.cjs");
+const { enclosingTransaction, keptInAnotherMode } = require("./transactions/kept.cjs");
 const { TransactionCall } = require("./transactions/steps.cjs");
-const { warnOnce } = require("./warnings.cjs");
-const { NotRun, decorator, requireFinished, hasQuery } = require("./work.cjs");
+const { NotRun, decorator, finished } = require("./work.cjs");
 
 /** @typedef {import("./transport.js").LockOptions} LockOptions */
 /** @typedef {import("./transport.js").JobOptions} JobOptions */
 /** @typedef {import("./transport.js").TransactionRequest} IdempotencyOptions */
 /** @typedef {import("./transport.js").JobRequest} JobRequest */
 /** @typedef {import("./transport.js").BaseHold} BaseHold */
+/** @typedef {import("./transport.js").Lease} Lease */
 /** @typedef {(held: any) => unknown} Work */
 /** @typedef {import("./work.cjs").KeyOf} KeyOf */
 
@@ -52,10 +53,7 @@ function checkWork(work) {
 
 /** Transactions validate their own lock options. @param {IdempotencyOptions} options */
 const checkIdempotencyOptions = (options) =>
-  checkOptions(options, options?.connection ? [...new Set([...OPTIONS.idempotency, ...OPTIONS.lock])] : OPTIONS.idempotency);
-
-/** @param {any} req @param {any} res @param {unknown} next */
-const looksLikeRoute = (req, res, next) => typeof next === "function" && req?.route && res?.headersSent === false;
+  checkOptions(options, options?.connection ? [...new Set([...OPTIONS.idempotency, ...OPTIONS.transaction])] : OPTIONS.idempotency);
 
 /**
  * Selects a response's public fields, and renames them to match the declared type.
@@ -91,10 +89,10 @@ class Client {
 
   /**
    * @param {string | readonly string[]} given
-   * @param {import("../leasehold-client.mjs").ClientOptions} options
+   * @param {import("./transport.js").Parsed<import("../leasehold-client.mjs").ClientOptions>} options
    */
   constructor(given, options = {}) {
-    checkOptions(options, ["token", "tls", ...OPTIONS.store]);
+    options = checkOptions(options, ["token", "tls", ...OPTIONS.store]);
     const { token = null, tls = {}, history, linger, responseTimeout, credentials, credentialsCommand, metricKeys } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
@@ -114,11 +112,11 @@ class Client {
       rejectStoreOptions({ ...common, credentials });
       this.#transport = new GatewayTransport(this.#gateways, (...request) => this._ask(...request));
     }
-    const own = { token, tls: { ...tls }, ...common };
+    const own = { token, tls: { ...tls }, ...common, failureMessages: options.failureMessages };
     this.#settings = { addresses: addresses.map(String), options: own };
   }
 
-  /** @param {import("../leasehold-client.mjs").ClientOptions} options */
+  /** @param {import("./transport.js").StoreOptions} options */
   static default(options = {}) {
     checkOptions(options, OPTIONS.store);
     const marked = { __proto__: options, ...options, [CONFIGURED]: true };
@@ -136,22 +134,28 @@ class Client {
     const leaving = this.#transport.endWaits();
     const [holds, until] = [this.#open.items(), now() + BLOCK_EXIT_TIMEOUT];
     for (const held of holds) held._recall();
-    for (const held of holds) {
-      while (held._isInUse && !isInside(held) && now() < until) await sleep(5);
-    }
-    await Promise.all([leaving, ...holds.map((held) => held.release())]);
+    const others = holds.filter((held) => !isInside(held));
+    while (others.some((held) => held._isInUse) && now() < until) await sleep(5);
+    // A running block releases its own lock when it exits.
+    await Promise.all([leaving, ...holds.map((held) => held._isRunning || held.release())]);
     await this.#transport.close();
+    const running = others.find((held) => held._isRunning);
+    if (!running) return;
+    throw new LeaseholdError(`\`close\` timed out because work is still running under the lock on ${running._keys}, which stays ` +
+      "held until that work ends. Make the work stop when `held.signal` aborts.");
   }
 
   /** @param {string} key @param {LockOptions} options */
   async acquire(key, options = {}) {
-    checkOptions(options, OPTIONS.lock);
-    checkKey(key);
+    options = checkOptions(options, OPTIONS.lock);
+    checkOwnKey(key);
     if (this.#isNested(key, options)) await this.#rejectNested(key, options);
     const closeCount = this.#closeCount;
+    const hold = (/** @type {Lease} */ lease) => new Held(lease, this.#open, options.detached);
+    const kept = this.#acquireKept([key], options, ([lease]) => hold(lease));
+    if (kept) return await kept;
     const taking = traced(key, options, () => this.#transport.acquire(key, this.#lockRequest(options)));
-    const lease = "then" in taking ? await taking : taking;
-    return this.#deliver(new Held(lease, this.#open, options.detached), closeCount);
+    return this.#deliver(hold("then" in taking ? await taking : taking), closeCount);
   }
 
   /** @param {string} key @param {LockOptions} options */
@@ -174,11 +178,13 @@ class Client {
 
   /** @param {string[]} keys @param {LockOptions} options */
   async acquireAll(keys, options = {}) {
-    checkOptions(options, OPTIONS.locks);
+    options = checkOptions(options, OPTIONS.locks);
     checkKeys(keys);
     const own = [...keys];
     for (const key of own) if (this.#isNested(key, options)) await this.#rejectNested(key, options);
     const closeCount = this.#closeCount;
+    const kept = this.#acquireKept(own, options, (leases) => new HeldAll(leases, this.#open));
+    if (kept) return await kept;
     const leases = await traced(own, options, () => this.#transport.acquireAll(own, this.#lockRequest(options)));
     return this.#deliver(new HeldAll(leases, this.#open), closeCount);
   }
@@ -190,12 +196,14 @@ class Client {
 
   /** @param {string[]} keys @param {LockOptions} options */
   async acquireAny(keys, options = {}) {
-    checkOptions(options, OPTIONS.pool);
+    options = checkOptions(options, OPTIONS.pool);
     checkKeys(keys);
     const own = [...keys];
     const isNested = () => own.every((key) => this.#isNested(key, options));
     if (isNested()) await this.#rejectNested(anyOf(own), options, isNested);
     const closeCount = this.#closeCount;
+    const kept = this.#acquireKept(own, options, ([lease]) => new Held(lease, this.#open), true);
+    if (kept) return await kept;
     const lease = await traced(own, options, () => this.#transport.acquireAny(own, options));
     return this.#deliver(new Held(lease, this.#open, options.detached), closeCount);
   }
@@ -210,15 +218,15 @@ class Client {
    * @param {LockOptions} options
    */
   async withPartitions(key, partitions, work, options = {}) {
-    checkOptions(options, OPTIONS.partitions);
-    checkKey(key);
+    options = checkOptions(options, OPTIONS.partitions);
+    checkOwnKey(key);
     checkWork(work);
     const [all, once, transport] = [namesOrCount(partitions), { ...options, wait: 0 }, this.#transport];
     const closeCount = this.#closeCount;
     await new Worker({
       key,
       isClosed: () => this.#closeCount > closeCount,
-      join: (note) => this.acquire(key, { ...once, shared: true, note }),
+      join: (note) => this.acquire(key, { ...once, shared: true, note, untilCommit: false }),
       rebalance: (report) => transport.rebalance(key, { ...all, ...report }, options.signal),
       tryLock: async (name) => {
         const lease = await transport.acquire(`${key}/${name}`, once);
@@ -233,7 +241,7 @@ class Client {
    * @param {LockOptions} options
    */
   async transaction(keys, connection, work, options = {}) {
-    checkOptions(options, OPTIONS.lock);
+    options = checkOptions(options, OPTIONS.transaction);
     checkWork(work);
     return this.#transact(undefined, work, { ...options, keys, connection });
   }
@@ -243,14 +251,13 @@ class Client {
     const closeCount = this.#closeCount;
     return new TransactionCall(id, options).run({
       rejectNested: async (key) => {
+        if (enclosingTransaction()?.find(this.#transport.name, key)) throw keptInAnotherMode(key);
         if (key === id && holdsKey(this.#transport.name, key)) await this.#checkNestedId(key, options, true);
         else if (this.#isNested(key, options)) await this.#rejectNested(key, options);
       },
       acquire: async (keys, own) => {
         if (closeCount !== this.#closeCount) throw closedDuringWait();
-        const lockRequest = this.#lockRequest(own);
-        return keys.length > 1 ? this.#transport.acquireAll(keys, lockRequest)
-          : [await this.#transport.acquire(keys[0], lockRequest)];
+        return this.#acquireLeases(keys, own);
       },
       count: (event) => id !== undefined && this.#transport.count?.(id, event),
       hold: async (leases, block) => {
@@ -259,7 +266,7 @@ class Client {
         try {
           return await block(held);
         } finally {
-          await held.release().catch(() => {}); // The database has decided the outcome.
+          await Promise.allSettled([held.release(), held._kept.end()]); // The database has decided the outcome.
           held._isInBlock = false;
         }
       },
@@ -269,12 +276,18 @@ class Client {
 
   /** @param {string} key @param {Work} work @param {IdempotencyOptions} options */
   async withIdempotencyKey(key, work, options = {}) {
-    checkIdempotencyOptions(options);
-    checkKey(key);
+    const { outsideEffect, ...checked } = checkIdempotencyOptions(options);
+    options = checked;
+    checkOwnKey(key);
     checkWork(work);
     // An accidentally undefined connection must not run the work without a transaction.
     if ("connection" in options) return this.#transact(key, work, options);
     if ("keys" in options) throw new TypeError("`keys` requires the `connection` option, because the keys are checked in a transaction");
+    if (!outsideEffect && enclosingTransaction()) {
+      throw new TypeError(`the idempotency key ${key} is used inside a transaction, so it would stay done after a rollback. ` +
+        "If the work writes to the database, replace the outer call with `withIdempotencyKey(key, work, { connection, keys })`. " +
+        "If a rollback cannot undo it, as with a card payment, pass `outsideEffect: true`.");
+    }
     const { payload, serializer, onReplay, ...others } = options;
     const once = { ...others, fingerprint: fingerprintOf(payload) };
     const waitsForItself = holdsKey(this.#transport.name, key) && await this.#checkNestedId(key, once);
@@ -287,14 +300,10 @@ class Client {
     if (!answer.lease) return replay(key, answer.result, { serializer, onReplay });
     const held = await this.#deliver(new Processing(answer.lease, this.#open), closeCount);
     try {
-      const result = requireFinished(await this.#inside(held, work, once).catch((error) => {
+      const result = await this.#inside(held, work, once).catch((error) => {
         throw notDone(key, error);
-      }));
+      });
       const stored = encode(result, { serializer });
-      // Only warn, because an error would make the caller repeat work that was not rolled back.
-      if (stored === undefined && hasQuery(result)) {
-        warnOnce("idempotent work returned a lazy query, and is recorded as done although the query has not run. Await it inside the work.");
-      }
       await held._finish(stored, once).catch((error) => {
         throw error instanceof NoResult ? withValue(error, result) : error;
       });
@@ -315,18 +324,14 @@ class Client {
     }
     const computed = Object.entries({ payload, keys: options.keys, connection: options.connection });
     return decorator(key, (name, work, call) => {
-      if (call(looksLikeRoute)) {
-        warnOnce("an `idempotent` function may be in use as an Express route, where any status (even 503) marks the key " +
-          "as done and retries get no response. Use `idempotencyMiddleware`, or have the route send the function's result.");
-      }
       const own = computed.flatMap(([option, it]) => (typeof it === "function" ? [[option, call(it)]] : []));
       return this.withIdempotencyKey(name, work, { ...options, ...Object.fromEntries(own) });
-    });
+    }, true);
   }
 
   /** @param {string} key @param {import("./transport.js").FreezeOptions} options */
   async freeze(key, options) {
-    checkOptions(options, OPTIONS.freeze);
+    options = checkOptions(options, OPTIONS.freeze);
     checkKey(key);
     return this.#transport.freeze(key, options);
   }
@@ -347,8 +352,8 @@ class Client {
 
   /** @param {string} key @param {string} note @param {LockOptions} options */
   async campaign(key, note = "", options = {}) {
-    checkOptions(options, OPTIONS.office);
-    checkKey(key);
+    options = checkOptions(options, OPTIONS.office);
+    checkOwnKey(key);
     if (this.#isNested(key, options)) await this.#rejectNested(key, options);
     const closeCount = this.#closeCount;
     const lease = await traced(key, options, () => this.#transport.campaign(key, note, this.#lockRequest(options)));
@@ -370,8 +375,8 @@ class Client {
 
   /** @param {string} key @param {string} rate @param {import("./transport.js").RateOptions} options */
   async decide(key, rate, options = {}) {
-    checkOptions(options, OPTIONS.rate);
-    checkKey(key);
+    options = checkOptions(options, OPTIONS.rate);
+    checkOwnKey(key);
     const answer = await this.#transport.take(key, rate, options);
     return Object.assign(pick(answer, Object.entries(DECISION)), { alone: answer.alone === true });
   }
@@ -437,19 +442,17 @@ class Client {
 
   /** @param {string} key @param {JobOptions} options */
   async begin(key, options) {
-    checkOptions(options, OPTIONS.job);
-    return this.#begin(key, options);
+    return this.#begin(key, checkOptions(options, OPTIONS.job));
   }
 
   /** @param {string} key @param {Work} work @param {JobOptions} options */
   async withJob(key, work, options) {
-    checkOptions(options, OPTIONS.job);
-    return this.#runJob(key, work, options);
+    return this.#runJob(key, work, checkOptions(options, OPTIONS.job));
   }
 
   /** @param {string} key @param {string} version @param {Work} work @param {JobOptions} options */
   async migrate(key, version, work, options = {}) {
-    checkOptions(options, OPTIONS.migration);
+    options = checkOptions(options, OPTIONS.migration);
     if (typeof version !== "string" || typeof work !== "function") {
       throw new TypeError("`migrate` takes a key, a version string and a work function");
     }
@@ -459,7 +462,7 @@ class Client {
 
   /** @param {string} key @param {JobRequest} options */
   async #begin(key, { onSkip, ...options }) {
-    checkKey(key);
+    checkOwnKey(key);
     const isNested = () => holdsKey(this.#transport.name, key);
     if (isNested() && (await this.#staysTrue(isNested, options.signal))) {
       throw new Nested(`the job ${key} can never run, because it is nested in a block that holds the same key. ` +
@@ -467,7 +470,8 @@ class Client {
     }
     const closeCount = this.#closeCount;
     const answer = await traced(key, options, () => this.#transport.begin(key, options));
-    if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open), closeCount);
+    const { failureMessages = false } = this.#settings.options;
+    if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open, failureMessages), closeCount);
     const skip = skipOf(answer);
     onSkip?.(skip);
     return null;
@@ -502,7 +506,7 @@ class Client {
    */
   async #run(turn, work, options) {
     try {
-      requireFinished(await this.#inside(turn, work, options, true));
+      await this.#inside(turn, work, options, true);
     } catch (error) {
       if (error instanceof NotRun) await turn.release();
       if (await turn._endAfterError(error, options.signal)) return { error };
@@ -523,7 +527,7 @@ class Client {
     checkOptions(options, OPTIONS.job);
     return decorator(key, async (name, work) => {
       let result;
-      await this.withJob(name, async () => (result = await work()), options);
+      await this.withJob(name, async () => void (result = await finished(await work())), options);
       return result;
     });
   }
@@ -558,7 +562,7 @@ class Client {
   async #runBlock(taking, work, options) {
     const held = await taking;
     try {
-      const result = requireFinished(await this.#inside(held, work, options));
+      const result = await this.#inside(held, work, options);
       if (!(await held._leave())) throw held._loss;
       return result;
     } catch (error) {
@@ -567,6 +571,30 @@ class Client {
     } finally {
       held._isInBlock = false;
     }
+  }
+
+  /** @param {string[]} keys @param {LockOptions} options */
+  async #acquireLeases(keys, options) {
+    const request = this.#lockRequest(options);
+    return keys.length > 1 ? await this.#transport.acquireAll(keys, request) : [await this.#transport.acquire(keys[0], request)];
+  }
+
+  /**
+   * Acquires a hold that the enclosing transaction keeps until it ends. Returns undefined if the call
+   * is outside a transaction or opts out.
+   * @template {BaseHold} T
+   * @param {string[]} keys @param {LockOptions} options @param {(leases: Lease[]) => T} hold
+   */
+  #acquireKept(keys, options, hold, isPool = false) {
+    const [kept, store, closeCount] = [enclosingTransaction(), this.#transport.name, this.#closeCount];
+    if (!kept || options.detached || (options.untilCommit === false && !keys.some((key) => kept.find(store, key)))) return undefined;
+    const acquire = async (/** @type {string[]} */ missing, /** @type {LockOptions} */ own) => {
+      if (closeCount !== this.#closeCount) throw closedDuringWait();
+      return await traced(missing, own, async () =>
+        (isPool ? [await this.#transport.acquireAny(missing, own)] : await this.#acquireLeases(missing, own)));
+    };
+    return kept.take({ store, keys, isPool, options, acquire })
+      .then(({ leases, keep }) => this.#deliver(Object.assign(hold(leases), { _keep: keep }), closeCount));
   }
 
   /** @param {LockOptions} options @returns {import("./transport.js").LockRequest} */
@@ -593,7 +621,7 @@ class Client {
 
   /**
    * Handles a call made inside the work for the same idempotency key. Throws `Nested`, or else
-   * returns whether that work awaits this call. With a finite `wait`, it only warns by default,
+   * returns whether that work awaits this call. With a finite `wait`, the call waits by default,
    * because the work may stop waiting, as in a `Promise.race`.
    * @param {string} key @param {LockOptions} options
    */
@@ -602,10 +630,7 @@ class Client {
     const isAwaited = () => Boolean(enclosingHolds(this.#transport.name)?.().some((lease) => lease.key === key));
     if (this.#isNested(key, options)) await this.#rejectNested(key, options);
     else if (rejects) await this.#rejectNested(key, options, isAwaited);
-    else if (await this.#staysTrue(isAwaited, options.signal, 1)) {
-      warnOnce("the work for an idempotency key is awaiting a call with the same key. Use a different key for the inner call.");
-      return true;
-    }
+    else return this.#staysTrue(isAwaited, options.signal, 1);
     return false;
   }
 

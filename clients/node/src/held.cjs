@@ -2,9 +2,10 @@
 "use strict";
 
 const { outside } = require("./blocks.cjs");
-const { Invalid, Lost, lost } = require("./errors.cjs");
+const { Invalid, Lost, failureReason, lost } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { share } = require("./input.cjs");
+const { KeptLocks } = require("./transactions/kept.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
 
 const { getEventListeners } = builtin("events");
@@ -58,6 +59,9 @@ class BaseHold {
   _mayHaveSeenLoss = false;
   /** Whether a block is still using the hold. */
   _isInBlock = false;
+  #isInUsing = false;
+  /** @type {(() => boolean) | undefined} Hands the leases to an enclosing transaction, if it is still open. */
+  _keep;
 
   /** @param {Lease[]} leases @param {OpenHolds} open */
   constructor(leases, open) {
@@ -104,14 +108,21 @@ class BaseHold {
   async release() {
     if (this.#isOver) return false;
     const isOurs = this._stop();
+    if (this._keep?.()) return isOurs;
     const leases = this.#leases;
     const wasOurs = leases.length === 1 ? leases[0].release() : releaseAll(leases);
     return (typeof wasOurs === "boolean" ? wasOurs : await wasOurs) && isOurs;
   }
 
-  /** For `await using`. If this throws, it hides the block's own error in a `SuppressedError`. */
-  async [DISPOSE]() {
-    if (!(await this._leave()) && !this.#hasReportedLoss) throw this._loss;
+  /**
+   * `await using` reads this when its block starts, and calls it when the block ends. If the call
+   * throws, it hides the block's own error in a `SuppressedError`.
+   */
+  get [DISPOSE]() {
+    this.#isInUsing = true;
+    return async () => {
+      if (!(await this._leave()) && !this.#hasReportedLoss) throw this._loss;
+    };
   }
 
   /** Releases after a block. Returns whether the lock was held for as long as the block needed. */
@@ -119,7 +130,7 @@ class BaseHold {
     return this.#isOver ? !this._isRecalled : this.release();
   }
 
-  /** Reports the hold as lost, because `close` is about to release it. */
+  /** Reports the hold as lost, so that its work stops and `close` can release it. */
   _recall() {
     if (this.#isOver) return;
     this._isRecalled = true;
@@ -127,9 +138,14 @@ class BaseHold {
     this.#signalLoss();
   }
 
+  /** Whether a block is running under this hold, so `close` must not release it. */
+  get _isRunning() {
+    return this._isInBlock || (this.#isInUsing && !this.#isOver);
+  }
+
   /** Whether `close` should wait for this hold. */
   get _isInUse() {
-    return this._isInBlock;
+    return this._isRunning;
   }
 
   get _loss() {
@@ -206,6 +222,7 @@ class HeldAll extends BaseHold {
 class Transaction extends HeldAll {
   /** @type {unknown} */
   connection;
+  _kept = new KeptLocks();
 }
 
 class Leader extends Held {
@@ -257,37 +274,18 @@ class Processing extends Held {
   }
 }
 
-/** How many characters of a failure's reason are sent. It is truncated further when stored. */
-const MAX_REASON_LENGTH = 4_000;
-
-/**
- * Formats a failure's reason as valid Unicode: `TYPE: MESSAGE` for an error, and unchanged for a
- * string, which is a reason that the user chose. Anything else starts with an empty line, because
- * with history off only the first line's type is stored, and messages must stay out of the store.
- * @param {any} thrown @returns {string | undefined}
- */
-function describe(thrown) {
-  if (thrown === undefined) return undefined;
-  let text = "";
-  try {
-    // A failed connection to several addresses has its message only in `errors`.
-    if (thrown instanceof AggregateError && !thrown.message) thrown = thrown.errors[0] ?? thrown;
-    // A subclass of Error inherits the name "Error" unless it sets its own.
-    const name = thrown?.name === "Error" && thrown instanceof Error ? thrown.constructor.name : thrown?.name;
-    text = typeof name === "string" && name ? `${name}: ` : typeof thrown === "string" ? "" : "\n";
-    text += typeof thrown?.message === "string" ? thrown.message
-      : thrown?.toString === Object.prototype.toString ? JSON.stringify(thrown) : String(thrown);
-  } catch {
-    // A getter or `toString` is broken. The failure is recorded without the message.
-  }
-  return text.slice(0, MAX_REASON_LENGTH).replace(/\p{Surrogate}/gu, "\ufffd") || undefined;
-}
-
 /**
  * The right to run a job once. It ends in success, failure, or a release that leaves the job due.
  */
 class Turn extends Held {
   #hasSucceeded = false;
+  #storesMessages;
+
+  /** @param {Lease} lease @param {OpenHolds} open @param {boolean} storesMessages */
+  constructor(lease, open, storesMessages) {
+    super(lease, open);
+    this.#storesMessages = storesMessages;
+  }
 
   async succeed() {
     await this.#end({ ok: true });
@@ -305,7 +303,12 @@ class Turn extends Held {
   /** @param {number | null} code @param {unknown} [reason] */
   async fail(code = null, reason = undefined) {
     if (code !== null && (code | 0) !== code) throw new Invalid("the exit code must be an integer", 422);
-    await this.#end({ ok: false, code, failure_reason: describe(reason) });
+    await this.#fail(code, reason, false);
+  }
+
+  /** @param {number | null} code @param {unknown} reason @param {boolean} isThrown */
+  #fail(code, reason, isThrown) {
+    return this.#end({ ok: false, code, failure_reason: failureReason(reason, isThrown, this.#storesMessages) });
   }
 
   /** @param {import("./transport.js").Outcome} outcome */
@@ -341,7 +344,7 @@ class Turn extends Held {
     if (this._isOver) return false;
     // Work that was told to stop or lost its lock has not failed, so the next client runs the job.
     const hasFailed = this.remaining() > 0 && !signal?.aborted;
-    const ending = hasFailed ? this.fail(null, typeof error === "string" ? `\n${error}` : error) : this.release();
+    const ending = hasFailed ? this.#fail(null, error, true) : this.release();
     return ending.then(() => hasFailed, () => false);
   }
 }

@@ -14,44 +14,94 @@ const PERIODIC = ["every", "cron", "zone", "version", "noLaterThan"];
 
 /** The option names for each kind of call. */
 const OPTIONS = {
-  lock: [...REQUESTS.acquire, "signal"],
-  locks: [...REQUESTS.acquire_all, "signal"],
-  pool: [...REQUESTS.acquire_any, "signal"],
+  lock: [...REQUESTS.acquire, "signal", "untilCommit"],
+  locks: [...REQUESTS.acquire_all, "signal", "untilCommit"],
+  pool: [...REQUESTS.acquire_any, "signal", "untilCommit"],
+  transaction: [...REQUESTS.acquire, "signal"],
   office: [...REQUESTS.campaign, "signal"],
   job: [...REQUESTS.begin, "signal", "onSkip"],
   migration: [...REQUESTS.begin.filter((name) => !PERIODIC.includes(name)), "signal"],
-  idempotency: [...REQUESTS.idempotent, "signal", "payload", "serializer", "onReplay", "connection", "keys"],
+  idempotency: [...REQUESTS.idempotent, "signal", "payload", "serializer", "onReplay", "connection", "keys", "outsideEffect"],
   freeze: REQUESTS.freeze,
   partitions: ["ttl", "owner", "signal"],
-  store: ["demand", "history", "linger", "responseTimeout", "credentials", "credentialsCommand", "metricKeys"],
+  store: ["demand", "history", "linger", "responseTimeout", "credentials", "credentialsCommand", "metricKeys", "failureMessages"],
   rate: ["permits", "burst", "wait", "signal", "away"],
 };
 
-const NUMBERS = new Set([
-  ...Object.keys(FIELDS).filter((name) => ["time", "number"].includes(FIELDS[name].kind)),
-  "permits", "burst", "fence", "linger", "at", "since", "responseTimeout",
-]);
+/** @param {string} kind */
+const fieldsOf = (kind) => Object.keys(FIELDS).filter((name) => FIELDS[name].kind === kind);
 
-const SWITCHES = new Set(["failOnDeadlock", "history"]);
+const DURATIONS = new Set([...fieldsOf("time"), "linger", "responseTimeout"]);
+const NUMBERS = new Set([...DURATIONS, ...fieldsOf("number"), "permits", "burst", "fence", "at", "since"]);
+const SWITCHES = new Set(["failOnDeadlock", "history", "failureMessages", "outsideEffect", "untilCommit"]);
 const NEVER_NEGATIVE = new Set(["linger", "at", "since"]);
 const POSITIVE = new Set(["maxHold", "responseTimeout"]);
 
+/** A smaller number for `keep` was probably meant as seconds, and would forget a key too early. */
+const MIN_BARE_KEEP = 3_600_000;
+
+/** @type {[RegExp, number][]} */
+const UNITS = [
+  [/^(w|weeks?)$/, 604_800_000],
+  [/^(d|days?)$/, 86_400_000],
+  [/^(h|hrs?|hours?)$/, 3_600_000],
+  [/^(m|mins?|minutes?)$/, 60_000],
+  [/^(s|secs?|seconds?)$/, 1_000],
+  [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
+  [/^([uµ]s|[uµ]secs?|micros?|microseconds?)$/, 1e-3],
+  [/^(ns|nsecs?|nanos?|nanoseconds?)$/, 1e-6],
+];
+const DURATION_PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
+
 /**
- * Rejects unknown and invalid options. With `timeout` instead of `wait`, a caller would wait
- * forever. With "3000" or NaN, a wait would time out immediately or never.
+ * Parses a duration or a rate's period to milliseconds, or returns NaN. A period may omit the count,
+ * as in "5/min". `clients/cases/rates.txt` checks this parser against the engine's.
+ * @param {string} period
+ */
+function lengthOf(period) {
+  const text = (/^pt/i.test(period) ? period.slice(2).toLowerCase() : period)
+    .replace(/^([^:]+):([^:]+):([^:]+)$/, "$1h$2m$3s");
+  let length = text.replace(DURATION_PART, "") ? NaN : 0;
+  for (const [, count, name] of text.matchAll(DURATION_PART)) {
+    const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
+    length += Number(count.replace(",", ".") || 1) * unit;
+  }
+  return length;
+}
+
+/** @param {string} name @param {string} text */
+function parseDuration(name, text) {
+  // "1,000ms" would be read as one millisecond.
+  const length = /^(pt)?\.?\d/i.test(text) && !/\d,\d/.test(text) ? lengthOf(text) : NaN;
+  if (Number.isFinite(length)) return length;
+  throw new TypeError(`\`${name}\` is not a duration: ${inspect(text)}. Pass a string with a unit, such as "30s" or "1h", or milliseconds.`);
+}
+
+/**
+ * Rejects unknown and invalid options, and returns the options with durations in milliseconds. With
+ * `timeout` instead of `wait`, a caller would wait forever. With "3000" or NaN, a wait would time
+ * out immediately or never.
  * @param {any} options
  * @param {string[]} names
+ * @returns {any} Do not check it again, because `keep: "1s"` has become an ambiguous number.
  */
 function checkOptions(options, names) {
   if (options === null || typeof options !== "object") {
     throw new TypeError(`the options must be an object, got ${options && typeof options}`);
   }
+  let parsed = options;
   for (const name of Object.keys(options)) {
-    const value = options[name];
+    let value = options[name];
     if (!names.includes(name)) {
       throw new TypeError(`unknown option \`${name}\`. Supported options: ${names.join(", ")}`);
     }
     if (value === undefined) continue;
+    if (DURATIONS.has(name) && typeof value === "string") {
+      value = parseDuration(name, value);
+      parsed = { __proto__: Object.getPrototypeOf(options), ...parsed, [name]: value };
+    } else if (name === "keep" && typeof value === "number" && value < MIN_BARE_KEEP) {
+      throw new TypeError(`\`keep: ${value}\` is ambiguous, because a number is in milliseconds. Add the unit: "${value}s" or "${value}ms".`);
+    }
     if (NUMBERS.has(name) && !Number.isFinite(value) && !(name === "wait" && value === Infinity)) {
       throw new TypeError(`\`${name}\` must be a finite number, got ${inspect(value)}`);
     }
@@ -71,6 +121,7 @@ function checkOptions(options, names) {
     }
   }
   share(options.signal);
+  return parsed;
 }
 
 /**
@@ -94,12 +145,24 @@ function checkKey(key) {
   if (typeof key !== "string") throw new TypeError(`the key must be a string, got ${typeof key}`);
 }
 
+/**
+ * Checks a key that the caller will lock or use up. `inspect` and the other operator calls accept
+ * any key, because another language may have created it.
+ * @param {any} key
+ */
+function checkOwnKey(key) {
+  checkKey(key);
+  if (!key.includes("${")) return;
+  throw new TypeError(`the key ${inspect(key)} contains "\${", which is only filled in between backticks. Use a template ` +
+    "literal, or for a wrapper a function such as: (id) => `orders/${id}`. Escape literal text with `encodeURIComponent`.");
+}
+
 /** @param {any} keys */
 function checkKeys(keys) {
   if (!Array.isArray(keys) || keys.length === 0 || new Set(keys).size < keys.length) {
     throw new TypeError("the keys must be a non-empty array without duplicates");
   }
-  keys.forEach(checkKey);
+  keys.forEach(checkOwnKey);
 }
 
 /** Lets many calls share a signal without a listener leak warning. @param {AbortSignal} [signal] */
@@ -137,5 +200,6 @@ function plainFields(op, options) {
 const byBytes = (one, other) => Buffer.from(one).compare(Buffer.from(other));
 
 module.exports = {
-  OPTIONS, byBytes, checkKey, checkKeys, checkOptions, checkStoreOptions, plainFields, setField, share, whole,
+  OPTIONS, byBytes, checkKey, checkKeys, checkOptions, checkOwnKey, checkStoreOptions, lengthOf, plainFields, setField,
+  share, whole,
 };

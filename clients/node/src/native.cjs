@@ -95,6 +95,7 @@ class NativeLease {
 
   /** @type {Lease["watch"]} */
   watch(notify, left) {
+    this.#unwatch?.(); // A lease that a transaction keeps can serve several holds in turn.
     const listen = () => {
       this.#unwatch?.();
       if (!this.#hasEnded) this.#unwatch = calls.listen({ op: "lost", hold: this.number }, notify);
@@ -187,7 +188,7 @@ class NativeTransport {
     call.engine = this.#engine;
     for (const name of Object.keys(options)) {
       if (name === "failOnDeadlock") call.on_deadlock = options[name] ? "fail" : undefined;
-      else if (name !== "signal" && name !== "wait") setField(call, name, options[name]);
+      else if (name !== "signal" && name !== "wait" && name !== "untilCommit") setField(call, name, options[name]);
     }
     if (wait <= Number.MAX_SAFE_INTEGER) call.wait_ms = Math.max(0, Math.ceil(wait));
     const endsAtClose = ACQUIRING_OPS.has(op) || (op === "take" && wait > 0);

@@ -3,7 +3,7 @@
 
 const { builtin } = require("./host.cjs");
 const { byBytes } = require("./input.cjs");
-const { isOpaque, jsonOf, warnIfHidden } = require("./results.cjs");
+const { gettersOf, isOpaque, jsonOf, privateGetters } = require("./results.cjs");
 
 const { types } = builtin("util");
 
@@ -19,14 +19,30 @@ function sorted(value) {
   return `{${names.map((name) => `${JSON.stringify(name)}:${sorted(value[name])}`)}}`;
 }
 
+/**
+ * Whether JSON would omit some of an object's data. An object without any visible data, such as a
+ * logger, may be part of a payload.
+ * @param {any} value @param {boolean} isWhole Whether it is the payload itself.
+ */
+function hidesData(value, isWhole) {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
+  const [kind, getters, fields] = [Object.getPrototypeOf(value), gettersOf(value), Object.values(value)];
+  if (privateGetters(value, getters).length > 0) return true;
+  if (fields.some((it) => it !== undefined && typeof it !== "function")) return false;
+  if (kind === null || Object.getPrototypeOf(kind) === null) return isWhole && fields.some(Boolean);
+  const hasMethods = Object.getOwnPropertyNames(kind).length > 1;
+  return (isWhole && hasMethods) || getters.length > 0 || String(value) !== "[object Object]" || value.valueOf() !== value;
+}
+
 /** @param {unknown} payload */
 function bytesOf(payload) {
   if (typeof payload === "string" || types.isArrayBufferView(payload)) return payload;
   if (types.isAnyArrayBuffer(payload)) return Buffer.from(payload);
-  const json = jsonOf(payload, (part) => isOpaque(part) || warnIfHidden(part));
+  let parts = 0;
+  const json = jsonOf(payload, (part) => isOpaque(part) || hidesData(part, (parts += 1) === 1));
   if (json === undefined) {
-    throw new TypeError("the payload cannot be hashed as JSON, for example because it contains a Map, a Promise " +
-      "or a BigInt. Pass the raw bytes of the message, a string, or plain objects and arrays.");
+    throw new TypeError("the payload cannot be compared, because JSON would omit part of it, such as a Map, a stream, a BigInt " +
+      "or a #private field. Pass the raw bytes of the message, a string or plain data, or add a `toJSON` method.");
   }
   return sorted(JSON.parse(json));
 }

@@ -1,17 +1,16 @@
 // Encodes idempotency key results in the format that the clients in all languages share.
 //
-// A result is plain JSON if `JSON.stringify` can write it. Otherwise the JSON follows the header
+// A result is plain JSON if that preserves its types. Otherwise the JSON follows the header
 // line `leasehold-result/1 node TYPES`. TYPES has one character for each JSON value, in document
-// order: a letter from `TYPES`, `n` for a BigInt, or a dot.
+// order: a letter from `TYPES`, `n` for a BigInt, or a dot. Trailing dots may be omitted.
 "use strict";
 
 const { Invalid, NoResult } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { MAX_RESULT_BYTES } = require("./schema.cjs");
-const { warnOnce } = require("./warnings.cjs");
-const { has, isStream, isThenable } = require("./work.cjs");
+const { has, isBuilder, isThenable } = require("./work.cjs");
 
-const { types } = builtin("util");
+const { isDeepStrictEqual, types } = builtin("util");
 
 /** @typedef {import("./transport.js").IdempotencyOptions} IdempotencyOptions */
 
@@ -30,38 +29,74 @@ const TYPES = {
   d: { is: types.isDate, write: (it) => it.toJSON(), read: (it) => new Date(it ?? NaN) },
   m: { is: types.isMap, write: Array.from, read: (it) => new Map(it) },
   s: { is: types.isSet, write: Array.from, read: (it) => new Set(it) },
+  f: { is: (it) => typeof it === "number" && !Number.isFinite(it), write: String, read: Number },
 };
 
 /** @param {unknown} value */
 const tagOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
 
 /**
- * Whether JSON would drop the contents of a built-in object, such as a Map or a Promise.
+ * Whether JSON would drop the contents of a built-in object, such as a Map, a Promise or a stream.
  * @param {unknown} value
  */
-const isOpaque = (value) => typeof value === "object" && value !== null && !["Array", "Object"].includes(tagOf(value));
-
-/** Warns about an object whose JSON probably lacks its contents. @param {any} value */
-function warnIfHidden(value) {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return;
-  const [fields, name] = [Object.values(value), Object.getPrototypeOf(value)?.constructor?.name ?? "Object"];
-  const hasData = fields.some((it) => it !== undefined && typeof it !== "function");
-  const isEmpty = !hasData && (name !== "Object" || fields.some(Boolean));
-  if (!isEmpty && !isStream(value) && !isThenable(value)) return;
-  warnOnce(`JSON may not capture the contents of an object of class ${name || "(anonymous)"}, so they are not compared ` +
-    "in a payload or replayed in a result. Use plain data, or add a `toJSON` method.");
-}
+const isOpaque = (value) => typeof value === "object" && value !== null &&
+  (!["Array", "Object"].includes(tagOf(value)) || has(value, "pipe", "on"));
 
 /**
- * Whether JSON would lose the value's contents. A custom `Symbol.toStringTag` is not enough,
+ * Whether the value's contents cannot be stored. A custom `Symbol.toStringTag` is not enough,
  * because an application's class may have one and still be plain data.
  * @param {unknown} value
  */
-function isUnstorable(value) {
-  if (isOpaque(value) && (tagOf(value) in globalThis || isThenable(value) || has(value, "next"))) return true;
-  warnIfHidden(value);
-  return false;
+const isUnstorable = (value) => isThenable(value) || isBuilder(value) ||
+  (isOpaque(value) && (tagOf(value) in globalThis || has(value, "next")));
+
+/**
+ * Reads the public getters of an object's class, which JSON omits. Only getters in class syntax are
+ * read, because ORMs define others that load a relation.
+ * @param {object} value @returns {[string, unknown][]}
+ */
+function gettersOf(value) {
+  const names = new Set();
+  for (let kind = Object.getPrototypeOf(value); kind && Object.getPrototypeOf(kind); kind = Object.getPrototypeOf(kind)) {
+    for (const [name, { get }] of Object.entries(Object.getOwnPropertyDescriptors(kind))) {
+      if (get?.name === `get ${name}` && !name.startsWith("_") && !Object.hasOwn(value, name)) names.add(name);
+    }
+  }
+  return [...names].flatMap((name) => {
+    try {
+      const field = Reflect.get(value, name);
+      if (types.isPromise(field)) field.catch(() => {});
+      return field === undefined || typeof field === "function" || isThenable(field) ? [] : [[name, field]];
+    } catch {
+      return []; // The first caller cannot read it either.
+    }
+  });
 }
+
+/**
+ * Returns the getters that expose private state, because they give a different value on a copy of
+ * the public fields. One that differs on every read, such as a timer, does not count.
+ * @param {object} value @param {[string, unknown][]} getters
+ */
+function privateGetters(value, getters) {
+  if (getters.length === 0) return [];
+  const copy = new Map(gettersOf(Object.setPrototypeOf(Object.fromEntries(Object.entries(value)), Object.getPrototypeOf(value))));
+  const again = new Map(gettersOf(value));
+  return getters.filter(([name, field]) =>
+    !copy.has(name) || (!isDeepStrictEqual(field, copy.get(name)) && isDeepStrictEqual(field, again.get(name))));
+}
+
+/**
+ * Returns the getters to store. One such as `parent`, or `negated` if the public fields determine it,
+ * leads back to an enclosing object or class and would never end.
+ * @param {object} value @param {object[]} path The value and the objects that contain it.
+ */
+const storedGetters = (value, path) => gettersOf(value).filter((getter) => {
+  const parts = /** @type {any[]} */ ([getter[1]].flat()).filter((it) => Object(it) === it);
+  if (parts.some((it) => path.includes(it))) return false;
+  const recurs = parts.some((it) => it.constructor?.name !== "Object" && path.some(({ constructor }) => constructor === it.constructor));
+  return !recurs || privateGetters(value, [getter]).length > 0;
+});
 
 /**
  * Returns JSON, or undefined on failure, because the error from `JSON.stringify` would quote the
@@ -79,32 +114,39 @@ function jsonOf(value, isRejected) {
   }
 }
 
-/** @param {any} given @param {string[]} letters Output types. @returns {string | undefined} */
-function typedJson(given, letters) {
-  const [letter, type] = Object.entries(TYPES).find(([, { is }]) => is(given)) ?? ["."];
-  const hasOwnForm = typeof given === "object" && typeof given?.toJSON === "function";
-  const value = type ? type.write(given) : hasOwnForm ? given.toJSON() : given;
+/** Whether an object chooses its own JSON, unlike a Buffer or an ordinary Date. @param {any} it */
+const hasOwnForm = (it) => typeof it === "object" && has(it, "toJSON") && !Buffer.isBuffer(it) &&
+  !(types.isDate(it) && it.toJSON() === Date.prototype.toJSON.call(it));
+
+/**
+ * @param {any} given @param {string[]} letters Output types.
+ * @param {object[]} parents The objects that contain the value. @returns {string | undefined}
+ */
+function typedJson(given, letters, parents = []) {
+  const chosen = hasOwnForm(given) ? given.toJSON() : given;
+  const [letter, type] = Object.entries(TYPES).find(([, { is }]) => is(chosen)) ?? ["."];
+  const value = type ? type.write(chosen) : chosen;
   if (["undefined", "function", "symbol"].includes(typeof value)) return undefined;
-  if (isUnstorable(value)) throw new TypeError("not plain");
+  if (isUnstorable(value) || letters.length > MAX_RESULT_BYTES) throw new TypeError("not storable");
   letters.push(typeof value === "bigint" ? "n" : letter);
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const path = [...parents, value];
   if (Array.isArray(value)) {
-    return `[${Array.from(value, (item) => typedJson(item, letters) ?? typedJson(null, letters))}]`;
+    return `[${Array.from(value, (item) => typedJson(item, letters, path) ?? typedJson(null, letters))}]`;
   }
-  return `{${Object.entries({ ...value }).flatMap(([name, field]) => {
-    const json = typedJson(field, letters);
+  return `{${Object.entries({ ...value, ...Object.fromEntries(storedGetters(value, path)) }).flatMap(([name, field]) => {
+    const json = typedJson(field, letters, path);
     return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
   })}}`;
 }
 
 /** @param {unknown} result */
 function stringify(result) {
-  const plain = jsonOf(result ?? null, isUnstorable);
-  if (plain !== undefined) return plain;
   const letters = /** @type {string[]} */ ([]);
-  const json = typedJson(result, letters);
-  return json && `leasehold-result/1 node ${letters.join("")}\n${json}`;
+  const json = typedJson(result ?? null, letters);
+  const used = letters.join("").replace(/\.+$/, "");
+  return json && used ? `leasehold-result/1 node ${used}\n${json}` : json;
 }
 
 /** Parses a result. An integer that a number would round becomes a BigInt. @param {string} json */
@@ -181,4 +223,4 @@ async function replay(key, stored, { serializer, onReplay }, missing = withoutRe
   }
 }
 
-module.exports = { encode, isOpaque, jsonOf, notDone, replay, warnIfHidden, withValue, withoutResult };
+module.exports = { encode, gettersOf, isOpaque, jsonOf, notDone, privateGetters, replay, withValue, withoutResult };

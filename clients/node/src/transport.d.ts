@@ -1,11 +1,16 @@
 // The interface for the two ways to reach a store: HTTP gateways (`http.cjs`), or the Rust addon in
 // this process (`native.cjs`).
 
-import type {
-  CredentialsCallback, FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions,
-} from "../leasehold-client.mjs";
+import type * as api from "../leasehold-client.mjs";
 
-export type { FreezeOptions, IdempotencyOptions, JobOptions, LockOptions, RateOptions };
+/** Options after `checkOptions`, which converts durations to milliseconds. */
+export type Parsed<T> = { [K in keyof T]: api.Duration extends T[K] ? (unknown extends T[K] ? T[K] : number) : T[K] };
+
+export type FreezeOptions = Parsed<api.FreezeOptions>;
+export type IdempotencyOptions = Parsed<api.IdempotencyOptions>;
+export type JobOptions = Parsed<api.JobOptions>;
+export type LockOptions = Parsed<api.LockOptions>;
+export type RateOptions = Parsed<api.RateOptions>;
 
 /** The client options that are passed to the native engine. */
 export interface StoreOptions {
@@ -13,7 +18,7 @@ export interface StoreOptions {
   history?: boolean;
   linger?: number;
   responseTimeout?: number;
-  credentials?: CredentialsCallback;
+  credentials?: api.CredentialsCallback;
   credentialsCommand?: readonly string[];
   metricKeys?: readonly string[];
   configured?: boolean;

@@ -22,8 +22,6 @@ const watched = new UnorderedList();
 const awaited = new Map();
 /** @type {string[]} */
 const waiting = [];
-/** @type {Set<string>} */
-const seen = new Set();
 
 /** @param {string} text */
 const emit = (text) => process.emitWarning(text, "LeaseholdWarning");
@@ -37,12 +35,6 @@ function warn(text) {
     if (left < SAFE_TIME_LEFT) awaited.set(hold, now() + left);
   }
   setImmediate(flushIfSafe);
-}
-
-/** For suspicious API usage, which would otherwise warn on every call. @param {string} text */
-function warnOnce(text) {
-  if (!seen.has(text)) warn(text);
-  seen.add(text);
 }
 
 function flushIfSafe() {
@@ -67,4 +59,4 @@ function unwatch(entry) {
   if (entry && awaited.size > 0 && awaited.delete(entry.item) && awaited.size === 0) flushIfSafe();
 }
 
-module.exports = { unwatch, warn, warnOnce, watch };
+module.exports = { unwatch, warn, watch };

@@ -1,9 +1,8 @@
-// Decorators for functions that run under a hold, and checks on their results.
+// Decorators for functions that run under a hold, and checks that their work has finished.
 "use strict";
 
 const { builtin } = require("./host.cjs");
-const { checkKey } = require("./input.cjs");
-const { warnOnce } = require("./warnings.cjs");
+const { checkOwnKey } = require("./input.cjs");
 
 const { types } = builtin("util");
 
@@ -12,54 +11,56 @@ const { types } = builtin("util");
 /** The work returned something lazy, which would only run after the release. */
 class NotRun extends TypeError {}
 
-const GENERATOR = "the work is or returns a generator, which would run after the lock is released. " +
+const GENERATOR = "the work is or returns a generator or a lazy iterator, which would run after the lock is released. " +
   "Acquire the lock inside the generator, or return an array.";
-
-/** @param {any} value */
-const isStream = (value) => [value?.pipe, value?.[Symbol.asyncIterator]].some((it) => typeof it === "function");
-
-/** @param {any} value */
-const isThenable = (value) => typeof value?.then === "function";
+const KEY_FUNCTION = "Pass a function of the call's arguments, such as: (order) => `charges/${order.id}`";
 
 /** @param {any} value @param {string[]} methods */
-const has = (value, ...methods) => methods.every((name) => typeof value?.[name] === "function");
-
-/**
- * Detects a lazy query from knex, Drizzle, Postgres.js, Mongoose, Prisma, Kysely or TypeORM.
- * @param {any} it
- */
-const isQuery = (it) => (isThenable(it)
-  ? ["toSQL", "execute", "exec"].some((name) => has(it, name)) || it[Symbol.toStringTag] === "PrismaPromise"
-  : has(it, "execute", "compile") || has(it, "execute", "getQuery"));
-
-/**
- * Whether a result is a lazy query, or contains one in plain containers.
- * @param {any} value @returns {boolean}
- */
-function hasQuery(value, seen = new Set()) {
-  if (typeof value !== "object" || value === null || seen.has(value)) return false;
-  seen.add(value);
+function has(value, ...methods) {
   try {
-    if (isQuery(value)) return true;
-    const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null;
-    const parts = Array.isArray(value) || types.isSet(value) || types.isMap(value) ? [...value.values()]
-      : isPlain ? Object.values(Object.getOwnPropertyDescriptors(value)).map((it) => it.value) : [];
-    return parts.some((part) => hasQuery(part, seen));
+    return methods.every((name) => typeof value?.[name] === "function");
   } catch {
-    return false; // A getter or a strict proxy must not fail finished work.
+    return false; // A strict proxy throws for an unknown property.
   }
 }
 
-/** Returns the work's result, or throws if it is lazy. @template T @param {T} result */
-function requireFinished(result) {
-  if (typeof result !== "object" || result === null) return result;
-  const has = (/** @type {string} */ name) =>
-    name in result && typeof Reflect.get(result, name) === "function";
+/** @param {unknown} value */
+const isThenable = (value) => has(value, "then");
+
+/** Detects a query from Kysely or TypeORM, which `await` does not run. @param {unknown} it */
+const isBuilder = (it) => has(it, "execute") && (has(it, "compile") || has(it, "getQuery"));
+
+/** Throws if the work's result is itself work that has not started. @param {any} result */
+function rejectLazy(result) {
   // A compiler may have turned the generator into a plain object.
-  if (has("next") && has("throw")) throw new NotRun(GENERATOR);
-  if (has("subscribe") && has("pipe") && has("forEach")) {
+  if (has(result, "next", "throw") || (has(result, "next") && result[Symbol.toStringTag] === "Iterator Helper")) {
+    throw new NotRun(GENERATOR);
+  }
+  if (has(result, "subscribe", "pipe", "forEach")) {
     throw new NotRun("the work returned an Observable, which would run after the lock is released. Await it with `lastValueFrom`.");
   }
+  if (Array.isArray(result) ? result.some(isBuilder) : isBuilder(result)) {
+    throw new NotRun("the work returned a lazy query that has not run. Await its `execute()` inside the work.");
+  }
+}
+
+/** Unlike `Promise.all`, this fails only after every promise has settled. @param {unknown[]} promises */
+async function settle(promises) {
+  return (await Promise.allSettled(promises)).map((outcome) => {
+    if (outcome.status === "rejected") throw outcome.reason;
+    return outcome.value;
+  });
+}
+
+/**
+ * Returns the work's result, or a promise for the values in an array of promises. Throws if the
+ * result is lazy.
+ * @param {unknown} result @returns {unknown}
+ */
+function finished(result) {
+  if (typeof result !== "object" || result === null) return result;
+  if (Array.isArray(result) && result.some(isThenable)) return settle(result).then(finished);
+  rejectLazy(result);
   return result;
 }
 
@@ -76,21 +77,41 @@ function copyMetadata(from, to) {
   Object.assign(to, from);
 }
 
+/** @type {WeakMap<Function, string>} The parameter list of the function inside each wrapper. */
+const parameterLists = new WeakMap();
+
+/** Returns the source of a function's parameter list, without default values. @param {Function} work */
+function parametersOf(work) {
+  const [head] = Function.prototype.toString.call(work).replace(/\/\*.*?\*\/|\/\/.*/g, "").split(/\)|=>/, 1);
+  return parameterLists.get(work) ?? head.slice(head.indexOf("(") + 1).replace(/^async\s|=[^,]*/g, "").trim();
+}
+
 /**
- * Warns if a fixed key was meant as a template. Braces are also Redis hash tags, as in "{user1}:x",
- * so `{name}` and `/:name` must seem to refer to an argument.
- * @param {string} key @param {Function} work
+ * Rejects a fixed key in which `{name}` or `/:name` names a parameter. Other braces are literal,
+ * because Redis hash tags use them.
+ * @param {string} key @param {string} parameters
  */
-function warnOfTemplate(key, work) {
-  for (const [placeholder, braced, routed] of key.matchAll(/\$\{[^{}]+\}|\{(\w+)(?:\.[\w.]+)?\}|(?<=\/):(\w+)/g)) {
-    const name = braced ?? routed;
-    const [head] = Function.prototype.toString.call(work).split(/\)|=>/, 1);
-    const parameters = head.slice(head.indexOf("(") + 1).split(/\W+/);
-    if (name === undefined || parameters.includes(name) || (work.length > 0 && /(^id|_id|Id)$/.test(name))) {
-      return warnOnce(`${placeholder} in a key is not filled in, because the key is not a template, so all calls share one key. ` +
-        "Pass a function of the call's arguments instead, such as: (id) => `payments/${id}`");
-    }
+function rejectTemplate(key, parameters) {
+  for (const [placeholder, braced, routed] of key.matchAll(/\{([\w$]+)(?:\.[\w$.]+)?\}|(?<=\/):(\w+)/g)) {
+    if (!parameters.split(/[^\w$]+/).includes(braced ?? routed)) continue;
+    throw new TypeError(`${placeholder} in the key "${key}" would not be filled in, so all calls would share one key. ${KEY_FUNCTION}`);
   }
+}
+
+/** @param {string} key */
+const fixedId = (key) => new TypeError(`the idempotency key "${key}" is fixed, but the function has parameters, ` +
+  `so every call would replay the first call's result. ${KEY_FUNCTION}`);
+
+/**
+ * Rejects a call that gives an HTTP response to the work, because a replay would never send it.
+ * @param {unknown[]} values @param {string} parameters @param {number} length
+ */
+function rejectRoute(values, parameters, length) {
+  const count = parameters.includes("...") ? Infinity : Math.max(length, parameters.match(/[^,]+/g)?.length ?? 0);
+  if (!values.slice(0, count).some((it) => has(it, "writeHead", "setHeader", "end"))) return;
+  throw new TypeError("an `idempotent` function cannot be a route or receive the response, because any status would mark the " +
+    "key as done and a retry would get no response. Use `app.post(path, idempotencyMiddleware(client, { caller }), handler)`, " +
+    "or send the function's result: `res.json(await charge(req.body))`.");
 }
 
 /**
@@ -99,26 +120,38 @@ function warnOfTemplate(key, work) {
  * @param {(key: string, work: () => unknown, call: (it: Function) => unknown) => Promise<unknown>}
  * around Its `call` invokes another function with the work's arguments.
  */
-function decorator(key, around) {
-  if (typeof key !== "function") checkKey(key);
+function decorator(key, around, isIdempotent = false) {
+  if (typeof key !== "function") checkOwnKey(key);
+  const id = isIdempotent && typeof key === "string" ? key : undefined;
   /** @param {Function} work */
   const wrap = (work) => {
     if (typeof work !== "function") throw new TypeError("only functions and methods can be decorated");
     if (types.isGeneratorFunction(work)) throw new TypeError(GENERATOR);
-    if (typeof key === "string") warnOfTemplate(key, work);
-    /** @this {unknown} @param {unknown[]} values */
-    async function wrapped(...values) {
-      const name = typeof key === "function" ? key.apply(this, values) : key;
-      return around(name, () => work.apply(this, values), (it) => it.apply(this, values));
+    const parameters = parametersOf(work);
+    if (typeof key === "string") rejectTemplate(key, parameters);
+    if (id !== undefined && work.length > 0) throw fixedId(id);
+    /** @param {unknown} self @param {unknown[]} values */
+    async function call(self, values) {
+      // `length` omits default and rest parameters, which another decorator may have added.
+      if (id !== undefined && parameters && values.length > 0) throw fixedId(id);
+      const name = typeof key === "function" ? key.apply(self, values) : key;
+      return around(name, () => work.apply(self, values), (it) => it.apply(self, values));
     }
-    // Frameworks inspect the parameter count.
-    const looks = { name: { value: work.name }, length: { value: work.length } };
+    /** @this {unknown} @param {unknown[]} values */
+    function wrapped(...values) {
+      // This throws synchronously, because a route's rejected promise would crash Express 4.
+      if (isIdempotent) rejectRoute(values, parameters, work.length);
+      return call(this, values);
+    }
+    parameterLists.set(wrapped, parameters);
     copyMetadata(work, wrapped);
-    return Object.defineProperties(wrapped, looks);
+    // Frameworks inspect the parameter count, and whether a function is async.
+    Object.setPrototypeOf(wrapped, Object.getPrototypeOf(call));
+    return Object.defineProperties(wrapped, { name: { value: work.name }, length: { value: work.length } });
   };
   /** @param {Function} work @param {unknown} [_] @param {PropertyDescriptor} [method] */
   return (work, _, method) =>
     (method?.value ? { ...method, value: wrap(method.value) } : wrap(work));
 }
 
-module.exports = { NotRun, decorator, requireFinished, has, hasQuery, isStream, isThenable };
+module.exports = { NotRun, decorator, finished, has, isBuilder, isThenable };

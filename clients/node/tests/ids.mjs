@@ -6,7 +6,7 @@ import fs from "node:fs";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 
-import { InProgress, Invalid, Nested, NoResult } from "../leasehold-client.mjs";
+import { InProgress, Invalid, Nested, NoResult, PayloadMismatch } from "../leasehold-client.mjs";
 import { Gateway, first, gateways, isNative, patient, second } from "./site.mjs";
 
 const never = () => assert.fail("the work runs");
@@ -21,7 +21,8 @@ async function replayed(result, writing, reading) {
 
 test("a replay has the types of its result", async () => {
   const nested = { z: new Map([[1n, new Set([new Date(5)])]]), 7: [Buffer.from("é"), '"1\\', null], ["__proto__"]: 2n };
-  for (const result of [1n, -(10n ** 400n), new Uint8Array([0, 255]), nested, [2 ** 60, 1e21, 0n]]) {
+  for (const result of [1n, -(10n ** 400n), new Uint8Array([0, 255]), nested, [2 ** 60, 1e21, 0n],
+    new Date(5), { at: new Date(5), 2: "x" }, Buffer.from("é"), [NaN, -Infinity, "NaN"]]) {
     assert.deepEqual(await replayed(result), result);
   }
   assert.deepEqual(await replayed({ gone: undefined, list: [undefined, 1n] }), { list: [null, 1n] });
@@ -50,7 +51,7 @@ test("only work that is done gives NoResult or a replay", async () => {
   }
   assert.deepEqual(replays, ["cycle", "failing", "half", "rows"]);
   await assert.rejects(replayed(1, {}, failing), NoResult);
-  await assert.rejects(first.withIdempotencyKey("short", never, { keep: 1 }), (error) => error.constructor === Invalid);
+  await assert.rejects(first.withIdempotencyKey("short", never, { keep: "1ms" }), (error) => error.constructor === Invalid);
 });
 
 test("NoResult of an inner id does not say done", async () => {
@@ -59,30 +60,75 @@ test("NoResult of an inner id does not say done", async () => {
   assert.equal(await first.withIdempotencyKey("outer", () => 1), 1);
 });
 
-test("hidden content warns once, and fails no call", async (context) => {
-  const { mock } = context.mock.method(process, "emitWarning", () => {});
-  class Money {
-    #amount = 5;
-    note;
-    get amount() { return this.#amount; }
+class Money {
+  #amount;
+  currency = "EUR";
+  constructor(amount) { this.#amount = amount; }
+  get amount() { return this.#amount; }
+}
+
+test("a replay has the result's public data", async () => {
+  class Order {
+    id = 7;
+    get price() { return new Money(900); }
+    get negated() { return Object.assign(new Order(), { id: -this.id }); }
+    get self() { return this; }
+    get unloaded() { throw new Error("not loaded"); }
+    get [Symbol.toStringTag]() { return "Order"; }
   }
-  const hidden = [new Money(), new (class Euro extends Money {})(), new (class Getter { get amount() { return 5; } })(),
-    { amount: () => 5 }];
-  for (const it of [...hidden, ...hidden]) {
-    assert.deepEqual(await replayed(it, { payload: it }, { payload: "{}" }), {});
-    assert.deepEqual(await replayed({ id: 1n, via: it }, { payload: [it] }, { payload: "[{}]" }), { id: 1n, via: {} });
+  // TypeORM defines a lazy relation like this.
+  Object.defineProperty(Order.prototype, "customer", { get: () => process.exit(1) });
+  assert.deepEqual(await replayed(new Order()), { id: 7, price: { currency: "EUR", amount: 900 } });
+  const own = (value, form) => Object.assign(value, { toJSON: () => form });
+  const forms = [own(new Money(1), { at: new Date(5) }), own(new Date(5), "Monday"), own(new Map(), { a: 1 })];
+  assert.deepEqual(await replayed(forms), [{ at: new Date(5) }, "Monday", { a: 1 }]);
+  assert.equal(await replayed({ plain: [1] }, {}, asText), '{"plain":[1]}');
+  await assert.rejects(replayed({ body: Readable.from(["a"]) }), NoResult);
+});
+
+test("a payload whose JSON omits data is rejected", async () => {
+  const amounts = new WeakMap();
+  class Weak { id = 1; get amount() { return amounts.get(this) ?? 0; } }
+  const weak = new Weak();
+  amounts.set(weak, 900);
+  class Sku { #code = "a"; toString() { return this.#code; } }
+  class Charge { #amount = 900; amount() { return this.#amount; } }
+  for (const payload of [new Money(900), { price: new Money(900) }, weak, [new Sku()], new Charge(), { amount: () => 900 },
+    { body: Readable.from(["body"]) }]) {
+    await assert.rejects(first.withIdempotencyKey("hidden", never, { payload }), /^TypeError: the payload cannot be compared/);
   }
-  assert.equal(await replayed(1, { payload: { body: Readable.from(["body"]) } }), 1);
-  assert.deepEqual(await replayed(new (class { id = 1; get [Symbol.toStringTag]() { return "Receipt"; } })()), { id: 1 });
-  const named = mock.calls.flatMap((call) => /of class (\w+)/.exec(call.arguments[0])?.[1] ?? []);
-  assert.deepEqual(named.slice(0, 5), ["Money", "Euro", "Getter", "Object", "Readable"]);
+});
+
+test("a complete payload keeps its fingerprint", async () => {
   class Colour {
     code = "#fff";
     #digits() { return this.code.slice(1); }
     toString() { return this.#digits(); }
+    get upper() { return this.code.toUpperCase(); }
+    get age() { return performance.now(); }
   }
-  const payload = [new Colour(), new (class {})(), Object.create(null), Object.assign(new Money(), { toJSON: () => 5 })];
-  assert.equal(await replayed(1, { payload }, { payload: '[{"code":"#fff"},{},{},5]' }), 1);
+  class Filter { name; }
+  const payload = [new Colour(), new Filter(), Object.create(null), Object.assign(new Money(1), { toJSON: () => 5 }), { info() {} }];
+  assert.equal(await replayed(1, { payload }, { payload: '[{"code":"#fff"},{},{},5,{}]' }), 1);
+  assert.equal(await replayed(1, { payload: new Filter() }, { payload: "{}" }), 1);
+  await assert.rejects(replayed(1, { payload: { amount: 100 } }, { payload: { amount: 900 } }), PayloadMismatch);
+});
+
+test("durations may be strings, and a short keep needs a unit", async () => {
+  for (const keep of [3_600, 604_800, "3600", "1,000ms", "h", "soon", "-1h"]) {
+    await assert.rejects(first.withIdempotencyKey("kept", never, { keep }), TypeError);
+    assert.throws(() => first.idempotent("kept", { keep }), TypeError);
+  }
+  const options = Object.freeze({ keep: "1s", ttl: "1m", wait: "1h 30m", maxHold: "PT2H" });
+  const count = first.idempotent("kept", options)(() => (ids += 1));
+  const number = await count();
+  while ((await count()) === number) await second.inspect("kept");
+  assert.equal(await replayed(1, { keep: 3_600_000 }), 1);
+  assert.equal(await first.withJob("timed", () => {}, { every: "1d", atLeast: "1h", noLaterThan: "2d" }), true);
+  await first.freeze("timed", { reason: "test", for: "10m" });
+  await assert.rejects(first.acquire("timed", { wait: "0.05s" }), /within 50 ms/);
+  assert.equal(await first.take("timed/rate", "1/s", { wait: "1s" }), true);
+  assert.equal(new first.constructor(first.settings()[0], { responseTimeout: "4s" }).settings()[1].responseTimeout, 4_000);
 });
 
 test("a limited wait for the work's own id is left to end", async () => {

@@ -30,10 +30,10 @@ test("work whose result cannot be stored is done", async () => {
     await assert.rejects(second.withIdempotencyKey(id, never), isDone);
   }
   const date = new Date(0);
-  const results = [["x".repeat(7_998)], [undefined, null], [date, date.toJSON()]];
+  const results = [["x".repeat(7_998)], [undefined, null], [date]];
   for (const [id, [result, stored = result]] of results.entries()) {
     assert.equal(await first.withIdempotencyKey(`fits/${id}`, () => result), result);
-    assert.equal(await second.withIdempotencyKey(`fits/${id}`, never), stored);
+    assert.deepEqual(await second.withIdempotencyKey(`fits/${id}`, never), stored);
   }
 });
 
@@ -187,22 +187,24 @@ test("work that fails gives its partition up, and begins again", async () => {
   assert.equal(await second.isLocked("failing"), false);
 });
 
-test("a key that looks like a template warns once, and stays fixed", async (context) => {
-  const { mock } = context.mock.method(process, "emitWarning", () => {});
-  const told = () => mock.calls.map((call) => call.arguments[0]).filter((text) => text.includes("template"));
-  const pay = (order, { user } = {}) => `receipt ${order}${user ?? ""}`;
-  for (const key of ["report", "{user1}:x", "app:{locks}:x", "{receipt}:x", "a:order", (id) => `{order}/${id}`]) first.locked(key)(pay);
-  first.locked("{tenant_id}:x")(() => {});
-  for (let turn = 0; turn < 2; turn += 1) {
-    const once = first.idempotent("payments/${id}")(pay);
-    assert.deepEqual([await once(1), await once(2)], ["receipt 1", "receipt 1"]);
+test("a key that was meant as a template is rejected", async () => {
+  const pay = (order, { user } = {}, locks = null) => `receipt ${order}${user ?? locks}`;
+  for (const key of ["report", "{user1}:x", "{receipt}:x", "{null}:x", "a:order", "c/{orderId}", (id) => `{order}/${id}`]) first.locked(key)(pay);
+  for (const key of ["a/${id}", "b/{order}", "d/:user", "e/{order.sku}"]) {
+    assert.throws(() => first.locked(key)(pay), TypeError);
+    assert.throws(() => first.once(key, { every: "1s" })(first.locked("inner")(pay)), TypeError);
   }
-  first.locked("a/${this.id}")(() => {});
-  first.once("b/{order}", { every: 1_000 })(pay);
-  first.locked("c/{orderId}")(pay);
-  first.locked("d/:user")(undefined, "pay", { value: pay });
-  first.locked("e/{item.sku}")(async item => item);
-  await until(() => told().length >= 6);
-  assert.deepEqual(told().map((text) => text.split(" ")[0]), ["${id}", "${this.id}", "{order}", "{orderId}", ":user", "{item.sku}"]);
-  assert.match(told()[0], /Pass a function.*\(id\) => `payments\/\$\{id\}`/);
+  const key = "orders/${id}";
+  for (const call of [first.withLock(key, never), first.acquireAll(["a", key]), first.withIdempotencyKey(key, never),
+    first.withJob(key, never, { version: "1" }), first.take(key, "1/s"), first.locked(() => key)(never)()]) {
+    await assert.rejects(call, /backticks/);
+  }
+  assert.equal(await first.isLocked(key), false);
+});
+
+test("a fixed id needs a function without parameters", async () => {
+  const fixed = first.idempotent("setup");
+  assert.throws(() => fixed((order) => order), /every call would replay/);
+  for (const work of [(...orders) => orders, (order = 1) => order]) await assert.rejects(fixed(work)(2), /every call would replay/);
+  assert.equal(await fixed(first.locked("inner")(async () => "done"))("a scheduler's argument"), "done");
 });

@@ -50,7 +50,7 @@ test("only a nested lock that must wait for ever is refused", async () => {
   await assert.rejects(nest({ shared: true }, {}), Nested);
   await assert.rejects(nest({ slots: 2 }, { slots: 2, units: 2 }), Nested);
   await assert.rejects(nest({}, { wait: 0 }), { name: "NotAcquired" });
-  const [next] = await first.withLock("k", () => [first.withLock("k", () => "next")]);
+  const { next } = await first.withLock("k", () => ({ next: first.withLock("k", () => "next") }));
   assert.equal(await next, "next");
 });
 
@@ -125,4 +125,25 @@ test("promises are tracked only while a block runs", async () => {
     const own = new AsyncLocalStorage();
     console.log(await own.run("kept", () => overlap().then(idOfPromise).then(() => own.getStore())));`);
   assert.deepEqual([await child.line(), await child.ended], ["kept", 0]);
+});
+
+test("a failure reason has no message unless it is asked for", async () => {
+  class Declined extends Error {}
+  const secret = "Bearer s3cret\n    at hook (/services/s3cret:1:2)";
+  const error = new Declined(secret, { cause: new AggregateError([new RangeError(secret)]) });
+  let jobs = 0;
+  const reasonOf = async (work, client = first) => {
+    const key = `reasons/${(jobs += 1)}/job`;
+    await client.withJob(key, work, { version: "1" }).catch(() => {});
+    return (await second.jobs(key))[0].failure_reason;
+  };
+  for (const work of [() => Promise.reject(error), (turn) => turn.fail(null, error)]) {
+    assert.match(await reasonOf(work), /^Declined at shapes\.mjs:\d+, caused by AggregateError, caused by RangeError$/);
+  }
+  assert.equal(await reasonOf(() => Promise.reject(secret)), "String");
+  assert.equal(await reasonOf(() => Promise.reject({ name: "s3cret" })), "Object");
+  assert.equal(await reasonOf((turn) => turn.fail(null, "no redis://me:s3cret@cache")), "no redis://me:***@cache");
+  const [addresses, options] = first.settings();
+  const verbose = new Client(...new Client(addresses, { ...options, failureMessages: true }).settings());
+  assert.equal(await reasonOf(() => Promise.reject(error), verbose), "Declined: Bearer s3cret");
 });

@@ -87,6 +87,38 @@ test("close aborts a block before it releases", async () => {
   assert.equal(await second.withJob("closed", () => {}, options), true);
 });
 
+test("close leaves a running block its lock", async () => {
+  const finish = new AbortController();
+  const ended = once(finish.signal, "abort");
+  const blocks = [first.withLock("slow/lock", () => ended), first.withJob("slow/job", () => ended, { version: "1" }),
+    first.withIdempotencyKey("slow/id", () => ended.then(() => 1))].map((it) => it.catch((error) => error.name));
+  await first.acquire("slow/manual");
+  // This is what `await using` does at the start of its block.
+  const dispose = (await first.acquire("slow/using"))[Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose")];
+  const keys = ["slow/lock", "slow/job", "slow/id", "slow/using"];
+  for (const key of keys) await until(() => isHeld(key));
+  await sleep(500); // lets the grants reach their blocks
+  await assert.rejects(first.close(), /still running/);
+  assert.deepEqual(await Promise.all([...keys, "slow/manual"].map(isHeld)), [true, true, true, true, false]);
+  finish.abort();
+  assert.deepEqual(await Promise.all(blocks), ["Lost", true, 1]);
+  await assert.rejects(dispose(), Lost);
+  for (const key of keys) assert.equal(await isHeld(key), false);
+});
+
+test("an array of promises finishes under the lock", async () => {
+  const work = ({ key }) => [1, 2].map(async (item) => (await sleep(20 * item), isHeld(key)));
+  assert.deepEqual(await first.withLock("array/lock", work), [true, true]);
+  assert.deepEqual(await first.once("array/job", { version: "1" })(work)({ key: "array/job" }), [true, true]);
+  for (const own of [work, never]) assert.deepEqual(await first.withIdempotencyKey("array/id", own), [true, true]);
+  let wasHeld;
+  const failing = () => [Promise.reject(new RangeError()), sleep(50).then(async () => (wasHeld = await isHeld("array/failed")))];
+  await assert.rejects(first.withIdempotencyKey("array/failed", failing), RangeError);
+  assert.deepEqual([wasHeld, await first.withIdempotencyKey("array/failed", () => "again")], [true, "again"]);
+  const later = new Promise(() => {});
+  assert.equal((await first.withLock("array/lock", () => ({ later }))).later, later);
+});
+
 test("close inside a block, or beside `await using`, is a loss", async () => {
   await assert.rejects(first.withLock("inside", () => first.close()), /client was closed/);
   const held = await first.acquire("inside", { wait: 0 });

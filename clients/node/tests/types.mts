@@ -29,7 +29,7 @@ await client.withLocks(KEYS, () => current().fence);
 // @ts-expect-error: the option is `wait`
 await client.acquire("k", { timeout: 1 });
 
-const handle = client.idempotent((id: string) => id, { keep: 1, payload: (id) => id })(async (id: string) => id.length);
+const handle = client.idempotent((id: string) => id, { keep: "1h", payload: (id) => id })(async (id: string) => id.length);
 export const handled: number = await handle("evt_1");
 await client.withPartitions("orders", KEYS, ({ name, revoked }) => revoked.aborted && name);
 await client.withLock("deploy", () => {}, { sequence: 12 });
@@ -40,7 +40,7 @@ await client.freeze("deploy", { for: 1_000 });
 declare const db: { query(sql: string): Promise<number> };
 export const rows: number = await client.transaction(KEYS, db, ({ connection }) => connection.query(""));
 await client.withIdempotencyKey("id", ({ connection, fences }) => connection.query(`${fences.a}`), { connection: db, keys: KEYS });
-await client.withIdempotencyKey("id", (held) => held.detach, { keep: 1_000, serializer: JSON });
+await client.withIdempotencyKey("id", (held) => held.detach, { keep: "7d", outsideEffect: true, serializer: JSON });
 // @ts-expect-error: the locks of a transaction are exclusive
 await client.transaction("k", db, () => {}, { shared: true });
 declare const orm: { transaction<T>(fn: (tx: typeof db) => Promise<T>): Promise<T> };
@@ -53,3 +53,5 @@ export const due: number | undefined = (await client.jobs())[0].due_unix_ms;
 Client.default({ credentials: async () => ({ password: "", expiresAt: new Date() }), metricKeys: KEYS });
 // @ts-expect-error: no shell splits a command
 Client.default({ credentialsCommand: "vault read" });
+export const sizes: number[] = await client.withLock("k", () => KEYS.map(async (key) => key.length), { ttl: "1m", untilCommit: false });
+export const pair: [number, string] = await client.withLock("k", (): [number, string] => [1, "a"]);

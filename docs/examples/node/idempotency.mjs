@@ -7,7 +7,7 @@ try {
     // Forward the ID to the payment service, because a crash can repeat the work.
     console.log("charging for evt_42");
     return "receipt-1001";
-  }, { keep: 3 * 86_400_000 });
+  }, { keep: "3d" });
   console.log(receipt);
 } finally {
   await client.close();

@@ -7,7 +7,7 @@ try {
       held.check(); // throws Lost
       console.log(`${step} order 42 with token ${held.fence}`);
     }
-  }, { wait: 10_000 });
+  }, { wait: "10s" });
 } catch (error) {
   if (error instanceof NotAcquired) console.error("the order is busy, try again later");
   else if (error instanceof Lost) console.error("the lock was lost, check the order");

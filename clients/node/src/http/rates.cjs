@@ -4,6 +4,7 @@
 
 const { OUTAGE_STATUSES, Invalid, isCount, requestError, problemOf } = require("../errors.cjs");
 const { pathOf } = require("./gateways.cjs");
+const { lengthOf } = require("../input.cjs");
 const { Queues, ticket } = require("./queues.cjs");
 const { Backoff, now, sleep } = require("../time.cjs");
 
@@ -14,35 +15,6 @@ const FAIL_OPEN_PERIOD = 1_000;
 /** The longest long poll. */
 const MAX_POLL = 20_000;
 const MAX_TOTAL_WAIT = 1e12;
-
-/** @type {[RegExp, number][]} */
-const UNITS = [
-  [/^(w|weeks?)$/, 604_800_000],
-  [/^(d|days?)$/, 86_400_000],
-  [/^(h|hrs?|hours?)$/, 3_600_000],
-  [/^(m|mins?|minutes?)$/, 60_000],
-  [/^(s|secs?|seconds?)$/, 1_000],
-  [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
-  [/^([uµ]s|[uµ]secs?|micros?|microseconds?)$/, 1e-3],
-  [/^(ns|nsecs?|nanos?|nanoseconds?)$/, 1e-6],
-];
-const DURATION_PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
-
-/**
- * Parses a rate's period to milliseconds or NaN, for a fail-open limiter that has no gateway to do
- * it. `clients/cases/rates.txt` checks this parser against the engine's.
- * @param {string} period
- */
-function lengthOf(period) {
-  const text = (/^pt/i.test(period) ? period.slice(2).toLowerCase() : period)
-    .replace(/^([^:]+):([^:]+):([^:]+)$/, "$1h$2m$3s");
-  let length = text.replace(DURATION_PART, "") ? NaN : 0;
-  for (const [, count, name] of text.matchAll(DURATION_PART)) {
-    const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
-    length += Number(count.replace(",", ".") || 1) * unit;
-  }
-  return length;
-}
 
 /** @param {ReturnType<typeof requestError>} error */
 const isTransient = ({ status, answer }) => OUTAGE_STATUSES.includes(status) && problemOf(answer) !== "store-failed";

@@ -6,14 +6,13 @@
 const { awaitedBy, blocks } = require("../blocks.cjs");
 const { InProgress, NotAcquired, PayloadMismatch, Unavailable } = require("../errors.cjs");
 const { builtin } = require("../host.cjs");
-const { checkKey } = require("../input.cjs");
+const { checkOwnKey } = require("../input.cjs");
 const { fingerprintOf } = require("../payloads.cjs");
-const { encode, jsonOf, notDone, replay, withValue } = require("../results.cjs");
+const { encode, notDone, replay, withValue } = require("../results.cjs");
 const { FIELDS } = require("../schema.cjs");
 const { traced } = require("../spans.cjs");
 const { now, sleep } = require("../time.cjs");
-const { warnOnce } = require("../warnings.cjs");
-const { requireFinished, hasQuery, isStream } = require("../work.cjs");
+const { has, isBuilder, isThenable } = require("../work.cjs");
 const { databaseOf } = require("./drivers.cjs");
 const { SQL_RULES } = require("./sql.cjs");
 const { Statements } = require("./statements.cjs");
@@ -41,24 +40,31 @@ const inUse = new WeakSet();
 /** @type {WeakMap<object, object | undefined>} The pool of each hold whose work has begun. */
 const pools = new WeakMap();
 
+/** @param {any} value */
+const isStream = (value) => has(value, "pipe") || (Object(value) === value && Symbol.asyncIterator in value);
+
 /**
- * Names the part of a result that would run after the commit, if there is one.
- * @param {unknown} result @param {boolean} rejectsQueries Otherwise the caller may run a returned query itself.
+ * Names the unfinished work in a result that cannot be stored. The call fails either way, so it fails
+ * before the commit, and the id is not marked as done.
+ * @param {unknown} result
  */
-function unfinishedPart(result, rejectsQueries) {
-  if (hasQuery(result)) {
-    if (rejectsQueries) return "a lazy query";
-    warnOnce("the work returned a lazy query, which is not part of the fenced transaction. Await it inside the work.");
+async function unfinishedPart(result) {
+  const [seen, promises] = [new Set([result]), /** @type {unknown[]} */ ([])];
+  for (const value of seen) {
+    // A Postgres.js query is a promise that `then` would start.
+    if (types.isPromise(value) && !has(value, "execute")) promises.push(value);
+    else if (isThenable(value) || isBuilder(value)) return "a lazy query";
+    else for (const part of partsOf(value)) seen.add(part);
   }
-  const parts = Array.isArray(result) ? result : [requireFinished(result)];
-  return parts.some((part) => isStream(part) || types.isPromise(part)) ? "a stream or a promise" : undefined;
+  return Promise.race([Promise.all(promises).then(() => undefined, () => "a promise"), sleep(0).then(() => "a promise")]);
 }
 
-/** Whether the result contains a promise that is pending or rejected. @param {unknown} result */
-function hasUnfulfilled(result) {
-  const promises = /** @type {unknown[]} */ ([]);
-  jsonOf(result, (part) => void (types.isPromise(part) && promises.push(part)));
-  return Promise.race([Promise.all(promises).then(() => false, () => true), sleep(0).then(() => true)]);
+/** Returns the values in a collection or a plain object. @param {unknown} value */
+function partsOf(value) {
+  if (typeof value !== "object" || value === null) return [];
+  if (Array.isArray(value) || types.isSet(value) || types.isMap(value)) return value.values();
+  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null;
+  return isPlain ? Object.values(Object.getOwnPropertyDescriptors(value)).map((it) => it.value) : [];
 }
 
 /** Whether an error only reports the loss of these holds. @param {any} error @param {Transaction} held */
@@ -104,7 +110,7 @@ class TransactionCall {
     const { connection, keys, payload, keep = SQL_RULES.defaultKeepMs, serializer, onReplay, ...lockOptions } = options;
     this.#id = id;
     this.#keys = /** @type {string[]} */ ("keys" in options ? [...new Set([keys].flat())] : []);
-    this.#keys.forEach(checkKey); // Keys that are undefined by mistake would lock nothing.
+    this.#keys.forEach(checkOwnKey); // Keys that are undefined by mistake would lock nothing.
     this.#database = databaseOf(connection);
     this.#lockOptions = lockOptions;
     this.#resultOptions = { serializer, onReplay };
@@ -254,6 +260,7 @@ class TransactionCall {
     this.#mayBeCommitted = false;
     if (held.remaining() <= 0) throw statements.problem("lost");
     held.connection = scope.connection;
+    held._kept.readsSnapshot = this.#database.dialect.name === "mysql";
     pools.set(held, this.#database.pool);
     let result;
     try {
@@ -263,13 +270,11 @@ class TransactionCall {
       throw await this.#explainFailure(scope, held, cause);
     }
     scope.endWork();
-    const unfinished = unfinishedPart(result, this.#id !== undefined || this.#database.isOrm === true);
-    if (unfinished) throw this.#mistake("unfinished", unfinished);
+    if ((Array.isArray(result) ? result : [result]).some(isStream)) throw this.#mistake("unfinished", "a stream");
     const stored = this.#id === undefined ? undefined : encode(result, this.#resultOptions, this.#storesNul);
-    // The result cannot be stored, so the call fails either way. If it contains an unfulfilled
-    // promise, fail before the commit, so that the id is not marked as done.
-    if (this.#id !== undefined && stored === undefined && await hasUnfulfilled(result)) throw this.#mistake("unfinished", "a promise");
-    if (held.remaining() <= 0) throw await this.#explainLoss(scope);
+    const unfinished = this.#id !== undefined && stored === undefined && await unfinishedPart(result);
+    if (unfinished) throw this.#mistake("unfinished", unfinished);
+    if (held.remaining() <= 0 || held._kept.isLost) throw await this.#explainLoss(scope);
     await statements.runPhase(scope, "after", { has_result: stored === undefined ? "no" : "yes", result: stored ?? "" });
     this.#mayBeCommitted = true;
     return { result, stored };

@@ -189,15 +189,22 @@ const LAZY = {
 };
 for (const [name, lazy] of Object.entries(LAZY)) {
   each(RegExp(`${name} on postgres`), "a lazy query leaves the id free", 1, async ({ withId, work, names }) => {
-    for (const wrap of [(it) => [it], (it) => ({ queries: new Set([it]) })]) {
+    // `await` does not run the builders of these two.
+    const unawaited = /TypeORM|Kysely/.test(name) ? [(it) => it, (it) => [it]] : [];
+    for (const wrap of [...unawaited, (it) => ({ queries: new Set([it]) })]) {
       await assert.rejects(withId(({ connection }) => wrap(lazy(connection, names))), { name: "TypeError", message: /lazy query/ });
     }
     await withId(work);
   });
 }
 
+each(/knex on postgres/, "an array of queries runs in the transaction", 1, async ({ withId }) => {
+  const work = ({ connection }) => [[1, -10], [2, 10]].map(([id, amount]) => connection("accounts").where({ id }).increment("balance", amount));
+  for (const own of [work, never]) assert.deepEqual(await withId(own), [1, 1]);
+});
+
 each(/knex on postgres/, "a follow-up query does not repeat work without a transaction", 0, async ({ names: { knex } }) => {
-  await assert.rejects(client.withIdempotencyKey("plain", () => [knex("accounts").delete()]), NoResult);
+  await assert.rejects(client.withIdempotencyKey("plain", () => ({ next: knex("accounts").delete() })), NoResult);
   await assert.rejects(client.withIdempotencyKey("plain", assert.fail), NoResult);
   const strict = new Proxy({}, { get: () => assert.fail("unknown property") });
   await assert.rejects(client.withIdempotencyKey("strict", () => [strict]), NoResult);

@@ -113,9 +113,63 @@ each(/pool/, "work cannot await an inner transaction", 1, async ({ db }) => {
 });
 
 each(/pg pool/, "NoResult of an inner id does not say done", 0, async ({ db, withId }) => {
-  const work = depositAnd(() => client.withIdempotencyKey("inner id", () => never));
+  const work = depositAnd(() => client.withIdempotencyKey("inner id", () => never, { outsideEffect: true }));
   await fails(withId("id", work), Invalid);
   await fails(client.transaction("k", db, work), Invalid);
+});
+
+each(/pg single/, "a lock in the work lasts until the commit", 40, async ({ open }) => {
+  const manual = async (work) => {
+    const held = await client.acquire("k");
+    await work().finally(() => held.release());
+  };
+  const locks = [(work) => client.withLock("k", work), (work) => client.withLocks(["l", "k"], work),
+    (work) => client.withAnyLock(["k"], work), manual];
+  await Promise.all(locks.map(async (lock, index) => {
+    const db = await open();
+    for (let round = 0; round < 10; round += 1) {
+      await client.transaction(`own/${index}`, db, (held) => lock(() => deposit(held)).then(() => sleep(5)));
+    }
+  }));
+});
+
+each(/(mysql|mariadb) pool/, "a lock that is newer than the snapshot is rejected", 1, async ({ db }) => {
+  await assert.rejects(client.transaction("outer", db, () => client.withLock("k", never)), /^TypeError: .*Pass all keys/);
+  await client.transaction("outer", db, depositAnd(() => client.withLock("k", () => {}, { untilCommit: false })));
+});
+
+each(/pg pool/, "the work can take a kept lock again", 5, async ({ db }) => {
+  await client.transaction("outer", db, async (held) => {
+    const locked = (options) => client.withLock("k", () => deposit(held), options);
+    await Promise.all([locked(), locked(), client.withLocks(["l", "k"], () => deposit(held))]);
+    await locked({ shared: true, wait: 0 });
+    await locked({ untilCommit: false });
+    await client.withLock("free", () => {}, { untilCommit: false });
+    assert.deepEqual(await Promise.all(["k", "l", "free"].map((key) => client.isLocked(key))), [true, true, false]);
+    await client.withLock("read", () => {}, { shared: true });
+    await fails(client.withLock("read", never), Nested);
+  });
+  assert.equal(await client.isLocked("l"), false);
+});
+
+each(/pg pool/, "the loss of a kept lock rolls back", 0, async ({ db }) => {
+  const work = (held) => client.withLock("k", () => deposit(held)).then(() => client.breakLock("k"));
+  await fails(client.transaction("outer", db, work), Stale, "lost");
+});
+
+each(/pg pool/, "a lock that the work does not await outlives it", 0, async ({ db }) => {
+  const busy = await client.acquire("k");
+  const { later } = await client.transaction("outer", db, () => ({ later: client.withLock("k", () => "later") }));
+  await busy.release();
+  assert.equal(await later, "later");
+});
+
+each(/pg pool/, "an id in the work must declare an outside effect", 0, async ({ db }) => {
+  const charge = (work, options) => client.withIdempotencyKey("card", work, options);
+  await assert.rejects(client.transaction("k", db, depositAnd(() => charge(never))), /^TypeError: .*outsideEffect/);
+  const work = depositAnd(() => charge(() => "paid", { outsideEffect: true }).then(() => Promise.reject(new RangeError())));
+  await fails(client.transaction("k", db, work), RangeError);
+  assert.equal(await charge(never), "paid");
 });
 
 each(/./, "a stale token writes nothing", 0, async ({ db, admin }) => {
@@ -130,7 +184,7 @@ each(/./, "a loss or an error rolls back", 1, async ({ withId }) => {
     await fails(withId("id", depositAnd((held) => client.close().then(() => react(held)))), Stale, "lost");
   }
   await fails(withId("id", depositAnd(() => Promise.reject(new RangeError()))), RangeError);
-  for (const lazy of [(function* () {})(), Readable.from([]), [Promise.resolve()]]) {
+  for (const lazy of [(function* () {})(), Readable.from([])]) {
     await assert.rejects(withId("id", depositAnd(() => lazy)), TypeError);
   }
   await withId("id", deposit);
@@ -337,7 +391,7 @@ each(/pg pool/, "busy keys and mistakes run no work", 0, async ({ db, withId }) 
   await client.withLock("k", () => fails(withId("id", never, { wait: 0 }), NotAcquired));
   await client.withLock("id", () => fails(withId("id", never, { wait: 0 }), InProgress), { wait: 0 });
   await fails(withId("id", () => withId("id", never, { wait: 10_000 })), Nested);
-  await fails(withId("id", never, { keep: 99 }), Invalid, "bad-keep");
+  await fails(withId("id", never, { keep: "99ms" }), Invalid, "bad-keep");
   for (const options of [{ connection: undefined }, { keys: undefined }]) await fails(withId("id", never, options), TypeError);
   await fails(client.withIdempotencyKey("id", never, { keys: "k" }), TypeError);
   await fails(client.transaction([], db, never), TypeError);

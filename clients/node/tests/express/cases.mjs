@@ -12,8 +12,6 @@ import { Client, idempotencyMiddleware } from "leasehold-client";
 const client = new Client("memory:", { responseTimeout: 20_000 });
 const guard = idempotencyMiddleware(client, { caller: () => 7 });
 const never = () => assert.fail("the handler runs");
-const warnings = [];
-process.on("warning", ({ message }) => warnings.push(message));
 
 test("options that could share secrets are refused", () => {
   assert.throws(() => idempotencyMiddleware(client, {}), /caller/);
@@ -36,11 +34,11 @@ for (const name of ["express4", "express"]) {
     return texts;
   };
 
-  test(`${name}: the decorator works as a route, with a warning`, async () => {
+  test(`${name}: the decorator is rejected as a route`, async () => {
     const decorate = client.idempotent((req) => req.get("idempotency-key"));
-    const fresh = client.idempotent(() => crypto.randomUUID());
-    assert.deepEqual(await twice(fresh((_, res) => void res.send("first"))), ["first", "first"]);
-    assert.equal(warnings.filter((it) => it.includes("idempotencyMiddleware")).length, 1);
+    for (const route of [decorate((_, res) => res.send("ran")), decorate((...all) => all[1].send("ran"))]) {
+      for (const text of await twice(route)) assert.match(text, /idempotencyMiddleware/);
+    }
     const work = decorate(() => "made");
     assert.deepEqual(await twice(async (req, res, next) => res.send(await work(req, res, next))), ["made", "made"]);
   });
