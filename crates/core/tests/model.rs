@@ -41,6 +41,7 @@ fn two() -> Rules {
         copies: 0,
         revocations: 0,
         strays: false,
+        is_brief: false,
         without: None,
     }
 }
@@ -53,6 +54,11 @@ fn passing() -> Rules {
 /// The store may go back to any earlier state.
 fn going_back() -> Rules {
     Rules { copies: 1, slow: 0, ..two() }
+}
+
+/// The store may forget or go back, and then has only a brief quarantine.
+fn brief() -> Rules {
+    Rules { is_brief: true, ..going_back() }
 }
 
 /// Each task asks for the lock twice.
@@ -160,6 +166,11 @@ fn two_processes_are_safe_with_a_store_that_goes_back() {
 }
 
 #[test]
+fn two_processes_are_safe_with_a_brief_quarantine() {
+    is_safe(&brief());
+}
+
+#[test]
 fn two_processes_are_safe_if_each_asks_twice() {
     is_safe(&twice());
 }
@@ -253,6 +264,9 @@ fn without_any_one_assumption_a_breach_is_found() {
         (Assumption::LaterStays, Breach::Both, Rules { revocations: 1, ..two() }),
         (Assumption::OldDataIsALoss, Breach::Overlap, going_back()),
         (Assumption::NewClaimIds, Breach::Overlap, twice()),
+        (Assumption::NoEviction, Breach::Overlap, brief()),
+        (Assumption::HoldersReturn, Breach::Overlap, brief()),
+        (Assumption::Disturbed, Breach::Overlap, brief()),
     ] {
         let found = explore(&Rules { without: Some(without), ..rules }, |found| found == breach);
         println!("without {without:?}: {found:?}");

@@ -41,6 +41,12 @@ pub(crate) enum Assumption {
     /// The id of a claim is not used again after its release. A late release would end the next
     /// hold.
     NewClaimIds,
+    /// The store evicts no lock. It could not tell that it had, so no quarantine would follow.
+    NoEviction,
+    /// Every holder reaches the store during a brief quarantine, and restores its hold.
+    HoldersReturn,
+    /// A process that finds a new life during a brief quarantine trusts no earlier answer.
+    Disturbed,
 }
 
 /// The bounds of a search.
@@ -74,6 +80,8 @@ pub(crate) struct Rules {
     /// Whether requests of claims that have ended still arrive. They can only keep others waiting,
     /// so a search of every execution leaves them out.
     pub(crate) strays: bool,
+    /// Whether the quarantine lasts one tick instead of the longest TTL, as by default on Redis.
+    pub(crate) is_brief: bool,
     pub(crate) without: Option<Assumption>,
 }
 

@@ -27,6 +27,9 @@
 //!    first. The earlier one had ended before the crash. If an operator ended it, its owner may not
 //!    have heard of it. The owner then hears of it at the next renewal.
 //!
+//! A *brief* quarantine is shorter than the leases. It is enough if every holder reclaims its hold in
+//! that time, and then trusts no answer of the earlier life.
+//!
 //! Too many holds of a semaphore may come back in the same way. Each of them may still be good. So
 //! all of them stay, and nothing new is granted until there is room.
 
@@ -192,6 +195,24 @@ impl Server {
             && let Some(life) = &mut self.life
         {
             life.holds.truncate(1);
+        }
+    }
+
+    /// Whether the quarantine ends after `from`, and no later than `to`.
+    pub(crate) fn opens_between(&self, from: u64, to: u64) -> bool {
+        self.life.as_ref().is_some_and(|life| from < life.grants_from && life.grants_from <= to)
+    }
+
+    /// When the store's lease of a hold ends.
+    pub(crate) fn expiry(&self, claim: u64) -> Option<u64> {
+        let holds = &self.life.as_ref()?.holds;
+        holds.iter().find(|hold| hold.claim == claim).map(|hold| hold.expires)
+    }
+
+    /// Drops the holds without ending the life.
+    pub(crate) fn evict(&mut self) {
+        if let Some(life) = &mut self.life {
+            life.holds.clear();
         }
     }
 

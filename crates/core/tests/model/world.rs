@@ -16,10 +16,14 @@ const RESERVED: u64 = 2;
 pub(crate) enum Step {
     /// Time passes. The clock of this process does not notice it.
     Tick(Option<usize>),
+    /// A flush, or a crash without persistence.
     Forget,
+    /// The store's memory is full.
+    Evict,
     /// A snapshot or a replica keeps the present state of the store.
     Copy,
-    /// The store loses its data, and returns with this copy.
+    /// The store loses its data, and returns with this copy: after a crash, or after a planned or
+    /// unplanned failover.
     GoBack(usize),
     Arrive(usize),
     ArriveTwice(usize),
@@ -120,7 +124,11 @@ impl World {
         let mut server = Server::new(usize::try_from(rules.limit).unwrap());
         let longest = rules.timings.iter().map(|timing| timing.ttl().as_micros()).max().unwrap();
         let missing = if rules.keep(Assumption::Quarantine) { 0 } else { TICK };
-        server.promise(u64::try_from(longest).unwrap() - missing);
+        server.promise(if rules.is_brief {
+            TICK
+        } else {
+            u64::try_from(longest).unwrap() - missing
+        });
         let quantum = Duration::from_micros(rules.quantum * TICK);
         let process = Process { clock: 0, steady_until: 0, queue: Queue::new(quantum), idle: None };
         Self {
@@ -144,7 +152,17 @@ impl World {
         let mut steps = Vec::with_capacity(16);
         // Nothing has happened before the first step, so it may as well be at the beginning.
         let begun = self.tasks.iter().any(|task| task.turns > 0);
-        if self.now < rules.end && begun {
+        let awaits_holders = rules.keep(Assumption::HoldersReturn)
+            && self.ends_brief_quarantine(rules)
+            && self
+                .tasks
+                .iter()
+                .filter_map(|task| task.claim.as_ref())
+                .any(|it| self.is_missing(rules, it));
+        if !rules.keep(Assumption::NoEviction) {
+            steps.push(Step::Evict);
+        }
+        if self.now < rules.end && begun && !awaits_holders {
             steps.push(Step::Tick(None));
             for (at, process) in self.processes.iter().enumerate().take(rules.slow) {
                 if self.now >= process.steady_until {
@@ -195,8 +213,12 @@ impl World {
                 self.losses -= 1;
                 self.server.forget();
                 let ended = if rules.keep(Assumption::CountedFromTheLoss) { self.now } else { 0 };
-                self.server.count_from(ended * TICK);
+                // A brief quarantine starts with the first request.
+                if !rules.is_brief {
+                    self.server.count_from(ended * TICK);
+                }
             }
+            Step::Evict => self.server.evict(),
             Step::Copy => self.copies.extend(self.server.copy()),
             Step::GoBack(at) => {
                 self.losses -= 1;
@@ -246,7 +268,24 @@ impl World {
         self.tasks.iter().enumerate().filter(holds).count()
     }
 
+    fn ends_brief_quarantine(&self, rules: &Rules) -> bool {
+        rules.is_brief && self.server.opens_between(self.now * TICK, (self.now + 1) * TICK)
+    }
+
+    /// Whether a task counts on a longer lease than the store has for its hold.
+    fn is_missing(&self, rules: &Rules, claimed: &Claimed) -> bool {
+        let expiry = moment(self.server.expiry(claimed.id).unwrap_or(0) / TICK);
+        let lease = claimed.lease(rules).filter(|_| claimed.granted.is_some());
+        lease.is_some_and(|lease| expiry < lease.deadline())
+    }
+
     fn tick(&mut self, rules: &Rules, late: Option<usize>) {
+        if self.ends_brief_quarantine(rules) && rules.keep(Assumption::Disturbed) {
+            self.messages.retain(Message::is_request);
+            for claimed in self.tasks.iter_mut().filter_map(|task| task.claim.as_mut()) {
+                claimed.doubtful = true;
+            }
+        }
         let now = self.now;
         self.now += 1;
         for (at, process) in self.processes.iter_mut().enumerate() {
